@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// anyRequest draws requests of all kinds, invalid ones too, with transactions
+// anyRequest generates requests of all kinds, invalid ones too, with transactions
 // nested up to depth deep.
 func anyRequest(depth int) *rapid.Generator[Request] {
 	texts := rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 6), func(b []byte) string { return string(b) })
@@ -89,7 +89,7 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 	})
 }
 
-// orNil is list, or nil if it is empty: the codec does not tell these apart.
+// orNil normalizes an empty list to nil, because the codec does not distinguish them.
 func orNil[T any](list []T) []T {
 	if len(list) == 0 {
 		return nil
@@ -100,14 +100,14 @@ func orNil[T any](list []T) []T {
 func TestDecodeInvertsAppend(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := anyRequest(3).Draw(t, "request")
-		const before = "what stood in dst"
+		const before = "existing prefix"
 		encoded := AppendRequest([]byte(before), want)
 		encoded, found := bytes.CutPrefix(encoded, []byte(before))
 		if !found {
 			t.Fatal("AppendRequest changed what was in dst")
 		}
 		if len(encoded) > maxEncodedSize(want) {
-			t.Fatalf("%d bytes, more than maxSize says (%d)", len(encoded), maxEncodedSize(want))
+			t.Fatalf("%d bytes, more than maxEncodedSize (%d)", len(encoded), maxEncodedSize(want))
 		}
 		got, err := DecodeRequest(encoded)
 		if err != nil || !reflect.DeepEqual(got, want) {
@@ -121,7 +121,7 @@ func TestDecodeInvertsAppend(t *testing.T) {
 	})
 }
 
-// The bytes themselves: logs on disks hold them.
+// The encoding must not change, because logs on disk contain it.
 func TestEncoding(t *testing.T) {
 	for _, tc := range []struct {
 		request Request
@@ -193,8 +193,8 @@ func TestDecodeRefuses(t *testing.T) {
 		{"\x02\x02\x01v\x01\x01k\x00", "field 1 out of order"},
 		{"\x02\x01\x01k\x01\x01k\x00", "field 1 out of order"},
 		{"\x04\x02\x04\x00\x01\x00\x00", "field 1 out of order"},
-		{"\x02\x01\x00\x00", "a zero that should be left out"},
-		{"\x01\x03\x00\x00", "a zero that should be left out"},
+		{"\x02\x01\x00\x00", "a zero that should be omitted"},
+		{"\x01\x03\x00\x00", "a zero that should be omitted"},
 		{"\x01\x05\x02\x00", "number 2 above 1"},
 		{"\x04\x01\x02\x80\x02\x00\x00", "number 256 above 255"},
 		{"\x02\x81\x00\x01k\x00", "longer than it needs to be"},

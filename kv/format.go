@@ -83,7 +83,8 @@ func (r PutRequest) String() string {
 	if r.Lease != 0 {
 		text += " --lease=" + r.Lease.String()
 	}
-	return text + formatFlag("prev-kv", r.PrevKV) + formatFlag("ignore-value", r.IgnoreValue) + formatFlag("ignore-lease", r.IgnoreLease)
+	return text + formatFlag("prev-kv", r.PrevKV) +
+		formatFlag("ignore-value", r.IgnoreValue) + formatFlag("ignore-lease", r.IgnoreLease)
 }
 
 // String returns the request as an etcdctl command, such as `del --from-key m`.
@@ -269,5 +270,6 @@ func quoteIfNeeded(s string) string {
 }
 
 func needsQuotes(r rune) bool {
-	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) || strings.ContainsRune(`"'\;()=`, r)
+	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) ||
+		strings.ContainsRune(`"'\;()=`, r)
 }

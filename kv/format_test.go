@@ -2,7 +2,7 @@ package kv
 
 import "testing"
 
-func TestRequestWords(t *testing.T) {
+func TestRequestString(t *testing.T) {
 	for _, tc := range []struct {
 		r    Request
 		want string
@@ -69,7 +69,7 @@ func TestRequestWords(t *testing.T) {
 	}
 }
 
-func TestResponseWords(t *testing.T) {
+func TestResponseString(t *testing.T) {
 	pair := KeyValue{Key: "counter", Value: "6", CreateRevision: 2, ModRevision: 7, Version: 3}
 	found := RangeResponse{KVs: []KeyValue{pair}, Count: 1}
 	for _, tc := range []struct {

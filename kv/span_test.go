@@ -61,7 +61,7 @@ func TestPrefixContainsWhatBeginsWithIt(t *testing.T) {
 		// Bytes above 0x7f aren't runes of one byte; 0x7f stands for 0xff.
 		prefix := strings.ReplaceAll(texts.Draw(t, "prefix"), "\x7f", "\xff")
 		key := "\x00" + strings.ReplaceAll(texts.Draw(t, "key"), "\x7f", "\xff")
-		key = key[rapid.IntRange(0, 1).Draw(t, "cut"):]
+		key = key[rapid.IntRange(0, 1).Draw(t, "offset"):]
 		if key == "" {
 			return
 		}

@@ -20,8 +20,8 @@ func either(success, failure Request) Request {
 	return TxnRequest{Success: []Request{success}, Failure: []Request{failure}}
 }
 
-// many is n operations that go together.
-func many(n int) []Request {
+// distinctPuts returns n puts of different keys.
+func distinctPuts(n int) []Request {
 	ops := make([]Request, n)
 	for i := range ops {
 		ops[i] = put(fmt.Sprint("key", i))
@@ -77,23 +77,23 @@ func TestValidate(t *testing.T) {
 		{"in the failure branch", otherwise(del("", "")), ErrEmptyKey},
 		{"in a nested transaction", then(otherwise(get(""))), ErrEmptyKey},
 
-		{"128 operations", TxnRequest{Success: many(128), Failure: many(128), Compare: slices.Repeat([]Compare{{Key: "k"}}, 128)}, nil},
+		{"128 operations", TxnRequest{Success: distinctPuts(128), Failure: distinctPuts(128), Compare: slices.Repeat([]Compare{{Key: "k"}}, 128)}, nil},
 		{"129 comparisons", TxnRequest{Compare: slices.Repeat([]Compare{{Key: "k"}}, 129)}, ErrTooManyOps},
-		{"129 operations", then(many(129)...), ErrTooManyOps},
-		{"129 operations otherwise", otherwise(many(129)...), ErrTooManyOps},
-		{"127 in a child", then(then(many(127)...)), nil},
-		{"128 in a child", then(then(many(128)...)), ErrTooManyOps},
-		{"siblings are not summed", then(then(many(64)...), otherwise(get("k"), get("k"))), nil},
+		{"129 operations", then(distinctPuts(129)...), ErrTooManyOps},
+		{"129 operations otherwise", otherwise(distinctPuts(129)...), ErrTooManyOps},
+		{"127 in a child", then(then(distinctPuts(127)...)), nil},
+		{"128 in a child", then(then(distinctPuts(128)...)), ErrTooManyOps},
+		{"siblings are not summed", then(then(distinctPuts(64)...), otherwise(get("k"), get("k"))), nil},
 		{"the parent's largest count is taken off", TxnRequest{
 			Compare: slices.Repeat([]Compare{{Key: "k"}}, 100),
-			Success: []Request{then(many(29)...)},
+			Success: []Request{then(distinctPuts(29)...)},
 		}, ErrTooManyOps},
-		{"too many, then an empty key", then(append(many(128), put(""))...), ErrTooManyOps},
-		{"an empty key before a child with too many", then(put(""), then(many(128)...)), ErrEmptyKey},
+		{"too many, then an empty key", then(append(distinctPuts(128), put(""))...), ErrTooManyOps},
+		{"an empty key before a child with too many", then(put(""), then(distinctPuts(128)...)), ErrEmptyKey},
 		{"a duplicate, then an empty key", then(put("k"), put("k"), put("")), ErrEmptyKey},
 
-		{"1.5 MiB", sized(MaxRequestBytes), nil},
-		{"one byte more", sized(MaxRequestBytes + 1), ErrTooLarge},
+		{"1.5 MiB", putOfSize(MaxRequestBytes), nil},
+		{"one byte more", putOfSize(MaxRequestBytes + 1), ErrTooLarge},
 		{"a large read", get(strings.Repeat("k", MaxRequestBytes)), nil},
 		{"a large transaction that only reads", then(get(strings.Repeat("k", MaxRequestBytes))), nil},
 		{"a large transaction", then(put(strings.Repeat("k", MaxRequestBytes))), ErrTooLarge},
@@ -114,8 +114,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// sized returns a put of n bytes when encoded, for n of some thousands and more.
-func sized(n int) Request {
+// putOfSize returns a put of n bytes when encoded, for n of some thousands and more.
+func putOfSize(n int) Request {
 	r := PutRequest{Key: "k", Value: strings.Repeat("v", n-16)}
 	r.Value += strings.Repeat("v", n-len(AppendRequest(nil, r)))
 	return r
@@ -172,13 +172,13 @@ func TestDuplicateKeys(t *testing.T) {
 	}
 }
 
-// clashes decides about duplicates by looking at every pair: a put clashes with
-// each earlier change of its key, where deletes of a list come first and its puts
-// last, unless the two stand in different branches of one transaction.
-func clashes(ops []Request) bool {
+// hasDuplicates is a pairwise reference check for duplicate keys. A put conflicts with every earlier change of its
+// key, unless the two are in different branches of one transaction. Within a list, deletes count as first and puts as
+// last.
+func hasDuplicates(ops []Request) bool {
 	var all []change
 	number := 0
-	list(ops, nil, &all, &number)
+	flattenChanges(ops, nil, &all, &number)
 	for i, later := range all {
 		for _, earlier := range all[:i] {
 			if later.put && earlier.span.Contains(later.span.Key) && !exclusive(earlier, later) {
@@ -206,7 +206,7 @@ func exclusive(a, b change) bool {
 	return false
 }
 
-func list(ops []Request, branches map[int]bool, all *[]change, number *int) {
+func flattenChanges(ops []Request, branches map[int]bool, all *[]change, number *int) {
 	for _, op := range ops {
 		if r, ok := op.(DeleteRangeRequest); ok && r.End != "\x00" {
 			*all = append(*all, change{span: r.Span, branches: branches})
@@ -225,7 +225,7 @@ func list(ops []Request, branches map[int]bool, all *[]change, number *int) {
 				if success {
 					ops = r.Success
 				}
-				list(ops, inside, all, number)
+				flattenChanges(ops, inside, all, number)
 			}
 		}
 	}
@@ -256,7 +256,7 @@ func TestDuplicateKeysAgainstPairs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ops := rapid.SliceOfN(op(3), 0, 4).Draw(t, "ops")
 		want := error(nil)
-		if clashes(ops) {
+		if hasDuplicates(ops) {
 			want = ErrDuplicateKey
 		}
 		if err := Validate(TxnRequest{Success: ops}); !errors.Is(err, want) {

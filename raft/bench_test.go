@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// bench is a cluster as lean as can be: disks and network take no time.
-type bench struct {
+// benchCluster is a minimal cluster whose disks and network take no time.
+type benchCluster struct {
 	nodes []*raft.Node
 	now   time.Duration
 	queue []packet
@@ -17,7 +17,7 @@ type bench struct {
 }
 
 // newBench returns n members of which the first leads.
-func newBench(b *testing.B, n int, change func(*raft.Config)) *bench {
+func newBench(b *testing.B, n int, change func(*raft.Config)) *benchCluster {
 	config := testConfig(raft.EtcdOptions())
 	config.CheckInvariants = false
 	config.MaxEntries = 64
@@ -26,7 +26,7 @@ func newBench(b *testing.B, n int, change func(*raft.Config)) *bench {
 	for i := range n {
 		voters = append(voters, raft.ID(i+1))
 	}
-	c := &bench{}
+	c := &benchCluster{}
 	for _, config.ID = range voters {
 		node, err := raft.Restore(config, raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: voters}}}, nil, 1)
 		if err != nil {
@@ -44,7 +44,7 @@ func newBench(b *testing.B, n int, change func(*raft.Config)) *bench {
 	return c
 }
 
-func (c *bench) step(id raft.ID, in raft.Input) {
+func (c *benchCluster) step(id raft.ID, in raft.Input) {
 	n := c.nodes[id-1]
 	out := n.Step(c.now, in)
 	for {
@@ -61,7 +61,7 @@ func (c *bench) step(id raft.ID, in raft.Input) {
 	}
 }
 
-func (c *bench) drain() {
+func (c *benchCluster) drain() {
 	for i := 0; i < len(c.queue); i++ {
 		p := c.queue[i]
 		c.step(p.to, raft.Receive{From: p.from, Message: p.message})
@@ -69,9 +69,8 @@ func (c *bench) drain() {
 	c.queue = c.queue[:0]
 }
 
-// compact lets all members drop what they have applied, or the growing logs are
-// all that is measured.
-func (c *bench) compact() {
+// compact compacts all logs, so that their growth does not dominate the benchmark.
+func (c *benchCluster) compact() {
 	for _, n := range c.nodes {
 		c.step(n.ID(), raft.SnapshotTaken{Index: n.Commit(), Size: 1, Checksum: 1})
 	}
@@ -115,7 +114,7 @@ func BenchmarkReplicate(b *testing.B) {
 	b.Run("members=3/batch=64", func(b *testing.B) { benchmarkReplicate(b, 3, 64, same) })
 }
 
-// BenchmarkIdle makes heartbeat rounds: the leader wakes, all answer.
+// BenchmarkIdle measures heartbeat rounds.
 func BenchmarkIdle(b *testing.B) {
 	c := newBench(b, 3, func(*raft.Config) {})
 	b.ReportAllocs()

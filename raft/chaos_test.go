@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// chooser returns a number in [0, n): the only chance in a chaos.
+// chooser returns a number in [0, n). It is the only source of randomness in a chaos test.
 type chooser func(label string, n int) int
 
 // seeded returns a chooser that depends on nothing but its seed.
@@ -20,16 +20,15 @@ func seeded(seed uint64) chooser {
 	}
 }
 
-// chaos does random things to a cluster: everything that a network, a disk, a
-// clock and an operator may do, and nothing that Raft need not survive.
+// chaos applies random operations and faults to a cluster, limited to those that Raft must tolerate.
 type chaos struct {
 	*cluster
 	choose chooser
-	// proposed counts proposals, to tell their data apart.
+	// proposed counts proposals, to give each one unique data.
 	proposed int
 }
 
-// newChaos makes a cluster as chosen, without starting it.
+// newChaos returns a cluster with a random configuration, without starting it.
 func newChaos(choose chooser) *chaos {
 	voters := []int{1, 2, 3, 3, 3, 4, 5}[choose("voters", 7)]
 	config := chaosConfig(choose)
@@ -75,7 +74,7 @@ func anyOptions(bits int) raft.Options {
 	}
 }
 
-// leaseOptions are any that allow for lease reads.
+// leaseOptions is like anyOptions, but enables lease reads and their prerequisites.
 func leaseOptions(bits int) raft.Options {
 	options := anyOptions(bits)
 	options.CheckQuorum, options.Stickiness, options.LeaseRead = true, true, true
@@ -92,23 +91,23 @@ func (c *chaos) startAll() {
 	}
 }
 
-// run does some deeds, up to the first violation.
+// run performs random operations and returns the first violation, or "".
 func (c *chaos) run(steps int) string {
 	for range steps {
-		operations[order[c.choose("deed", len(order))]].do(c)
-		if len(c.flight) > 50 {
+		operations[weightedOperations[c.choose("operation", len(weightedOperations))]].do(c)
+		if len(c.inflight) > 50 {
 			c.dropAny()
 		}
-		if c.judge.verdict != "" {
+		if c.checker.verdict != "" {
 			break
 		}
 	}
-	return c.judge.verdict
+	return c.checker.verdict
 }
 
 func (c *chaos) mustStart(m *member) {
 	if err := c.start(m); err != nil {
-		c.judge.violated("Restore", "S%d can't start: %v", m.id, err)
+		c.checker.violated("Restore", "S%d can't start: %v", m.id, err)
 	}
 }
 
@@ -123,25 +122,25 @@ func (c *chaos) converge() string {
 		if !c.settle() {
 			return "messages without end"
 		}
-		c.retire()
-		todo := c.unserved(done)
-		if todo == nil && c.agreed() {
+		c.stopRemovedMembers()
+		todo := c.nextUnserved(done)
+		if todo == nil && c.allApplied() {
 			return ""
 		}
-		if todo != nil && c.leader() != nil && c.accepted(todo) {
+		if todo != nil && c.leader() != nil && c.commitThrough(todo) {
 			done[todo.id] = true
 		}
-		c.next()
+		c.fireNextTimer()
 	}
-	if c.forgetful() {
-		return "" // what is lost may be what only this member had: no leader, but no harm
+	if c.anyEntriesLost() {
+		return "" // the lost entries may exist nowhere else, which is safe but prevents an election
 	}
 	return fmt.Sprintf("after %d rounds only %v went through; %v", livenessRounds, done, c.states())
 }
 
-// unserved is a member of the configuration through which nothing was proposed yet.
-func (c *chaos) unserved(done map[raft.ID]bool) *member {
-	for _, id := range c.judge.configuration().Members() {
+// nextUnserved returns a member of the configuration through which nothing has been committed yet.
+func (c *chaos) nextUnserved(done map[raft.ID]bool) *member {
+	for _, id := range c.checker.configuration().Members() {
 		if !done[id] {
 			return c.member(id)
 		}
@@ -149,28 +148,28 @@ func (c *chaos) unserved(done map[raft.ID]bool) *member {
 	return nil
 }
 
-// accepted proposes through a member, or through the leader if members don't
+// commitThrough proposes through a member, or through the leader if members don't
 // forward, and reports whether the proposal was taken and committed.
-func (c *chaos) accepted(m *member) bool {
+func (c *chaos) commitThrough(m *member) bool {
 	if !c.config.Options.Forward {
 		m = c.leader()
 	}
 	id := c.propose(m, "after")
-	return c.settle() && c.judge.proposals[id].applied
+	return c.settle() && c.checker.proposals[id].applied
 }
 
-// agreed reports whether all members have applied all that is committed.
-func (c *chaos) agreed() bool {
-	return !slices.ContainsFunc(c.judge.configuration().Members(), func(id raft.ID) bool {
-		return c.judge.applied[id] != len(c.judge.committed)
+// allApplied reports whether all members have applied all that is committed.
+func (c *chaos) allApplied() bool {
+	return !slices.ContainsFunc(c.checker.configuration().Members(), func(id raft.ID) bool {
+		return c.checker.applied[id] != len(c.checker.committed)
 	})
 }
 
-// retire turns off the members that were removed and don't know it: their
-// elections would go on forever (thesis §4.2.3).
-func (c *chaos) retire() {
+// stopRemovedMembers turns off the members that were removed and don't know it: their
+// elections would continue forever (thesis §4.2.3).
+func (c *chaos) stopRemovedMembers() {
 	needed := map[raft.ID]bool{}
-	for _, id := range c.judge.configuration().Members() {
+	for _, id := range c.checker.configuration().Members() {
 		for _, other := range append(c.member(id).node.Members().Members(), id) {
 			needed[other] = true
 		}
@@ -182,8 +181,8 @@ func (c *chaos) retire() {
 	}
 }
 
-// forgetful reports whether a voter has lost a part of its log and not got it back.
-func (c *chaos) forgetful() bool {
+// anyEntriesLost reports whether a voter has lost a part of its log and not got it back.
+func (c *chaos) anyEntriesLost() bool {
 	return slices.ContainsFunc(c.members, func(m *member) bool {
 		return m.node != nil && m.node.State().Lost != (raft.Position{})
 	})

@@ -8,14 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// judge watches a whole cluster from outside, knowing what no member knows.
-// It keeps its own copies of logs and disks, made from the writes alone.
+// checker verifies the global properties of a cluster. It rebuilds its own copies of all logs and disks from the
+// members' writes.
 //
 // Properties, those of the paper's Figure 3 first:
 //
-//	ElectionSafety        at most one leader a term
+//	ElectionSafety        at most one leader per term
 //	LeaderAppendOnly      a leader removes nothing from its log
-//	LogMatching           an index and a term stand for one entry and one past
+//	LogMatching           an index and a term determine the entry and all earlier ones
 //	LeaderCompleteness    what is committed in a term is in the logs of all later leaders
 //	StateMachineSafety    all members apply the same entries, in order, without gaps,
 //	                      or take over a state that has them
@@ -23,45 +23,43 @@ import (
 //	                      loss is known; nobody removes it again
 //	NeverCommitPrevTerms  a leader commits an entry of its own term, or none
 //	MonotonicTerm         no incarnation starts in a lower term than earlier ones have sent
-//	OneVotePerTerm        over all lives of a member, as heard by the others
-//	LeaderIsVoter         who is elected is a voter, or its removal is not committed; and it
+//	OneVotePerTerm        across all incarnations of a member, as seen in its messages
+//	LeaderIsVoter         a new leader is a voter, or its removal is not committed; and it
 //	                      has lost nothing
 //	OneChangeAtATime      a leader changes the configuration when the one before is committed,
 //	                      and an entry of its own term
 //	ReplacedTogether      voters that are to be replaced have a vote until the new ones do
-//	RemovedLeaderGoes     who is no longer a voter leads until that is committed
+//	RemovedLeaderGoes     a removed leader steps down once its removal is committed
 //	LinearizableRead      a read sees all that was committed anywhere before it began
 //	RefusedNeverHappens   a refused proposal is never applied
 //	AppliedOnce           a proposal is applied at most once, as it was made
 //	MonotonicMatch        a leader's match for one incarnation of a follower never decreases
-//	WakeInFuture          a member that has nothing to do says so
-type judge struct {
-	// first is the configuration of the empty log.
-	first     raft.Configuration
-	leaders   map[raft.Term]raft.ID
-	elected   map[raft.Term][]raft.Position
-	past      map[raft.Position]seenProposals
-	votes     map[ballot]raft.ID
-	committed []commitment
-	reads     map[raft.RequestID]int
-	proposals map[raft.RequestID]proposal
-	// logs are as last written, disks as last synced; lost is what a disk says of
-	// its losses.
+//	WakeInFuture          Output.Wake is later than the current time
+type checker struct {
+	// initial is the configuration of the empty log.
+	initial     raft.Configuration
+	leaders     map[raft.Term]raft.ID
+	elected     map[raft.Term][]raft.Position
+	seenEntries map[raft.Position]entryWithPrev
+	votes       map[ballot]raft.ID
+	committed   []commitment
+	reads       map[raft.RequestID]int
+	proposals   map[raft.RequestID]proposal
+	// logs holds each member's written log, disks its synced log, and lost the loss recorded on its disk.
 	logs, disks map[raft.ID][]raft.Position
 	lost        map[raft.ID]raft.Position
-	// applied is how far each member has got.
+	// applied is the applied index of each member.
 	applied map[raft.ID]int
-	// said is the latest term that each member has spoken of.
-	said map[raft.ID]raft.Term
+	// sentTerm is the highest term in each member's messages.
+	sentTerm map[raft.ID]raft.Term
 	// verdict is the first violation, empty if there is none; verdicts has the
 	// first of each property.
 	verdict  string
 	verdicts map[string]string
 }
 
-// seenProposals describes the proposals of one member: its incarnation, the highest accepted sequence
-// number, and which of the 64 numbers up to it were accepted.
-type seenProposals struct {
+// entryWithPrev is an entry and the term of the entry before it.
+type entryWithPrev struct {
 	entry raft.Entry
 	prev  raft.Term
 }
@@ -86,248 +84,247 @@ type proposal struct {
 	replaced []raft.ID
 }
 
-func newJudge(first raft.Configuration) *judge {
-	return &judge{
-		first: first, leaders: map[raft.Term]raft.ID{}, elected: map[raft.Term][]raft.Position{},
-		past: map[raft.Position]seenProposals{}, votes: map[ballot]raft.ID{}, reads: map[raft.RequestID]int{},
+func newChecker(first raft.Configuration) *checker {
+	return &checker{
+		initial: first, leaders: map[raft.Term]raft.ID{}, elected: map[raft.Term][]raft.Position{},
+		seenEntries: map[raft.Position]entryWithPrev{}, votes: map[ballot]raft.ID{}, reads: map[raft.RequestID]int{},
 		proposals: map[raft.RequestID]proposal{}, logs: map[raft.ID][]raft.Position{},
 		disks: map[raft.ID][]raft.Position{}, lost: map[raft.ID]raft.Position{},
-		applied: map[raft.ID]int{}, said: map[raft.ID]raft.Term{}, verdicts: map[string]string{},
+		applied: map[raft.ID]int{}, sentTerm: map[raft.ID]raft.Term{}, verdicts: map[string]string{},
 	}
 }
 
-func (j *judge) violated(property, format string, args ...any) {
-	if j.verdicts[property] == "" {
-		j.verdicts[property] = property + ": " + fmt.Sprintf(format, args...)
+func (ch *checker) violated(property, format string, args ...any) {
+	if ch.verdicts[property] == "" {
+		ch.verdicts[property] = property + ": " + fmt.Sprintf(format, args...)
 	}
-	if j.verdict == "" {
-		j.verdict = j.verdicts[property]
+	if ch.verdict == "" {
+		ch.verdict = ch.verdicts[property]
 	}
 }
 
 // stateAt is the state after applying entry i, as a file holds it.
-func (j *judge) stateAt(i raft.Index) string {
-	return fmt.Sprintf("%d:%016x", i, j.committed[i-1].state.Sum())
+func (ch *checker) stateAt(i raft.Index) string {
+	return fmt.Sprintf("%d:%016x", i, ch.committed[i-1].state.Sum())
 }
 
 // configuration is the newest one that is committed.
-func (j *judge) configuration() raft.Configuration {
-	for i := len(j.committed) - 1; i >= 0; i-- {
-		if e := j.committed[i].entry; e.Kind == raft.ConfigChange {
+func (ch *checker) configuration() raft.Configuration {
+	for i := len(ch.committed) - 1; i >= 0; i-- {
+		if e := ch.committed[i].entry; e.Kind == raft.ConfigChange {
 			c, _ := raft.DecodeConfiguration(e.Data)
 			return c
 		}
 	}
-	return j.first
+	return ch.initial
 }
 
-// before notes what a client asks.
-func (j *judge) before(in raft.Input) {
+// recordRequest records a client's request before the member processes it.
+func (ch *checker) recordRequest(in raft.Input) {
 	switch in := in.(type) {
 	case raft.Read:
-		j.reads[in.Request] = len(j.committed)
+		ch.reads[in.Request] = len(ch.committed)
 	case raft.Propose:
-		j.proposals[in.Request] = proposal{data: in.Data}
+		ch.proposals[in.Request] = proposal{data: in.Data}
 	case raft.ProposeBatch:
 		for _, p := range in.Proposals {
-			j.proposals[p.Request] = proposal{data: p.Data}
+			ch.proposals[p.Request] = proposal{data: p.Data}
 		}
 	case raft.Change:
-		j.proposals[in.Request] = proposal{replaced: in.Target.Removing}
+		ch.proposals[in.Request] = proposal{replaced: in.Target.Removing}
 	}
 }
 
-// stepped judges a step.
-func (j *judge) stepped(m *member, before raft.State, out *raft.Output) {
+// checkStep checks a step.
+func (ch *checker) checkStep(m *member, before raft.State, out *raft.Output) {
 	if out.Violation != nil {
-		j.violated(out.Violation.Name, "S%d: %s", m.id, out.Violation.Detail)
+		ch.violated(out.Violation.Name, "S%d: %s", m.id, out.Violation.Detail)
 	}
 	for _, w := range out.Writes {
-		j.wrote(m, before, w.Record)
+		ch.checkWrite(m, before, w.Record)
 	}
 	after := m.node.State()
 	if after.Role == raft.Leader {
-		j.leads(m, after)
-		j.follows(m, before, after)
+		ch.checkLeader(m, after)
+		ch.checkLeaderProgress(m, before, after)
 	}
 	if out.Installed != nil {
-		j.installed(m, *out.Installed)
+		ch.checkInstalled(m, *out.Installed)
 	}
 	for _, e := range out.Committed {
-		j.commits(m, e)
+		ch.checkApplied(m, e)
 	}
-	j.answers(m, out)
+	ch.checkResponses(m, out)
 	if out.Wake <= m.clock {
-		j.violated("WakeInFuture", "S%d wants to be woken at %d, at %d", m.id, out.Wake, m.clock)
+		ch.violated("WakeInFuture", "S%d wants to be woken at %d, at %d", m.id, out.Wake, m.clock)
 	}
 }
 
-// leads notes a leader; at its election it must have all that was committed in
-// earlier terms.
-func (j *judge) leads(m *member, s raft.State) {
-	if id, ok := j.leaders[s.Term]; ok {
+// checkLeader checks a leader. A new one must have all entries that were committed in earlier terms.
+func (ch *checker) checkLeader(m *member, s raft.State) {
+	if id, ok := ch.leaders[s.Term]; ok {
 		if id != m.id {
-			j.violated("ElectionSafety", "S%d and S%d lead term %d", id, m.id, s.Term)
+			ch.violated("ElectionSafety", "S%d and S%d lead term %d", id, m.id, s.Term)
 		}
-		if !s.Members.IsVoter(m.id) && m.node.Commit() >= j.newestChange(m.id).Index {
-			j.violated("RemovedLeaderGoes", "S%d leads term %d and is no voter", m.id, s.Term)
+		if !s.Members.IsVoter(m.id) && m.node.Commit() >= ch.newestChange(m.id).Index {
+			ch.violated("RemovedLeaderGoes", "S%d leads term %d and is no voter", m.id, s.Term)
 		}
 		return
 	}
-	j.leaders[s.Term] = m.id
-	j.elected[s.Term] = slices.Clone(j.logs[m.id])
-	for _, c := range j.committed {
-		j.mustLead(c, s.Term)
+	ch.leaders[s.Term] = m.id
+	ch.elected[s.Term] = slices.Clone(ch.logs[m.id])
+	for _, c := range ch.committed {
+		ch.checkLeaderCompleteness(c, s.Term)
 	}
-	j.elects(m, s)
+	ch.checkElection(m, s)
 }
 
-// elects judges the election itself.
-func (j *judge) elects(m *member, s raft.State) {
-	removed := !s.Members.IsVoter(m.id) && m.node.Commit() >= j.newestChange(m.id).Index
+// checkElection checks the election itself.
+func (ch *checker) checkElection(m *member, s raft.State) {
+	removed := !s.Members.IsVoter(m.id) && m.node.Commit() >= ch.newestChange(m.id).Index
 	if removed || s.Lost != (raft.Position{}) {
-		j.violated("LeaderIsVoter", "S%d leads term %d, with %v, lost up to %v", m.id, s.Term, s.Members, s.Lost)
+		ch.violated("LeaderIsVoter", "S%d leads term %d, with %v, lost up to %v", m.id, s.Term, s.Members, s.Lost)
 	}
-	as := func(voter raft.ID) bool { return voter == m.id || j.votes[ballot{voter, s.Term}] == m.id }
-	if !majorities(s.Members, as) {
-		j.violated("ElectionSafety", "S%d leads term %d without the votes of %v", m.id, s.Term, s.Members)
+	as := func(voter raft.ID) bool { return voter == m.id || ch.votes[ballot{voter, s.Term}] == m.id }
+	if !isJointMajority(s.Members, as) {
+		ch.violated("ElectionSafety", "S%d leads term %d without the votes of %v", m.id, s.Term, s.Members)
 	}
 }
 
-// follows compares what a leader knows of its followers with the step before.
-func (j *judge) follows(m *member, before, after raft.State) {
+// checkLeaderProgress compares a leader's commit index and match indices with the previous step.
+func (ch *checker) checkLeaderProgress(m *member, before, after raft.State) {
 	if before.Term != after.Term || before.Role != raft.Leader {
 		return
 	}
 	if after.Commit > before.Commit {
-		if t := j.logs[m.id][after.Commit-1].Term; t != after.Term {
-			j.violated("NeverCommitPrevTerms", "S%d commits %d of term %d in term %d", m.id, after.Commit, t, after.Term)
+		if t := ch.logs[m.id][after.Commit-1].Term; t != after.Term {
+			ch.violated("NeverCommitPrevTerms", "S%d commits %d of term %d in term %d", m.id, after.Commit, t, after.Term)
 		}
 	}
 	for _, was := range before.Followers {
 		for _, f := range after.Followers {
 			if f.ID == was.ID && f.Incarnation == was.Incarnation && f.Match < was.Match {
-				j.violated("MonotonicMatch", "S%d takes back %d of S%d for %d", m.id, was.Match, f.ID, f.Match)
+				ch.violated("MonotonicMatch", "S%d takes back %d of S%d for %d", m.id, was.Match, f.ID, f.Match)
 			}
 		}
 	}
 }
 
-// mustLead checks that the leader elected in a term has a committed entry.
-func (j *judge) mustLead(c commitment, term raft.Term) {
-	if term > c.term && !holds(j.elected[term], c.entry.Position()) {
-		j.violated("LeaderCompleteness", "S%d leads term %d without %v, committed in term %d",
-			j.leaders[term], term, c.entry.Position(), c.term)
+// checkLeaderCompleteness checks that the leader elected in a term has a committed entry.
+func (ch *checker) checkLeaderCompleteness(c commitment, term raft.Term) {
+	if term > c.term && !logContains(ch.elected[term], c.entry.Position()) {
+		ch.violated("LeaderCompleteness", "S%d leads term %d without %v, committed in term %d",
+			ch.leaders[term], term, c.entry.Position(), c.term)
 	}
 }
 
-// commits notes an entry that a member applies.
-func (j *judge) commits(m *member, e raft.Entry) {
-	j.applied[m.id]++
-	if int(e.Index) != j.applied[m.id] {
-		j.violated("StateMachineSafety", "S%d applies %v as number %d", m.id, e.Position(), j.applied[m.id])
+// checkApplied checks an entry that a member applies.
+func (ch *checker) checkApplied(m *member, e raft.Entry) {
+	ch.applied[m.id]++
+	if int(e.Index) != ch.applied[m.id] {
+		ch.violated("StateMachineSafety", "S%d applies %v as number %d", m.id, e.Position(), ch.applied[m.id])
 		return
 	}
-	if int(e.Index) <= len(j.committed) {
-		if first := j.committed[e.Index-1].entry; first != e {
-			j.violated("StateMachineSafety", "S%d applies %v, another member %v", m.id, e.Position(), first.Position())
+	if int(e.Index) <= len(ch.committed) {
+		if first := ch.committed[e.Index-1].entry; first != e {
+			ch.violated("StateMachineSafety", "S%d applies %v, another member %v", m.id, e.Position(), first.Position())
 		}
 		return
 	}
 	c := commitment{entry: e, term: m.node.Term()}
 	if e.Index > 1 {
-		c.state = j.committed[e.Index-2].state
+		c.state = ch.committed[e.Index-2].state
 	}
 	e.Hash(&c.state)
-	j.firstCommit(m, c)
+	ch.firstCommit(m, c)
 }
 
-// installed notes a state that a member takes over.
-func (j *judge) installed(m *member, s raft.Snapshot) {
-	if int(s.Last.Index) > len(j.committed) || m.partial.data != j.stateAt(s.Last.Index) {
-		j.violated("StateMachineSafety", "S%d takes over a state up to %v that is none", m.id, s.Last)
+// checkInstalled checks a snapshot that a member installs.
+func (ch *checker) checkInstalled(m *member, s raft.Snapshot) {
+	if int(s.Last.Index) > len(ch.committed) || m.partial.data != ch.stateAt(s.Last.Index) {
+		ch.violated("StateMachineSafety", "S%d takes over a state up to %v that is none", m.id, s.Last)
 	}
-	j.applied[m.id] = int(s.Last.Index)
+	ch.applied[m.id] = int(s.Last.Index)
 }
 
-func (j *judge) firstCommit(m *member, c commitment) {
-	j.committed = append(j.committed, c)
-	j.mustBeDurable(m, c)
-	for term := range j.elected {
-		j.mustLead(c, term)
+func (ch *checker) firstCommit(m *member, c commitment) {
+	ch.committed = append(ch.committed, c)
+	ch.checkDurable(m, c)
+	for term := range ch.elected {
+		ch.checkLeaderCompleteness(c, term)
 	}
 	id := c.entry.Request
-	p, ok := j.proposals[id]
+	p, ok := ch.proposals[id]
 	switch {
 	case p.refused:
-		j.violated("RefusedNeverHappens", "%v of %v is committed", c.entry.Position(), id)
+		ch.violated("RefusedNeverHappens", "%v of %v is committed", c.entry.Position(), id)
 	case c.entry.Kind != raft.Normal:
-		// Two entries may carry one change, and nobody's request begins a term.
+		// A joint change has two entries, and a no-op has no request.
 	case p.applied || ok && p.data != c.entry.Data:
-		j.violated("AppliedOnce", "%v of %v is committed again, or changed", c.entry.Position(), id)
+		ch.violated("AppliedOnce", "%v of %v is committed again, or changed", c.entry.Position(), id)
 	}
 	if ok {
 		p.applied = true
-		j.proposals[id] = p
-		j.replaces(c.entry, p.replaced)
+		ch.proposals[id] = p
+		ch.checkReplacement(c.entry, p.replaced)
 	}
 }
 
-// replaces judges the first step of a change that replaces voters.
-func (j *judge) replaces(e raft.Entry, replaced []raft.ID) {
+// checkReplacement checks the first step of a change that replaces voters.
+func (ch *checker) checkReplacement(e raft.Entry, replaced []raft.ID) {
 	for _, id := range replaced {
-		if c := j.configuration(); !c.IsVoter(id) {
-			j.violated("ReplacedTogether", "%v takes the vote of S%d before there is a new voter: %v", e.Position(), id, c)
+		if c := ch.configuration(); !c.IsVoter(id) {
+			ch.violated("ReplacedTogether", "%v takes the vote of S%d before there is a new voter: %v", e.Position(), id, c)
 		}
 	}
 }
 
-// answers judges what a member tells its clients.
-func (j *judge) answers(m *member, out *raft.Output) {
+// checkResponses checks the completed reads and the refusals of a step.
+func (ch *checker) checkResponses(m *member, out *raft.Output) {
 	for _, r := range out.Reads {
-		floor, ok := j.reads[r.Request]
+		floor, ok := ch.reads[r.Request]
 		if !ok {
-			j.violated("LinearizableRead", "S%d answers %v twice", m.id, r.Request)
+			ch.violated("LinearizableRead", "S%d completes %v twice", m.id, r.Request)
 		}
 		if int(r.Index) < floor {
-			j.violated("LinearizableRead", "S%d may read at %d, though %d was committed before", m.id, r.Index, floor)
+			ch.violated("LinearizableRead", "S%d may read at %d, though %d was committed before", m.id, r.Index, floor)
 		}
-		delete(j.reads, r.Request)
+		delete(ch.reads, r.Request)
 	}
 	for _, r := range out.Refused {
 		if r.Leader == m.id && r.Reason == raft.NotLeader {
-			j.violated("RefusedNeverHappens", "S%d refuses %v and names itself", m.id, r.Request)
+			ch.violated("RefusedNeverHappens", "S%d refuses %v and names itself", m.id, r.Request)
 		}
-		delete(j.reads, r.Request)
-		if p, ok := j.proposals[r.Request]; ok {
+		delete(ch.reads, r.Request)
+		if p, ok := ch.proposals[r.Request]; ok {
 			p.refused = true
-			j.proposals[r.Request] = p
+			ch.proposals[r.Request] = p
 		}
 	}
 }
 
-// left judges a message as it leaves: now its promises count.
-func (j *judge) left(from raft.ID, s raft.Send) {
+// checkSent records the term and vote of a message when it is sent.
+func (ch *checker) checkSent(from raft.ID, s raft.Send) {
 	switch m := s.Message.(type) {
 	case *raft.RequestPreVote, *raft.RequestPreVoteReply:
-		return // of a term that may never come
+		return // its sender has not entered that term
 	default:
-		j.said[from] = max(j.said[from], m.MessageTerm())
+		ch.sentTerm[from] = max(ch.sentTerm[from], m.MessageTerm())
 	}
 	switch m := s.Message.(type) {
 	case *raft.RequestVote:
-		j.voted(from, m.Term, from)
+		ch.checkVote(from, m.Term, from)
 	case *raft.RequestVoteReply:
 		if m.Granted {
-			j.voted(from, m.Term, s.To)
+			ch.checkVote(from, m.Term, s.To)
 		}
 	}
 }
 
-func (j *judge) voted(voter raft.ID, term raft.Term, candidate raft.ID) {
+func (ch *checker) checkVote(voter raft.ID, term raft.Term, candidate raft.ID) {
 	b := ballot{voter, term}
-	if before, ok := j.votes[b]; ok && before != candidate {
-		j.violated("OneVotePerTerm", "S%d votes for S%d and S%d in term %d", voter, before, candidate, term)
+	if before, ok := ch.votes[b]; ok && before != candidate {
+		ch.violated("OneVotePerTerm", "S%d votes for S%d and S%d in term %d", voter, before, candidate, term)
 	}
-	j.votes[b] = candidate
+	ch.votes[b] = candidate
 }

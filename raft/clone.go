@@ -32,7 +32,8 @@ func (n *Node) Clone() *Node {
 func (n *Node) Hash() uint64 {
 	var h mix.Hash
 	hashUints(&h,
-		uint64(n.incarnation), uint64(n.term), uint64(n.vote), uint64(n.role), uint64(n.leader), uint64(n.commit), uint64(n.delivered),
+		uint64(n.incarnation), uint64(n.term), uint64(n.vote), uint64(n.role), uint64(n.leader),
+		uint64(n.commit), uint64(n.delivered),
 		uint64(n.log.durable), uint64(n.now), n.lastWrite, n.durableWrite, n.termWrite, uint64(n.committedConflict),
 		uint64(n.lost.Term), uint64(n.lost.Index))
 	n.snapshot.hash(&h)
@@ -79,7 +80,8 @@ func hashIDs(h *mix.Hash, ids []ID) {
 }
 
 func (e *electionState) hash(h *mix.Hash) {
-	hashUints(h, uint64(e.deadline), uint64(e.resetAt), uint64(e.attempt), uint64(e.lastLeaderContact), uint64(e.abstainUntil))
+	hashUints(h, uint64(e.deadline), uint64(e.resetAt), uint64(e.attempt),
+		uint64(e.lastLeaderContact), uint64(e.abstainUntil))
 	hashIDs(h, e.granted)
 	hashIDs(h, e.refused)
 }
@@ -95,8 +97,9 @@ func (l *leaderState) hash(h *mix.Hash) {
 }
 
 func (p *progress) hash(h *mix.Hash) {
-	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused), uint64(p.sentCommit),
-		p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation), p.offset, uint64(len(p.inflight)))
+	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused),
+		uint64(p.sentCommit), p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation),
+		p.offset, uint64(len(p.inflight)))
 	p.pendingSnapshot.hash(h)
 	for _, f := range p.inflight {
 		hashUints(h, uint64(f.last), uint64(f.bytes))

@@ -9,10 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// TestCloneGoesOnAlone runs a cluster, and then clones beside one member, the
-// leader if there is one. A clone that gets the same inputs gives the same
-// outputs and hashes; one that gets others leaves its original alone.
-func TestCloneGoesOnAlone(t *testing.T) {
+// Given the same inputs, a clone produces the same outputs and hashes as its original. Given other inputs, it does
+// not affect the original.
+func TestCloneIsIndependent(t *testing.T) {
 	for seed := range uint64(1000) {
 		choose := seeded(seed)
 		c := newChaos(choose)
@@ -25,15 +24,15 @@ func TestCloneGoesOnAlone(t *testing.T) {
 		if m.node == nil {
 			c.mustStart(m)
 		}
-		if difference := c.besideClones(m); difference != "" {
+		if difference := c.compareWithClones(m); difference != "" {
 			t.Fatalf("seed %d: %s", seed, difference)
 		}
 	}
 }
 
-// besideClones goes on with a member, its twin and a stray, and reports what is
-// wrong, if anything.
-func (c *chaos) besideClones(m *member) string {
+// compareWithClones steps a member, a clone with the same inputs and a clone with other inputs. It returns the first
+// discrepancy, or "".
+func (c *chaos) compareWithClones(m *member) string {
 	twin, stray := m.node.Clone(), m.node.Clone()
 	if m.node.Hash() != twin.Hash() {
 		return "a fresh clone has another hash"
@@ -42,12 +41,12 @@ func (c *chaos) besideClones(m *member) string {
 		in := c.inputFor(m)
 		m.clock += time.Duration(c.choose("later", 40)) * time.Millisecond
 		out := m.node.Step(m.clock, in)
-		a, hash := texts(out), m.node.Hash()
-		strayFrom(stray, m.clock, uint64(i+1), c.choose)
-		if texts(out) != a || m.node.Hash() != hash {
-			return fmt.Sprintf("step %d: a clone's step changed the original:\n%s\n%s", i, a, texts(out))
+		a, hash := formatOutput(out), m.node.Hash()
+		perturb(stray, m.clock, uint64(i+1), c.choose)
+		if formatOutput(out) != a || m.node.Hash() != hash {
+			return fmt.Sprintf("step %d: a clone's step changed the original:\n%s\n%s", i, a, formatOutput(out))
 		}
-		if b := texts(twin.Step(m.clock, in)); a != b {
+		if b := formatOutput(twin.Step(m.clock, in)); a != b {
 			return fmt.Sprintf("step %d, %T: outputs differ:\n%s\n%s", i, in, a, b)
 		}
 		if twin.Hash() != hash || !reflect.DeepEqual(m.node.State(), twin.State()) {
@@ -72,20 +71,19 @@ func (c *chaos) inputFor(m *member) raft.Input {
 		return raft.SnapshotTaken{Index: m.node.Commit(), Size: 1}
 	case 5:
 		target := leaveJoint(m.node.Members())
-		c.place(&target, raft.ID(1+c.choose("who", 3)))
+		c.assignRole(&target, raft.ID(1+c.choose("who", 3)))
 		return raft.Change{Request: m.request(), Target: target}
 	case 6:
-		if len(c.flight) > 0 {
-			p := c.take(c.choose("message", len(c.flight)))
+		if len(c.inflight) > 0 {
+			p := c.take(c.choose("message", len(c.inflight)))
 			return raft.Receive{From: p.from, Message: p.message}
 		}
 	}
 	return raft.Wake{}
 }
 
-// strayFrom gives a node an input that changes much of a leader's state, or,
-// now and then, one that takes another leader's entry in place of its own.
-func strayFrom(n *raft.Node, now time.Duration, sequence uint64, choose chooser) {
+// perturb gives a node a random input that changes much of its state.
+func perturb(n *raft.Node, now time.Duration, sequence uint64, choose chooser) {
 	id := raft.RequestID{Member: raft.ID(1 + choose("origin", 3)), Incarnation: 100, Sequence: sequence}
 	from := raft.ID(1 + choose("from", 3))
 	var m raft.Message
@@ -105,7 +103,7 @@ func strayFrom(n *raft.Node, now time.Duration, sequence uint64, choose chooser)
 	case 5:
 		m = &raft.AppendEntriesReply{Term: n.Term(), Prev: n.Last().Index}
 	case 6:
-		m = replacement(n)
+		m = conflictingAppend(n)
 	case 7:
 		n.Step(now, raft.SnapshotTaken{Index: n.Commit(), Size: 3})
 		return
@@ -120,9 +118,8 @@ func strayFrom(n *raft.Node, now time.Duration, sequence uint64, choose chooser)
 	n.Step(now, raft.Receive{From: from, Message: m})
 }
 
-// replacement comes from a leader of the next term, and replaces all that is
-// not committed.
-func replacement(n *raft.Node) raft.Message {
+// conflictingAppend returns a message from a leader of the next term that replaces all uncommitted entries.
+func conflictingAppend(n *raft.Node) raft.Message {
 	prev := raft.Position{}
 	if e, ok := n.Entry(n.Commit()); ok {
 		prev = e.Position()
@@ -131,8 +128,8 @@ func replacement(n *raft.Node) raft.Message {
 	return &raft.AppendEntries{Term: entry.Term, Prev: prev, Entries: []raft.Entry{entry}}
 }
 
-// texts describes an output; empty and nil lists are the same.
-func texts(out *raft.Output) string {
+// formatOutput describes an output; empty and nil lists are the same.
+func formatOutput(out *raft.Output) string {
 	var list []string
 	for _, w := range out.Writes {
 		list = append(list, fmt.Sprint(w.Number, describeRecord(w.Record)))
@@ -143,14 +140,14 @@ func texts(out *raft.Output) string {
 	return fmt.Sprint(list, out.Committed, out.Reads, out.Refused, out.Chunks, out.Installed, out.Ignored, out.Wake, out.Violation)
 }
 
-// TestHashTellsStatesApart: every step that changes the printed state, the log
+// TestHashDistinguishesStates: every step that changes the printed state, the log
 // or the writes changes the hash.
-func TestHashTellsStatesApart(t *testing.T) {
+func TestHashDistinguishesStates(t *testing.T) {
 	for seed := range uint64(50) {
 		seen := map[uint64]string{}
 		c := newChaos(seeded(seed))
 		c.startAll()
-		c.watch = func(m *member, _ raft.State, _ *raft.Output) {
+		c.onStep = func(m *member, _ raft.State, _ *raft.Output) {
 			last, _ := m.node.Entry(m.node.Last().Index)
 			state := fmt.Sprint(m.node.State(), last)
 			hash := m.node.Hash()

@@ -8,24 +8,22 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// cluster drives members by hand. Nothing happens by itself: whoever holds the
-// cluster decides which message arrives, what reaches a disk, and when time
-// passes. Each member has a clock of its own.
+// cluster is a manually driven cluster. The test decides which message arrives, what reaches a disk, and when time
+// passes. Each member has its own clock.
 type cluster struct {
 	config  raft.Config
 	members []*member
-	// flight holds the messages under way, in the order in which they left.
-	flight []packet
-	cut    map[[2]raft.ID]bool
-	judge  *judge
+	// inflight holds the undelivered messages, in the order in which they were sent.
+	inflight   []packet
+	partitions map[[2]raft.ID]bool
+	checker    *checker
 	// timed says that time passes for all members at once, for each at its own
 	// rate; else each clock is moved alone.
 	timed bool
-	// leaky lets messages leave before the writes they wait for: a broken
-	// driver, to see that the judge notices.
+	// leaky simulates a faulty driver that sends messages before their writes are durable.
 	leaky bool
-	// watch, if set, sees every step.
-	watch func(m *member, before raft.State, out *raft.Output)
+	// onStep, if set, sees every step.
+	onStep func(m *member, before raft.State, out *raft.Output)
 }
 
 type packet struct {
@@ -43,7 +41,7 @@ type member struct {
 	rate        int64
 	nextWake    time.Duration
 	incarnation raft.Incarnation
-	// stalled: the process is stopped, time goes on, and nothing reaches it.
+	// stalled means that the process is suspended: its clock runs, but it receives nothing.
 	stalled bool
 	disk
 	waiting []raft.Send
@@ -53,12 +51,12 @@ type member struct {
 
 // newCluster returns members 1..n, not started yet; the first few are voters.
 func newCluster(n, voters int, config raft.Config) *cluster {
-	c := &cluster{config: config, cut: map[[2]raft.ID]bool{}}
+	c := &cluster{config: config, partitions: map[[2]raft.ID]bool{}}
 	base := raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: firstIDs(voters)}}}
 	for _, id := range firstIDs(n) {
 		c.members = append(c.members, &member{id: id, rate: million, disk: newDisk(base)})
 	}
-	c.judge = newJudge(base.Snapshot.Members)
+	c.checker = newChecker(base.Snapshot.Members)
 	return c
 }
 
@@ -108,7 +106,7 @@ func (c *cluster) start(m *member) error {
 		return err
 	}
 	m.node, m.sequence = node, 0
-	c.judge.started(m, base, tail)
+	c.checker.recordStart(m, base, tail)
 	c.step(m, raft.Wake{})
 	return nil
 }
@@ -117,39 +115,38 @@ func (c *cluster) start(m *member) error {
 func (c *cluster) crash(m *member, keep int) {
 	c.persist(m, keep)
 	m.node, m.waiting = nil, nil
-	m.forget()
+	m.dropUnsynced()
 }
 
-// step gives one input to a running member, and sorts its output.
+// step passes one input to a running member and dispatches its output.
 func (c *cluster) step(m *member, in raft.Input) {
 	before := m.node.State()
-	c.judge.before(in)
+	c.checker.recordRequest(in)
 	out := m.node.Step(m.clock, in)
 	m.nextWake = out.Wake
 	m.cache = append(m.cache, out.Writes...)
 	for _, x := range out.Chunks {
-		m.keep(x)
+		m.addChunk(x)
 	}
 	if out.Installed != nil {
 		m.install(*out.Installed)
 	}
-	c.judge.stepped(m, before, out)
-	if c.watch != nil {
-		c.watch(m, before, out)
+	c.checker.checkStep(m, before, out)
+	if c.onStep != nil {
+		c.onStep(m, before, out)
 	}
 	for _, s := range out.Sends {
 		if s.After <= m.synced || c.leaky {
-			c.leave(m, s)
+			c.send(m, s)
 		} else {
 			m.waiting = append(m.waiting, s)
 		}
 	}
 }
 
-// leave puts a message on the network; a piece of a snapshot gets its data, and is
-// not sent if the file is gone.
-func (c *cluster) leave(m *member, s raft.Send) {
-	c.judge.left(m.id, s)
+// send puts a message on the network. A snapshot chunk gets its data, or is dropped if the file was deleted.
+func (c *cluster) send(m *member, s raft.Send) {
+	c.checker.checkSent(m.id, s)
 	if x, ok := s.Message.(*raft.InstallSnapshot); ok {
 		file, ok := m.files[x.Snapshot.Checksum]
 		if !ok {
@@ -159,7 +156,7 @@ func (c *cluster) leave(m *member, s raft.Send) {
 		full.Data = file[x.Offset : x.Offset+x.Length]
 		s.Message = &full
 	}
-	c.flight = append(c.flight, packet{m.id, s.To, s.Message})
+	c.inflight = append(c.inflight, packet{m.id, s.To, s.Message})
 }
 
 // persist moves the first n records of the cache to the disk, and lets the
@@ -168,65 +165,66 @@ func (c *cluster) persist(m *member, n int) {
 	for _, w := range m.cache[:n] {
 		m.records = append(m.records, w.Record)
 		m.synced = w.Number
-		c.judge.persisted(m, w.Record)
+		c.checker.recordPersisted(m, w.Record)
 	}
 	m.cache = slices.Delete(m.cache, 0, n)
 	waiting := m.waiting
 	m.waiting = nil
 	for _, s := range waiting {
 		if s.After <= m.synced {
-			c.leave(m, s)
+			c.send(m, s)
 		} else {
 			m.waiting = append(m.waiting, s)
 		}
 	}
 }
 
-// report tells a member what its disk holds.
-func (c *cluster) report(m *member) {
-	m.told = m.synced
+// reportWritten notifies a member of its durable writes.
+func (c *cluster) reportWritten(m *member) {
+	m.reported = m.synced
 	c.step(m, raft.Written{Number: m.synced})
 	if len(m.cache) == 0 {
-		m.tidy(m.node.Snapshots())
+		m.pruneSnapshots(m.node.Snapshots())
 	}
 }
 
-// sync writes everything, and says so; a snapshot that has come whole, too.
+// sync persists and reports all writes, and a completely received snapshot.
 func (c *cluster) sync(m *member) {
 	c.persist(m, len(m.cache))
-	c.report(m)
-	if m.whole() {
-		c.received(m, true)
+	c.reportWritten(m)
+	if m.snapshotComplete() {
+		c.reportSnapshot(m, true)
 	}
 }
 
-// received tells a member what became of the snapshot that has come.
-func (c *cluster) received(m *member, ok bool) {
+// reportSnapshot notifies a member whether the received snapshot is intact.
+func (c *cluster) reportSnapshot(m *member, ok bool) {
 	s := m.partial.snapshot
 	ok = ok && digest(m.partial.data) == s.Checksum
 	c.step(m, raft.SnapshotReceived{Snapshot: s, OK: ok})
-	m.partial = partial{}
+	m.partial = partialSnapshot{}
 }
 
-// take removes message i from those under way.
+// take removes message i from those in flight.
 func (c *cluster) take(i int) packet {
-	p := c.flight[i]
-	c.flight = slices.Delete(c.flight, i, i+1)
+	p := c.inflight[i]
+	c.inflight = slices.Delete(c.inflight, i, i+1)
 	return p
 }
 
-// deliver hands message i to its receiver. It is lost if the link is cut or
-// the receiver is down.
+// deliver passes message i to its receiver. It is lost if the link is partitioned or the receiver is down.
 func (c *cluster) deliver(i int) {
 	p := c.take(i)
-	if m := c.member(p.to); m.node != nil && !m.stalled && !c.severed(p.from, p.to) {
+	if m := c.member(p.to); m.node != nil && !m.stalled && !c.partitioned(p.from, p.to) {
 		c.step(m, raft.Receive{From: p.from, Message: p.message})
 	}
 }
 
-func (c *cluster) sever(a, b raft.ID)        { c.cut[[2]raft.ID{min(a, b), max(a, b)}] = true }
-func (c *cluster) severed(a, b raft.ID) bool { return c.cut[[2]raft.ID{min(a, b), max(a, b)}] }
-func (c *cluster) heal()                     { clear(c.cut) }
+func (c *cluster) partition(a, b raft.ID) { c.partitions[[2]raft.ID{min(a, b), max(a, b)}] = true }
+func (c *cluster) partitioned(a, b raft.ID) bool {
+	return c.partitions[[2]raft.ID{min(a, b), max(a, b)}]
+}
+func (c *cluster) heal() { clear(c.partitions) }
 
 // request returns a new request ID of a member.
 func (m *member) request() raft.RequestID {
@@ -249,13 +247,13 @@ func (c *cluster) read(m *member) raft.RequestID {
 // snapshot lets a member keep its state after applying index i in a file, and
 // compact its log.
 func (c *cluster) snapshot(m *member, i raft.Index) {
-	data := c.judge.stateAt(i)
+	data := c.checker.stateAt(i)
 	m.files[digest(data)] = data
 	c.step(m, raft.SnapshotTaken{Index: i, Size: uint64(len(data)), Checksum: digest(data)})
 }
 
 // settle syncs disks and delivers messages, oldest first, until nothing is
-// under way. It reports false if that never happens.
+// in flight. It reports false if that never happens.
 func (c *cluster) settle() bool {
 	for range 10_000 {
 		for _, m := range c.members {
@@ -263,10 +261,10 @@ func (c *cluster) settle() bool {
 				c.sync(m)
 			}
 		}
-		if len(c.flight) == 0 && c.idle() {
+		if len(c.inflight) == 0 && c.idle() {
 			return true
 		}
-		if len(c.flight) > 0 {
+		if len(c.inflight) > 0 {
 			c.deliver(0)
 		}
 	}
@@ -278,9 +276,8 @@ func (c *cluster) idle() bool {
 	return !slices.ContainsFunc(c.members, func(m *member) bool { return m.node != nil && m.busy() })
 }
 
-// pass moves a member's clock on; in a timed cluster all clocks, each by what
-// it shows when that one has moved so far.
-func (c *cluster) pass(m *member, d time.Duration) {
+// advanceClock advances a member's clock by d. In a timed cluster, all clocks advance, each at its own rate.
+func (c *cluster) advanceClock(m *member, d time.Duration) {
 	if !c.timed {
 		m.clock += d
 		return
@@ -291,8 +288,8 @@ func (c *cluster) pass(m *member, d time.Duration) {
 	}
 }
 
-// next moves all clocks to where the first member wakes, and wakes it.
-func (c *cluster) next() {
+// fireNextTimer moves all clocks to where the first member wakes, and wakes it.
+func (c *cluster) fireNextTimer() {
 	first, wait := c.members[0], raft.Never
 	for _, m := range c.members {
 		if m.node != nil && !m.stalled && m.nextWake-m.clock < wait {
@@ -303,7 +300,7 @@ func (c *cluster) next() {
 		return // nobody is up
 	}
 	if c.timed {
-		c.pass(first, max(0, wait))
+		c.advanceClock(first, max(0, wait))
 	} else {
 		for _, m := range c.members {
 			m.clock += max(0, wait)

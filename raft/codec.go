@@ -63,7 +63,8 @@ func DecodeMessage(b []byte, to ID) (Receive, error) {
 		return Receive{}, err
 	}
 	if receiver != to {
-		return Receive{}, fmt.Errorf("raft: member %d has received a message from %d to %d: check the addresses of the members", to, from, receiver)
+		return Receive{}, fmt.Errorf("raft: member %d has received a message from %d to %d: "+
+			"check the addresses of the members", to, from, receiver)
 	}
 	return Receive{From: from, Message: m}, nil
 }
@@ -80,7 +81,8 @@ func checkFrame(b []byte) error {
 		return fmt.Errorf("%w: the message is damaged: its checksum is wrong", ErrMalformed)
 	}
 	if b[0] != messageVersion {
-		return fmt.Errorf("%w: a message in version %d of the format, this program reads version %d", ErrMalformed, b[0], messageVersion)
+		return fmt.Errorf("%w: a message in version %d of the format, this program reads version %d",
+			ErrMalformed, b[0], messageVersion)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func TestMessageEncoding(t *testing.T) {
 	}
 }
 
-// A message that lost its end or in which one bit has flipped is never taken for another.
+// A truncated message, or one with a flipped bit, is always rejected.
 func TestDamagedMessageIsRefused(t *testing.T) {
 	refused := func(data []byte) {
 		t.Helper()
@@ -153,15 +153,14 @@ func TestDecodeMessageRefuses(t *testing.T) {
 	}
 }
 
-// Any message comes back as it was, unless no member would send it: one with an unknown kind of
-// entry or an invalid configuration is refused.
+// Every message survives a round trip, except that an unknown entry kind or an invalid configuration is rejected.
 func TestAnyMessageIsEncoded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := &fuzzBytes{data: rapid.SliceOfN(rapid.Byte(), 0, 100).Draw(t, "data"), absurd: true}
+		b := &fuzzBytes{data: rapid.SliceOfN(rapid.Byte(), 0, 100).Draw(t, "data"), anyTerm: true}
 		m := b.message()
 		in, err := raft.DecodeMessage(raft.AppendMessage(nil, 1, 2, m), 2)
 		switch {
-		case err != nil && isSound(m):
+		case err != nil && isWellFormed(m):
 			t.Fatalf("%+v: %v", m, err)
 		case err == nil && !reflect.DeepEqual(in, raft.Receive{From: 1, Message: m}):
 			t.Fatalf("%+v becomes %+v", m, in.Message)
@@ -169,7 +168,7 @@ func TestAnyMessageIsEncoded(t *testing.T) {
 	})
 }
 
-func isSound(m raft.Message) bool {
+func isWellFormed(m raft.Message) bool {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
 		for i := range m.Entries {

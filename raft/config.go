@@ -95,7 +95,8 @@ func PaperOptions() Options { return Options{} }
 // EtcdOptions returns the options that etcd uses in production.
 func EtcdOptions() Options {
 	return Options{
-		PreVote: true, CheckQuorum: true, Stickiness: true, FastBacktrack: true, Forward: true, NoOp: true, BlockingSync: true,
+		PreVote: true, CheckQuorum: true, Stickiness: true, FastBacktrack: true,
+		Forward: true, NoOp: true, BlockingSync: true,
 	}
 }
 

@@ -7,8 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestConfigurationEncodes: what is written is read again; anything else is an
-// error, never a configuration that can't be.
+// Configurations survive a round trip, and arbitrary input never decodes to an invalid one.
 func TestConfigurationEncodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := anyConfiguration(t)
@@ -20,22 +19,21 @@ func TestConfigurationEncodes(t *testing.T) {
 			t.Fatalf("%v is read as %v, %v", c, d, err)
 		}
 		if d, err := DecodeConfiguration(string(rapid.SliceOf(rapid.Byte()).Draw(t, "bytes"))); err == nil && d.Validate() != nil {
-			t.Fatalf("%v is read, but can't be", d)
+			t.Fatalf("%v was decoded, but is invalid", d)
 		}
 	})
 }
 
-// TestEveryChangeArrives: from any configuration to any other in one step or
-// two, each valid, and any two majorities before and after a step meet. No step
-// survives fewer failures than both ends.
-func TestEveryChangeArrives(t *testing.T) {
+// Any configuration can be reached from any other in one or two valid steps whose majorities overlap. No step
+// tolerates fewer failures than both ends.
+func TestEveryChangeReachesTarget(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := anyConfiguration(t), anyConfiguration(t)
 		step := firstChangeStep(from, to)
 		if err := step.Validate(); err != nil {
 			t.Fatalf("from %v to %v by %v: %v", from, to, step, err)
 		}
-		if survives(step) < min(survives(from), survives(to)) {
+		if faultTolerance(step) < min(faultTolerance(from), faultTolerance(to)) {
 			t.Fatalf("from %v to %v by %v, which survives fewer failures", from, to, step)
 		}
 		if !step.Joint() {
@@ -54,8 +52,7 @@ func TestEveryChangeArrives(t *testing.T) {
 	})
 }
 
-// TestPromote: all learners that were to become voters are, and those that they
-// replace are gone.
+// A promotion makes the promoted learners voters, and removes the voters that they replace.
 func TestPromote(t *testing.T) {
 	from := Configuration{Voters: []ID{1, 2, 3}, Learners: []ID{4, 5, 6}, Promoting: []ID{4, 6}, Removing: []ID{1, 3}}
 	want := Configuration{Voters: []ID{2, 4, 6}, Learners: []ID{5}}
@@ -64,8 +61,8 @@ func TestPromote(t *testing.T) {
 	}
 }
 
-// survives returns how many voters may fail, whichever they are.
-func survives(c Configuration) int {
+// faultTolerance returns how many voters may fail, whichever they are.
+func faultTolerance(c Configuration) int {
 	n := (len(c.Voters) - 1) / 2
 	if c.Joint() {
 		n = min(n, (len(c.Outgoing)-1)/2)

@@ -7,28 +7,28 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// who names a member.
-func who(id raft.ID) string {
+// memberName formats a member ID.
+func memberName(id raft.ID) string {
 	if id == 0 {
 		return "nobody"
 	}
 	return fmt.Sprintf("S%d", id)
 }
 
-// name of a request: member, incarnation, sequence.
-func name(id raft.RequestID) string {
-	return fmt.Sprintf("%s.%d.%d", who(id.Member), id.Incarnation, id.Sequence)
+// formatRequestID formats an ID as member.incarnation.sequence.
+func formatRequestID(id raft.RequestID) string {
+	return fmt.Sprintf("%s.%d.%d", memberName(id.Member), id.Incarnation, id.Sequence)
 }
 
-func status(s raft.State) string {
+func formatRole(s raft.State) string {
 	if s.Role == raft.Follower {
-		return fmt.Sprintf("follows %s in term %d", who(s.Leader), s.Term)
+		return fmt.Sprintf("follows %s in term %d", memberName(s.Leader), s.Term)
 	}
 	return fmt.Sprintf("is %v in term %d", s.Role, s.Term)
 }
 
 func (p packet) String() string {
-	return fmt.Sprintf("%s>%s %s", who(p.from), who(p.to), describe(p.message))
+	return fmt.Sprintf("%s>%s %s", memberName(p.from), memberName(p.to), describe(p.message))
 }
 
 // kindOf is the name of a message's type.
@@ -45,46 +45,46 @@ func describe(m raft.Message) string {
 	case *raft.RequestPreVote:
 		return text + fmt.Sprintf("last %v", m.Last)
 	case *raft.RequestVoteReply:
-		return text + granted(m.Granted)
+		return text + formatGranted(m.Granted)
 	case *raft.RequestPreVoteReply:
-		return text + granted(m.Granted)
+		return text + formatGranted(m.Granted)
 	case *raft.AppendEntries:
-		return text + fmt.Sprintf("prev %v, %s, commit %d%s", m.Prev, describeEntries(m.Entries), m.Commit, round(m.Round))
+		return text + fmt.Sprintf("prev %v, %s, commit %d%s", m.Prev, describeEntries(m.Entries), m.Commit, formatRound(m.Round))
 	case *raft.AppendEntriesReply:
-		return text + outcome(m) + echo(m.ReplyHeader)
+		return text + formatAppendReply(m) + formatReplyHeader(m.ReplyHeader)
 	case *raft.InstallSnapshot:
-		return text + fmt.Sprintf("%s, bytes %d to %d%s", describeSnapshot(m.Snapshot), m.Offset, m.Offset+m.Length, round(m.Round))
+		return text + fmt.Sprintf("%s, bytes %d to %d%s", describeSnapshot(m.Snapshot), m.Offset, m.Offset+m.Length, formatRound(m.Round))
 	case *raft.InstallSnapshotReply:
-		return text + piece(m) + echo(m.ReplyHeader)
+		return text + formatSnapshotReply(m) + formatReplyHeader(m.ReplyHeader)
 	case *raft.TimeoutNow:
 		return strings.TrimSuffix(text, ", ")
 	case *raft.ForwardProposal:
-		return text + fmt.Sprintf("%s %s", name(m.Request), m.Data)
+		return text + fmt.Sprintf("%s %s", formatRequestID(m.Request), m.Data)
 	case *raft.ReadIndex:
-		return text + name(m.Request)
+		return text + formatRequestID(m.Request)
 	case *raft.ReadIndexReply:
-		return text + fmt.Sprintf("%s at %d", name(m.Request), m.Index)
+		return text + fmt.Sprintf("%s at %d", formatRequestID(m.Request), m.Index)
 	}
 	panic("unknown message")
 }
 
-func granted(yes bool) string {
+func formatGranted(yes bool) string {
 	if yes {
 		return "granted"
 	}
 	return "refused"
 }
 
-// echo tells what is not the same in every answer.
-func echo(e raft.ReplyHeader) string {
-	text := round(e.Round)
+// formatReplyHeader formats the round and the loss flag, if they are set.
+func formatReplyHeader(e raft.ReplyHeader) string {
+	text := formatRound(e.Round)
 	if e.Lost {
-		text += fmt.Sprintf(", life %d has lost entries", e.Incarnation)
+		text += fmt.Sprintf(", incarnation %d has lost entries", e.Incarnation)
 	}
 	return text
 }
 
-func piece(m *raft.InstallSnapshotReply) string {
+func formatSnapshotReply(m *raft.InstallSnapshotReply) string {
 	if m.Match > 0 {
 		return fmt.Sprintf("match %d", m.Match)
 	}
@@ -95,19 +95,19 @@ func describeSnapshot(s raft.Snapshot) string {
 	return fmt.Sprintf("snapshot to %v of %d bytes", s.Last, s.Size)
 }
 
-func round(n uint64) string {
+func formatRound(n uint64) string {
 	if n == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", round %d", n)
 }
 
-func outcome(m *raft.AppendEntriesReply) string {
+func formatAppendReply(m *raft.AppendEntriesReply) string {
 	switch {
 	case m.Success:
 		return fmt.Sprintf("match %d", m.Match)
 	case m.Conflict == raft.Position{}:
-		return fmt.Sprintf("prev %d is of the past", m.Prev)
+		return fmt.Sprintf("prev %d is from a stale term", m.Prev)
 	case m.Conflict.Term == 0:
 		return fmt.Sprintf("prev %d is missing, log ends before %d", m.Prev, m.Conflict.Index)
 	}
@@ -117,7 +117,7 @@ func outcome(m *raft.AppendEntriesReply) string {
 func describeRecord(r raft.Record) string {
 	switch r := r.(type) {
 	case raft.TermVote:
-		return fmt.Sprintf("term %d, vote %s", r.Term, who(r.Vote))
+		return fmt.Sprintf("term %d, vote %s", r.Term, memberName(r.Vote))
 	case *raft.Append:
 		return "append " + describeEntries(r.Entries)
 	case raft.Truncate:
@@ -128,7 +128,7 @@ func describeRecord(r raft.Record) string {
 		}
 		return fmt.Sprintf("lost up to %v", r.Last)
 	case raft.Base:
-		text := fmt.Sprintf("base: term %d, vote %s, %s, %v", r.Term, who(r.Vote), describeSnapshot(r.Snapshot), r.Snapshot.Members)
+		text := fmt.Sprintf("base: term %d, vote %s, %s, %v", r.Term, memberName(r.Vote), describeSnapshot(r.Snapshot), r.Snapshot.Members)
 		if r.Lost != (raft.Position{}) {
 			text += fmt.Sprintf(", lost up to %v", r.Lost)
 		}

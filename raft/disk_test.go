@@ -8,21 +8,20 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// disk is what a member keeps: records, oldest first, and files of snapshots.
+// disk holds a member's records, oldest first, and its snapshot files.
 type disk struct {
-	// records are those that a crash leaves, cache those that it may take.
+	// records are durable. cache holds the writes that a crash may lose.
 	records []raft.Record
 	cache   []raft.Write
-	// synced is the newest write of this incarnation on disk, told the newest that the
-	// member was told of.
-	synced, told uint64
+	// synced is this incarnation's newest durable write, and reported the newest one reported to the member.
+	synced, reported uint64
 	// files hold snapshots, by checksum.
 	files map[uint64]string
-	// partial is a snapshot that is coming.
-	partial partial
+	// partial is the snapshot that is being received.
+	partial partialSnapshot
 }
 
-type partial struct {
+type partialSnapshot struct {
 	snapshot raft.Snapshot
 	data     string
 }
@@ -47,25 +46,25 @@ func (d *disk) recover() (raft.Base, []raft.Record) {
 	}
 }
 
-// forget drops what was not synced.
-func (d *disk) forget() {
-	d.cache, d.partial = nil, partial{}
-	d.synced, d.told = 0, 0
+// dropUnsynced drops what was not synced.
+func (d *disk) dropUnsynced() {
+	d.cache, d.partial = nil, partialSnapshot{}
+	d.synced, d.reported = 0, 0
 }
 
 // busy reports whether there is something to sync or to report.
-func (d *disk) busy() bool { return len(d.cache) > 0 || d.told < d.synced || d.whole() }
+func (d *disk) busy() bool { return len(d.cache) > 0 || d.reported < d.synced || d.snapshotComplete() }
 
-// keep adds a piece to the snapshot that is coming.
-func (d *disk) keep(c raft.Chunk) {
+// addChunk appends a chunk to the partial snapshot.
+func (d *disk) addChunk(c raft.Chunk) {
 	if c.Offset == 0 {
-		d.partial = partial{snapshot: c.Snapshot}
+		d.partial = partialSnapshot{snapshot: c.Snapshot}
 	}
 	d.partial.data += c.Data
 }
 
-// whole reports whether all of a snapshot has come.
-func (d *disk) whole() bool {
+// snapshotComplete reports whether all chunks of a snapshot have arrived.
+func (d *disk) snapshotComplete() bool {
 	s := d.partial.snapshot
 	return s.Last.Index > 0 && uint64(len(d.partial.data)) == s.Size
 }
@@ -73,8 +72,8 @@ func (d *disk) whole() bool {
 // install keeps the file of a snapshot that is now in force.
 func (d *disk) install(s raft.Snapshot) { d.files[s.Checksum] = d.partial.data }
 
-// tidy removes all files but those of some snapshots.
-func (d *disk) tidy(needed []raft.Snapshot) {
+// pruneSnapshots removes all files but those of some snapshots.
+func (d *disk) pruneSnapshots(needed []raft.Snapshot) {
 	maps.DeleteFunc(d.files, func(checksum uint64, _ string) bool {
 		return !slices.ContainsFunc(needed, func(s raft.Snapshot) bool { return s.Checksum == checksum })
 	})
@@ -82,11 +81,11 @@ func (d *disk) tidy(needed []raft.Snapshot) {
 
 // rebase replaces all records by one Base.
 func (d *disk) rebase() {
-	d.records = []raft.Record{compacted(d.recover())}
+	d.records = []raft.Record{mergeRecords(d.recover())}
 }
 
-// compacted is one Base for a Base and its tail.
-func compacted(base raft.Base, tail []raft.Record) raft.Base {
+// mergeRecords folds a Base and its tail into a single Base.
+func mergeRecords(base raft.Base, tail []raft.Record) raft.Base {
 	base.Entries = slices.Clone(base.Entries)
 	for _, r := range tail {
 		switch r := r.(type) {
@@ -103,35 +102,34 @@ func compacted(base raft.Base, tail []raft.Record) raft.Base {
 	return base
 }
 
-// lose takes the last n records behind the Base, of those that were synced. The
-// disk proves it: records behind them show term and vote, and how far the log
-// went. It reports whether entries are gone.
+// lose removes the last n synced records after the Base. As after a provable loss, the term, the vote and the former
+// end of the log stay known. It reports whether entries were lost.
 func (d *disk) lose(n int) bool {
 	base, tail := d.recover()
-	was := compacted(base, tail)
+	was := mergeRecords(base, tail)
 	n = min(n, len(tail))
 	tail = tail[:len(tail)-n]
-	now := compacted(base, tail)
+	now := mergeRecords(base, tail)
 	d.records = append([]raft.Record{base}, tail...)
 	if was.TermVote != now.TermVote {
 		d.records = append(d.records, was.TermVote)
 	}
-	if end(was) == end(now) && was.Lost == now.Lost {
+	if lastPosition(was) == lastPosition(now) && was.Lost == now.Lost {
 		return false
 	}
-	d.records = append(d.records, raft.Loss{Last: later(end(was), was.Lost)})
+	d.records = append(d.records, raft.Loss{Last: laterPosition(lastPosition(was), was.Lost)})
 	return true
 }
 
-// end is where a log ends.
-func end(b raft.Base) raft.Position {
+// lastPosition returns the end of the log in a Base.
+func lastPosition(b raft.Base) raft.Position {
 	if n := len(b.Entries); n > 0 {
 		return b.Entries[n-1].Position()
 	}
 	return b.Snapshot.Last
 }
 
-func later(a, b raft.Position) raft.Position {
+func laterPosition(a, b raft.Position) raft.Position {
 	if raft.UpToDate(a, b) {
 		return a
 	}

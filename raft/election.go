@@ -132,7 +132,8 @@ func (n *Node) grantVote(candidate ID) {
 // handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis
 // §9.6).
 func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
-	if m.Term > n.term && !n.ignoresCandidates() && n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.lastForVoting()) {
+	if m.Term > n.term && !n.ignoresCandidates() &&
+		n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.lastForVoting()) {
 		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true}, 0)
 		return
 	}

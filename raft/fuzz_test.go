@@ -7,9 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// FuzzStep gives a member inputs made from bytes: messages from anybody, with
-// any terms and indexes, forged ones included. It must never panic, and it must
-// go on telling when to wake it. (Forged messages may break invariants.)
+// FuzzStep feeds a member arbitrary inputs, including forged messages, which may violate invariants. It must never
+// panic, and Output.Wake must never be in the past.
 func FuzzStep(f *testing.F) {
 	f.Add([]byte{0x01, 4, 2, 1, 1, 1, 8, 1, 1, 0, 0, 1, 1, 1, 0})
 	f.Fuzz(func(t *testing.T, data []byte) { stepThrough(t, data) })
@@ -38,7 +37,7 @@ func stepThrough(t *testing.T, data []byte) {
 		t.Fatal(err)
 	}
 	b.own = raft.RequestID{Member: config.ID, Incarnation: n.State().Incarnation}
-	b.absurd = b.flag()
+	b.anyTerm = b.flag()
 	now := time.Duration(0)
 	for len(b.data) > 0 {
 		b.current = n.Term()
@@ -50,14 +49,14 @@ func stepThrough(t *testing.T, data []byte) {
 		if len(out.Chunks) > 0 {
 			b.arriving = out.Chunks[len(out.Chunks)-1].Snapshot
 		}
-		texts(out)
+		formatOutput(out)
 	}
 	if n.Hash() != n.Clone().Hash() {
 		t.Fatal("a clone has another hash")
 	}
 }
 
-// FuzzRestore starts a member from any records. It takes them or says no.
+// FuzzRestore restores a member from arbitrary records. The result is an error or a valid member.
 func FuzzRestore(f *testing.F) {
 	f.Add([]byte{0, 1, 1, 1, 2, 1, 1, 0, 0, 2, 0, 0})
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -81,15 +80,15 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// fuzzBytes makes inputs from bytes; what is missing is 0.
+// fuzzBytes generates inputs from bytes. When they run out, it reads zeros.
 type fuzzBytes struct {
 	data []byte
-	// current is the member's term: most terms are near it, all unless absurd.
+	// current is the member's term. Generated terms are close to it, unless anyTerm is set.
 	current raft.Term
-	absurd  bool
+	anyTerm bool
 	// own identifies the member and its incarnation in its proposals.
 	own raft.RequestID
-	// arriving is the snapshot of which a piece came last.
+	// arriving is the snapshot of the most recent chunk.
 	arriving raft.Snapshot
 }
 
@@ -102,7 +101,7 @@ func (b *fuzzBytes) next() byte {
 	return x
 }
 
-// number is mostly small, and sometimes as large as numbers get.
+// number generates an integer that is usually small, and sometimes huge.
 func (b *fuzzBytes) number() uint64 {
 	switch x := b.next(); {
 	case x < 0xf0:
@@ -114,10 +113,10 @@ func (b *fuzzBytes) number() uint64 {
 	}
 }
 
-// term is mostly the member's, now and then one less or one more.
+// term generates the member's term, or sometimes an adjacent one.
 func (b *fuzzBytes) term() raft.Term {
 	switch x := b.next(); {
-	case x == 0xff && b.absurd:
+	case x == 0xff && b.anyTerm:
 		return raft.Term(b.number())
 	case x > 0xf8:
 		return b.current + 1
@@ -127,7 +126,7 @@ func (b *fuzzBytes) term() raft.Term {
 	return b.current
 }
 
-// id is mostly a member's.
+// id generates an ID, usually that of a member.
 func (b *fuzzBytes) id() raft.ID {
 	if x := b.next(); x < 0xf0 {
 		return raft.ID(1 + x%3)
@@ -137,7 +136,8 @@ func (b *fuzzBytes) id() raft.ID {
 
 func (b *fuzzBytes) flag() bool        { return b.next()%2 == 1 }
 func (b *fuzzBytes) index() raft.Index { return raft.Index(b.number()) }
-func (b *fuzzBytes) at() raft.Position { return raft.Position{Term: b.term(), Index: b.index()} }
+func (b *fuzzBytes) position() raft.Position { return raft.Position{Term: b.term(), Index: b.index()} }
+
 func (b *fuzzBytes) request() (r raft.RequestID) {
 	return raft.RequestID{Member: b.id(), Incarnation: raft.Incarnation(b.number()), Sequence: b.number()}
 }
@@ -147,7 +147,7 @@ func (b *fuzzBytes) termVote() raft.TermVote {
 	return raft.TermVote{Term: b.current, Vote: b.id()}
 }
 
-// config has any options and tight bounds.
+// config generates a Config with random options and small limits.
 func (b *fuzzBytes) config() raft.Config {
 	options := anyOptions(int(b.next()))
 	if b.flag() {
@@ -162,7 +162,7 @@ func (b *fuzzBytes) config() raft.Config {
 	return config
 }
 
-// configuration is often one that can be.
+// configuration generates a configuration that is often valid.
 func (b *fuzzBytes) configuration() (c raft.Configuration) {
 	for _, list := range []*[]raft.ID{&c.Voters, &c.Outgoing, &c.Learners, &c.Promoting, &c.Demoting, &c.Removing} {
 		bits := b.next()
@@ -179,18 +179,18 @@ func (b *fuzzBytes) configuration() (c raft.Configuration) {
 }
 
 func (b *fuzzBytes) snapshot() raft.Snapshot {
-	s := raft.Snapshot{Last: b.at(), Members: b.configuration(), Size: uint64(b.next() % 4), Checksum: uint64(b.next() % 2)}
+	s := raft.Snapshot{Last: b.position(), Members: b.configuration(), Size: uint64(b.next() % 4), Checksum: uint64(b.next() % 2)}
 	if b.flag() {
 		s.Members = raft.Configuration{Voters: []raft.ID{1, 2, 3}}
 	}
 	return s
 }
 
-func (b *fuzzBytes) echo() raft.ReplyHeader {
+func (b *fuzzBytes) replyHeader() raft.ReplyHeader {
 	return raft.ReplyHeader{Round: b.number(), Sent: time.Duration(b.number()), Incarnation: raft.Incarnation(b.number()), Lost: b.flag()}
 }
 
-// entries are often such as may follow on p, in term or earlier.
+// entries generates entries that often form a valid continuation of p.
 func (b *fuzzBytes) entries(p raft.Position, term raft.Term) (list []raft.Entry) {
 	for i := range raft.Index(b.next() % 8) {
 		e := raft.Entry{Index: p.Index + 1 + i, Term: term, Kind: raft.EntryKind(b.next() % 4)}
@@ -210,11 +210,11 @@ func (b *fuzzBytes) record() raft.Record {
 	case 0:
 		return b.termVote()
 	case 1:
-		return &raft.Append{Entries: b.entries(b.at(), b.term())}
+		return &raft.Append{Entries: b.entries(b.position(), b.term())}
 	case 2:
-		return raft.Truncate{Last: b.at()}
+		return raft.Truncate{Last: b.position()}
 	case 3:
-		return raft.Loss{Last: b.at()}
+		return raft.Loss{Last: b.position()}
 	default:
 		return raft.Base{TermVote: b.termVote()}
 	}
@@ -249,26 +249,26 @@ func (b *fuzzBytes) input() raft.Input {
 func (b *fuzzBytes) message() raft.Message {
 	switch kind, term := b.next()%12, b.term(); kind {
 	case 0:
-		return &raft.RequestVote{Term: term, Last: b.at(), Transfer: b.flag()}
+		return &raft.RequestVote{Term: term, Last: b.position(), Transfer: b.flag()}
 	case 1:
 		return &raft.RequestVoteReply{Term: term, Granted: b.flag()}
 	case 2:
-		return &raft.RequestPreVote{Term: term, Last: b.at()}
+		return &raft.RequestPreVote{Term: term, Last: b.position()}
 	case 3:
 		return &raft.RequestPreVoteReply{Term: term, Granted: b.flag()}
 	case 4:
-		m := &raft.AppendEntries{Term: term, Prev: b.at(), Commit: b.index(), Round: b.number(), Sent: time.Duration(b.number())}
+		m := &raft.AppendEntries{Term: term, Prev: b.position(), Commit: b.index(), Round: b.number(), Sent: time.Duration(b.number())}
 		m.Entries = b.entries(m.Prev, term)
 		return m
 	case 5:
 		return &raft.AppendEntriesReply{
-			Term: term, Success: b.flag(), Prev: b.index(), Match: b.index(), Conflict: b.at(), ReplyHeader: b.echo(),
+			Term: term, Success: b.flag(), Prev: b.index(), Match: b.index(), Conflict: b.position(), ReplyHeader: b.replyHeader(),
 		}
 	case 6:
-		return b.piece(term)
+		return b.chunk(term)
 	case 7:
 		return &raft.InstallSnapshotReply{
-			Term: term, Checksum: uint64(b.next() % 2), Offset: b.number(), Match: b.index(), ReplyHeader: b.echo(),
+			Term: term, Checksum: uint64(b.next() % 2), Offset: b.number(), Match: b.index(), ReplyHeader: b.replyHeader(),
 		}
 	case 8:
 		return &raft.TimeoutNow{Term: term}
@@ -281,8 +281,8 @@ func (b *fuzzBytes) message() raft.Message {
 	}
 }
 
-// piece is often one that goes on where the last one ended.
-func (b *fuzzBytes) piece(term raft.Term) raft.Message {
+// chunk generates an InstallSnapshot that often continues the current transfer.
+func (b *fuzzBytes) chunk(term raft.Term) raft.Message {
 	m := &raft.InstallSnapshot{Term: term, Snapshot: b.snapshot(), Offset: uint64(b.next() % 4), Length: b.number()}
 	if b.flag() {
 		m.Snapshot = b.arriving

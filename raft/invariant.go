@@ -58,7 +58,8 @@ func (n *Node) checkInvariants() *Violation {
 	case n.term < before.term:
 		return newViolation(1, "MonotonicTerm", "term %d after %d", n.term, before.term)
 	case n.delivered > n.commit || n.commit > last.Index || n.commit < before.commit:
-		return newViolation(2, "CommitInLog", "delivered %d, commit %d after %d, last %d", n.delivered, n.commit, before.commit, last.Index)
+		return newViolation(2, "CommitInLog", "delivered %d, commit %d after %d, last %d",
+			n.delivered, n.commit, before.commit, last.Index)
 	case n.term == before.term && before.vote != 0 && n.vote != before.vote:
 		return newViolation(3, "OneVote", "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
 	case n.log.durable > last.Index:
@@ -66,13 +67,17 @@ func (n *Node) checkInvariants() *Violation {
 	case n.role == Leader && before.role == Leader && n.term == before.term && !n.hasOrCompacted(before.last):
 		return newViolation(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
 	case n.role >= Candidate && n.vote != n.config.ID || last.Term > n.term:
-		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v", n.role, n.term, n.vote, last)
+		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v",
+			n.role, n.term, n.vote, last)
 	case n.committedConflict != 0:
-		return newViolation(8, "CommittedIsKept", "asked to replace entry %d, though %d is committed", n.committedConflict, n.commit)
+		return newViolation(8, "CommittedIsKept", "asked to replace entry %d, though %d is committed",
+			n.committedConflict, n.commit)
 	case n.log.base.Index > n.snapshot.Last.Index || n.snapshot.Last.Index > n.delivered:
-		return newViolation(11, "CompactedIsApplied", "base %d, snapshot %d, delivered %d", n.log.base.Index, n.snapshot.Last.Index, n.delivered)
+		return newViolation(11, "CompactedIsApplied", "base %d, snapshot %d, delivered %d",
+			n.log.base.Index, n.snapshot.Last.Index, n.delivered)
 	case n.incoming.offset > n.incoming.snapshot.Size:
-		return newViolation(12, "PieceInSnapshot", "received %d of %d bytes", n.incoming.offset, n.incoming.snapshot.Size)
+		return newViolation(12, "PieceInSnapshot", "received %d of %d bytes",
+			n.incoming.offset, n.incoming.snapshot.Size)
 	case n.role > PreCandidate && n.hasLostEntries():
 		return newViolation(14, "LostNeverLeads", "%v, but its log up to %v was lost", n.role, n.lost)
 	}
@@ -102,15 +107,19 @@ func (n *Node) checkFollowers() *Violation {
 		p := &n.lead.progress[i]
 		switch {
 		case p.match >= p.next || p.match > last:
-			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d", p.id, p.match, p.next, last)
+			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d",
+				p.id, p.match, p.next, last)
 		case p.offset > p.pendingSnapshot.Size:
-			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d", p.offset, p.pendingSnapshot.Size, p.id)
+			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d",
+				p.offset, p.pendingSnapshot.Size, p.id)
 		case p.inflightBytes < 0 || len(p.inflight) == 0 && p.inflightBytes != 0:
-			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d", p.inflightBytes, len(p.inflight), p.id)
+			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d",
+				p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
 	if n.lead.uncommitted < 0 || n.lead.uncommitted > 0 && n.commit == last {
-		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d", n.lead.uncommitted, n.commit, last)
+		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d",
+			n.lead.uncommitted, n.commit, last)
 	}
 	return nil
 }
@@ -123,7 +132,8 @@ func (n *Node) checkSends() *Violation {
 	for i := range n.out.Sends {
 		s := &n.out.Sends[i]
 		if s.After < n.termWrite && s.Message.MessageTerm() >= n.term && !isPreVoteForNextTerm(s.Message) {
-			return newViolation(9, "PromisesWait", "%T waits for write %d, its term for %d", s.Message, s.After, n.termWrite)
+			return newViolation(9, "PromisesWait", "%T waits for write %d, its term for %d",
+				s.Message, s.After, n.termWrite)
 		}
 	}
 	return nil

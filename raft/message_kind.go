@@ -29,7 +29,8 @@ const NumMessageKinds = int(KindTimeoutNow) + 1
 
 func (k MessageKind) String() string {
 	return [...]string{
-		"RequestVote", "RequestVoteReply", "RequestPreVote", "RequestPreVoteReply", "AppendEntries",
+		"RequestVote", "RequestVoteReply", "RequestPreVote", "RequestPreVoteReply",
+		"AppendEntries",
 		"AppendEntriesReply",
 		"ForwardProposal", "ReadIndex", "ReadIndexReply", "InstallSnapshot", "InstallSnapshotReply", "TimeoutNow",
 	}[k]

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// deeds are what a chaos does, each with its weight.
+// operations lists the steps of a chaos test, with their weights.
 var operations = []struct {
 	name   string
 	weight int
@@ -27,17 +27,17 @@ var operations = []struct {
 	{"transfer", 1, (*chaos).transferAny},
 	{"snapshot", 2, (*chaos).snapshotAny},
 	{"receive", 4, (*chaos).receiveAny},
-	{"double", 2, (*chaos).doubleAny},
+	{"double", 2, (*chaos).duplicateAny},
 	{"drop", 3, (*chaos).dropAny},
 	{"crash", 1, (*chaos).crashAny},
 	{"restart", 3, (*chaos).restartAny},
 	{"stall", 1, (*chaos).stallAny},
-	{"cut", 1, (*chaos).cutAny},
+	{"partition", 1, (*chaos).partitionAny},
 	{"heal", 3, func(c *chaos) { c.heal() }},
 }
 
-// order lists each deed as often as it weighs.
-var order = func() (list []int) {
+// weightedOperations repeats the index of each operation according to its weight.
+var weightedOperations = func() (list []int) {
 	for i, d := range operations {
 		for range d.weight {
 			list = append(list, i)
@@ -46,8 +46,8 @@ var order = func() (list []int) {
 	return list
 }()
 
-// up chooses a running member, nil if the one chosen is down or stalled.
-func (c *chaos) up() *member {
+// randomRunningMember chooses a running member, nil if the one chosen is down or stalled.
+func (c *chaos) randomRunningMember() *member {
 	m := c.members[c.choose("member", len(c.members))]
 	if m.node == nil || m.stalled {
 		return nil
@@ -55,56 +55,56 @@ func (c *chaos) up() *member {
 	return m
 }
 
-// leaderOrAny is mostly a leader, else any running member, or nil.
+// leaderOrAny usually returns the leader, and otherwise a random running member or nil.
 func (c *chaos) leaderOrAny() *member {
 	if l := c.leader(); l != nil && !l.stalled && c.choose("leader", 4) > 0 {
 		return l
 	}
-	return c.up()
+	return c.randomRunningMember()
 }
 
-// travels are how long messages take, in milliseconds.
-var travels = [...]time.Duration{0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 2, 2, 5, 10}
+// latencies are the possible message delays in milliseconds.
+var latencies = [...]time.Duration{0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 2, 2, 5, 10}
 
 // deliverAny delivers a message: mostly one of the oldest. If there is none,
 // disks are synced, or time passes.
 func (c *chaos) deliverAny() {
-	if len(c.flight) == 0 {
-		c.moveOn()
+	if len(c.inflight) == 0 {
+		c.syncOrAdvanceTime()
 		return
 	}
-	i := c.choose("message", len(c.flight))
+	i := c.choose("message", len(c.inflight))
 	if c.choose("early", 4) > 0 {
 		i /= 4
 	}
-	travel := travels[c.choose("travel", len(travels))]
+	latency := latencies[c.choose("travel", len(latencies))]
 	if c.choose("late", 32) == 0 {
-		travel = 120 // outlasts some election timeouts
+		latency = 120 // outlasts some election timeouts
 	}
-	c.pass(c.member(c.flight[i].to), travel*time.Millisecond)
+	c.advanceClock(c.member(c.inflight[i].to), latency*time.Millisecond)
 	c.deliver(i)
 }
 
-func (c *chaos) moveOn() {
+func (c *chaos) syncOrAdvanceTime() {
 	for _, m := range c.members {
 		if m.node != nil && m.busy() {
 			c.sync(m)
 			return
 		}
 	}
-	c.next()
+	c.fireNextTimer()
 }
 
 func (c *chaos) persistSome() {
-	if m := c.up(); m != nil && len(m.cache) > 0 {
+	if m := c.randomRunningMember(); m != nil && len(m.cache) > 0 {
 		c.persist(m, 1+c.choose("records", len(m.cache)))
 	}
 }
 
 func (c *chaos) reportAny() {
 	for _, m := range c.members {
-		if m.node != nil && m.told < m.synced {
-			c.report(m)
+		if m.node != nil && m.reported < m.synced {
+			c.reportWritten(m)
 			return
 		}
 	}
@@ -117,26 +117,26 @@ func (c *chaos) wakeLeader() {
 	}
 }
 
-// wakeAny moves on to the next appointment of a member.
-func (c *chaos) wakeAny() { c.wakeOne(c.up()) }
+// wakeAny advances a random member to its next timer.
+func (c *chaos) wakeAny() { c.wakeOne(c.randomRunningMember()) }
 
 func (c *chaos) wakeOne(m *member) {
 	if m != nil {
-		c.pass(m, max(0, m.nextWake-m.clock))
+		c.advanceClock(m, max(0, m.nextWake-m.clock))
 		c.step(m, raft.Wake{})
 	}
 }
 
 // timeOutAny moves one member's clock past any timeout.
 func (c *chaos) timeOutAny() {
-	if m := c.up(); m != nil {
-		c.pass(m, 200*time.Millisecond)
+	if m := c.randomRunningMember(); m != nil {
+		c.advanceClock(m, 200*time.Millisecond)
 		c.step(m, raft.Wake{})
 	}
 }
 
 func (c *chaos) proposeAny() {
-	if m := c.up(); m != nil {
+	if m := c.randomRunningMember(); m != nil {
 		c.proposed++
 		c.propose(m, fmt.Sprint(c.proposed))
 	}
@@ -153,7 +153,7 @@ func (c *chaos) proposeSome() {
 	}
 }
 
-// readAny asks a member to read; one that was stalled goes on with that.
+// readAny starts a read on a random member, and resumes it if it was stalled.
 func (c *chaos) readAny() {
 	if m := c.members[c.choose("member", len(c.members))]; m.node != nil {
 		m.stalled = false
@@ -161,8 +161,7 @@ func (c *chaos) readAny() {
 	}
 }
 
-// changeAny asks for another configuration: one that differs a little from what
-// a member sees, or any.
+// changeAny requests a small or a completely random membership change.
 func (c *chaos) changeAny() {
 	m := c.leaderOrAny()
 	if m == nil {
@@ -172,10 +171,10 @@ func (c *chaos) changeAny() {
 	if c.choose("any change", 3) == 0 {
 		target = raft.Configuration{}
 		for _, id := range firstIDs(len(c.members)) {
-			c.place(&target, id)
+			c.assignRole(&target, id)
 		}
 	} else {
-		c.place(&target, raft.ID(1+c.choose("member", len(c.members))))
+		c.assignRole(&target, raft.ID(1+c.choose("member", len(c.members))))
 	}
 	c.replaceAny(&target)
 	c.step(m, raft.Change{Request: m.request(), Target: target})
@@ -200,8 +199,8 @@ func (c *chaos) replaceAny(target *raft.Configuration) {
 	}
 }
 
-// place chooses what becomes of a member in a configuration.
-func (c *chaos) place(target *raft.Configuration, id raft.ID) {
+// assignRole gives a member a random role in a configuration, or removes it.
+func (c *chaos) assignRole(target *raft.Configuration, id raft.ID) {
 	is := func(x raft.ID) bool { return x == id }
 	for _, list := range []*[]raft.ID{&target.Voters, &target.Learners, &target.Promoting} {
 		*list = slices.DeleteFunc(*list, is)
@@ -227,13 +226,13 @@ func (c *chaos) transferAny() {
 	}
 }
 
-// snapshotAny lets a member keep its state, as it is or as it was lately.
+// snapshotAny takes a snapshot of a member's current or recent state.
 func (c *chaos) snapshotAny() {
 	m := c.leaderOrAny()
 	if m == nil {
 		return
 	}
-	if i := c.judge.applied[m.id] - c.choose("behind", 3); i > 0 {
+	if i := c.checker.applied[m.id] - c.choose("behind", 3); i > 0 {
 		c.snapshot(m, raft.Index(i))
 	}
 }
@@ -241,22 +240,22 @@ func (c *chaos) snapshotAny() {
 // receiveAny ends the transfer of a snapshot, now and then with a damaged file.
 func (c *chaos) receiveAny() {
 	for _, m := range c.members {
-		if m.node != nil && m.whole() {
-			c.received(m, c.choose("damaged", 4) > 0)
+		if m.node != nil && m.snapshotComplete() {
+			c.reportSnapshot(m, c.choose("damaged", 4) > 0)
 			return
 		}
 	}
 }
 
-func (c *chaos) doubleAny() {
-	if len(c.flight) > 0 {
-		c.flight = append(c.flight, c.flight[c.choose("message", len(c.flight))])
+func (c *chaos) duplicateAny() {
+	if len(c.inflight) > 0 {
+		c.inflight = append(c.inflight, c.inflight[c.choose("message", len(c.inflight))])
 	}
 }
 
 func (c *chaos) dropAny() {
-	if len(c.flight) > 0 {
-		c.take(c.choose("message", len(c.flight)))
+	if len(c.inflight) > 0 {
+		c.take(c.choose("message", len(c.inflight)))
 	}
 }
 
@@ -269,7 +268,7 @@ func (c *chaos) stallAny() {
 
 // crashAny crashes a member; some records of the cache may survive.
 func (c *chaos) crashAny() {
-	if m := c.up(); m != nil {
+	if m := c.randomRunningMember(); m != nil {
 		c.crash(m, c.choose("kept", len(m.cache)+1))
 	}
 }
@@ -285,30 +284,30 @@ func (c *chaos) restartAny() {
 	case 0, 1:
 		m.rebase()
 	case 2:
-		if c.allRemember() && m.lose(1+c.choose("records", 6)) {
-			c.judge.lose(m)
+		if c.noEntriesLost() && m.lose(1+c.choose("records", 6)) {
+			c.checker.recordLoss(m)
 		}
 	}
 	c.mustStart(m)
 }
 
-// allRemember reports whether no member lacks what it lost.
-func (c *chaos) allRemember() bool {
+// noEntriesLost reports whether all members have recovered their lost entries.
+func (c *chaos) noEntriesLost() bool {
 	return !slices.ContainsFunc(c.members, func(m *member) bool {
 		base, tail := m.recover()
-		return compacted(base, tail).Lost != raft.Position{}
+		return mergeRecords(base, tail).Lost != raft.Position{}
 	})
 }
 
-// cutAny cuts a link, or a member off from all others.
-func (c *chaos) cutAny() {
+// partitionAny partitions two members, or isolates one.
+func (c *chaos) partitionAny() {
 	a := c.members[c.choose("member", len(c.members))]
 	if c.choose("whole", 2) == 0 {
 		b := c.members[c.choose("member", len(c.members))]
-		c.sever(a.id, b.id)
+		c.partition(a.id, b.id)
 		return
 	}
 	for _, b := range c.members {
-		c.sever(a.id, b.id)
+		c.partition(a.id, b.id)
 	}
 }

@@ -125,5 +125,6 @@ func (p *progress) observeIncarnation(e ReplyHeader) bool {
 // advancesSnapshot reports whether a reply moves the snapshot transfer to a new offset. A reply to a duplicate chunk
 // does not. If each of those triggered another chunk, duplicates would multiply for the rest of the transfer.
 func (p *progress) advancesSnapshot(m *InstallSnapshotReply) bool {
-	return p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
+	return p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum &&
+		m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
 }

@@ -70,7 +70,8 @@ func (n *Node) mayAppend(request RequestID, bytes int) bool {
 // may have any size. So may the first entry of a term, because earlier entries can't be committed
 // without it.
 func (n *Node) fitsUncommitted(bytes int) bool {
-	return n.lead.uncommitted == 0 || n.log.last().Term < n.term || n.lead.uncommitted+bytes <= n.config.MaxUncommittedBytes
+	return n.lead.uncommitted == 0 || n.log.last().Term < n.term ||
+		n.lead.uncommitted+bytes <= n.config.MaxUncommittedBytes
 }
 
 func (n *Node) forward(in Propose) {

@@ -160,7 +160,8 @@ func (n *Node) releaseRead(r queuedRead) {
 func (n *Node) sendQueryResponse(in QueryResponse) {
 	if n.role == Leader {
 		r := in.Read
-		n.send(r.Request.Member, &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Result: in.Result}, 0)
+		reply := &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Result: in.Result}
+		n.send(r.Request.Member, reply, 0)
 	}
 }
 

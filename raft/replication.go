@@ -116,7 +116,8 @@ func (n *Node) heartbeat() {
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		p.paused = false
-		if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat && p.canSend(&n.config) && p.next <= n.log.last().Index {
+		if p.next < n.log.first() ||
+			!n.config.Options.EmptyHeartbeat && p.canSend(&n.config) && p.next <= n.log.last().Index {
 			n.replicate(p)
 			continue
 		}
@@ -211,7 +212,8 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 	}
 	if !n.log.contains(m.Prev) {
 		n.send(from, &AppendEntriesReply{
-			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index), ReplyHeader: n.replyHeader(m.Round, m.Sent),
+			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index),
+			ReplyHeader: n.replyHeader(m.Round, m.Sent),
 		}, 0)
 		return
 	}

@@ -17,7 +17,8 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	}
 	last := base.Snapshot.Last
 	if last.Term > base.Term || base.Term > maxTerm || last.Index > maxIndex {
-		return nil, fmt.Errorf("raft: the base of term %d has an impossible snapshot position %v: it is damaged or not a Base", base.Term, last)
+		return nil, fmt.Errorf("raft: the base of term %d has an impossible snapshot position %v: "+
+			"it is damaged or not a Base", base.Term, last)
 	}
 	n := &Node{
 		config: config, incarnation: incarnation, term: base.Term, vote: base.Vote, lost: base.Lost,

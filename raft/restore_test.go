@@ -8,8 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// TestRestoreRejects: a configuration or records that can't be are an error
-// that says what is wrong.
+// Restore returns a descriptive error for an invalid configuration or invalid records.
 func TestRestoreRejects(t *testing.T) {
 	entry := func(i raft.Index, term raft.Term) raft.Record {
 		return &raft.Append{Entries: []raft.Entry{{Index: i, Term: term}}}
@@ -94,8 +93,7 @@ func TestUnknownInputPanics(t *testing.T) {
 	c.members[0].node.Step(0, nil)
 }
 
-// TestDefaultTimeouts: without a function of one's own, members time out between one and two seconds,
-// and not together.
+// By default, members have different election timeouts between one and two seconds.
 func TestDefaultTimeouts(t *testing.T) {
 	const second = 1000 * time.Millisecond
 	base := raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: firstIDs(5)}}}

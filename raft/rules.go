@@ -166,7 +166,7 @@ func (r *Rules) electionRulesSet() bool {
 }
 
 func (r *Rules) logRulesSet() bool {
-	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil && r.TruncatesOnNewTerm != nil &&
-		r.MustTruncate != nil && r.ConflictRemovesTail != nil && r.TruncatesAfterAppend != nil &&
-		r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
+	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
+		r.TruncatesOnNewTerm != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&
+		r.TruncatesAfterAppend != nil && r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
 }

@@ -23,8 +23,8 @@ var replacements = map[string]func(*raft.Rules){
 	"MayCampaign=learner": func(r *raft.Rules) { r.MayCampaign = func(_, lost bool) bool { return !lost } },
 	"MayCampaign=lost":    func(r *raft.Rules) { r.MayCampaign = func(voter, _ bool) bool { return voter } },
 	"IsQuorum=half":       func(r *raft.Rules) { r.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 } },
-	"Waits=contents":      func(r *raft.Rules) { r.SendAfter = func(contents, _ uint64) uint64 { return contents } },
-	"Waits=term":          func(r *raft.Rules) { r.SendAfter = func(_, termVote uint64) uint64 { return termVote } },
+	"SendAfter=contents":  func(r *raft.Rules) { r.SendAfter = func(contents, _ uint64) uint64 { return contents } },
+	"SendAfter=term":      func(r *raft.Rules) { r.SendAfter = func(_, termVote uint64) uint64 { return termVote } },
 
 	"MustTruncate=always": func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return true } },
 	"MustTruncate=never":  func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return false } },
@@ -38,7 +38,7 @@ var replacements = map[string]func(*raft.Rules){
 		r.LeaseHolds = func(_, _, _ time.Duration, _ int64) bool { return true }
 	},
 	"LeaseHolds=without-drift": func(r *raft.Rules) {
-		r.LeaseHolds = func(asked, now, d time.Duration, _ int64) bool { return now < asked+d }
+		r.LeaseHolds = func(sent, now, d time.Duration, _ int64) bool { return now < sent+d }
 	},
 	"TransferEndsLease=never": func(r *raft.Rules) { r.TransferEndsLease = func() bool { return false } },
 
@@ -58,88 +58,86 @@ var replacements = map[string]func(*raft.Rules){
 	"SnapshotIsRedundant=always": func(r *raft.Rules) { r.SnapshotIsRedundant = func(bool) bool { return true } },
 }
 
-// TestReplacedRuleIsCaught: the chaos that finds nothing wrong with the right
-// rules (TestSeededChaos) finds each wrong one, by a property that it may break.
-// What is rare is caught by a story (TestTranscripts).
+// The chaos test, which passes with the standard rules, detects each wrong rule as a violation of an expected
+// property. Rare cases use a transcript instead.
 func TestReplacedRuleIsCaught(t *testing.T) {
-	tests := map[string]struct{ story, breaks string }{
-		"UpToDate=always":     {breaks: "LeaderCompleteness CommittedIsDurable"},
-		"UpToDate=by-length":  {breaks: "LeaderCompleteness CommittedIsDurable"},
-		"MayGrantVote=always": {breaks: "OneVote OneVotePerTerm ElectionSafety"},
-		"VoteCounts=copies":   {breaks: "ElectionSafety"},
-		"VoteCounts=stale":    {breaks: "ElectionSafety"},
-		"MayCampaign=learner": {breaks: "LeaderIsVoter"},
-		"MayCampaign=lost":    {breaks: "LostNeverLeads"},
-		"IsQuorum=half":       {breaks: "CommittedIsDurable ElectionSafety LeaderCompleteness LinearizableRead"},
-		"Waits=contents":      {breaks: "PromisesWait OneVotePerTerm"},
-		"Waits=term":          {breaks: "CommittedIsDurable"},
+	tests := map[string]struct{ transcript, violates string }{
+		"UpToDate=always":     {violates: "LeaderCompleteness CommittedIsDurable"},
+		"UpToDate=by-length":  {violates: "LeaderCompleteness CommittedIsDurable"},
+		"MayGrantVote=always": {violates: "OneVote OneVotePerTerm ElectionSafety"},
+		"VoteCounts=copies":   {violates: "ElectionSafety"},
+		"VoteCounts=stale":    {violates: "ElectionSafety"},
+		"MayCampaign=learner": {violates: "LeaderIsVoter"},
+		"MayCampaign=lost":    {violates: "LostNeverLeads"},
+		"IsQuorum=half":       {violates: "CommittedIsDurable ElectionSafety LeaderCompleteness LinearizableRead"},
+		"SendAfter=contents":  {violates: "PromisesWait OneVotePerTerm"},
+		"SendAfter=term":      {violates: "CommittedIsDurable"},
 
-		"MustTruncate=always": {breaks: "CommittedIsDurable CommittedIsKept"},
-		"MustTruncate=never":  {breaks: "StateMachineSafety LogMatching CommittedIsDurable"},
-		"AckIndex=last":       {breaks: "CommittedIsDurable", story: "rule-acknowledges"},
-		"CommitBound=leader":  {breaks: "StateMachineSafety", story: "rule-commit-bound"},
-		"MayCommit=always":    {breaks: "NeverCommitPrevTerms", story: "rule-may-commit"},
+		"MustTruncate=always": {violates: "CommittedIsDurable CommittedIsKept"},
+		"MustTruncate=never":  {violates: "StateMachineSafety LogMatching CommittedIsDurable"},
+		"AckIndex=last":       {violates: "CommittedIsDurable", transcript: "rule-acknowledges"},
+		"CommitBound=leader":  {violates: "StateMachineSafety", transcript: "rule-commit-bound"},
+		"MayCommit=always":    {violates: "NeverCommitPrevTerms", transcript: "rule-may-commit"},
 
-		"MayRead=always":           {breaks: "LinearizableRead"},
-		"ReadConfirmed=always":     {breaks: "LinearizableRead"},
-		"LeaseHolds=always":        {breaks: "LinearizableRead"},
-		"LeaseHolds=without-drift": {breaks: "LinearizableRead", story: "rule-lease-drift"},
-		"TransferEndsLease=never":  {breaks: "LinearizableRead", story: "rule-transfer-ends-lease"},
+		"MayRead=always":           {violates: "LinearizableRead"},
+		"ReadConfirmed=always":     {violates: "LinearizableRead"},
+		"LeaseHolds=always":        {violates: "LinearizableRead"},
+		"LeaseHolds=without-drift": {violates: "LinearizableRead", transcript: "rule-lease-drift"},
+		"TransferEndsLease=never":  {violates: "LinearizableRead", transcript: "rule-transfer-ends-lease"},
 
-		"MayChange=pending":             {breaks: "OneChangeAtATime"},
-		"MayChange=any-term":            {breaks: "OneChangeAtATime"},
-		"ConfigurationCounts=committed": {breaks: "LeaderCompleteness CommittedIsDurable"},
-		"RemovalWaits=never":            {breaks: "ReplacedTogether"},
-		"MustStepDown=never":            {breaks: "RemovedLeaderGoes"},
+		"MayChange=pending":             {violates: "OneChangeAtATime"},
+		"MayChange=any-term":            {violates: "OneChangeAtATime"},
+		"ConfigurationCounts=committed": {violates: "LeaderCompleteness CommittedIsDurable"},
+		"RemovalWaits=never":            {violates: "ReplacedTogether"},
+		"MustStepDown=never":            {violates: "RemovedLeaderGoes"},
 
-		"SnapshotIsRedundant=never":  {breaks: "CommittedIsDurable", story: "rule-snapshot-is-redundant"},
-		"SnapshotIsRedundant=always": {breaks: "StateMachineSafety CommittedIsDurable"},
+		"SnapshotIsRedundant=never":  {violates: "CommittedIsDurable", transcript: "rule-snapshot-is-redundant"},
+		"SnapshotIsRedundant=always": {violates: "StateMachineSafety CommittedIsDurable"},
 	}
 	if len(tests) != len(replacements) {
 		t.Errorf("%d rules are replaced, %d tested", len(replacements), len(tests))
 	}
 	for _, rule := range slices.Sorted(maps.Keys(replacements)) {
 		t.Run(rule, func(t *testing.T) {
-			verdict := caught(t, tests[rule].story, replacements[rule])
+			verdict := violationWithRule(t, tests[rule].transcript, replacements[rule])
 			property, _, _ := strings.Cut(verdict, ":")
-			if !slices.Contains(strings.Fields(tests[rule].breaks), property) {
-				t.Errorf("got %q, want one of %s", verdict, tests[rule].breaks)
+			if !slices.Contains(strings.Fields(tests[rule].violates), property) {
+				t.Errorf("got %q, want one of %s", verdict, tests[rule].violates)
 			}
 		})
 	}
 }
 
-// caught returns what breaks with a rule replaced: in a story if there is one,
-// else in the first seed that breaks anything.
-func caught(t *testing.T, story string, replace func(*raft.Rules)) string {
-	if story == "" {
-		seed, verdict := hunt(func(c *chaos) { replace(&c.config.Rules) })
+// violationWithRule returns the violation that a replaced rule causes: in a transcript if one is named, and otherwise
+// in the first failing seed.
+func violationWithRule(t *testing.T, transcript string, replace func(*raft.Rules)) string {
+	if transcript == "" {
+		seed, verdict := findViolation(func(c *chaos) { replace(&c.config.Rules) })
 		t.Logf("seed %d: %s", seed, verdict)
 		return verdict
 	}
-	text, err := os.ReadFile(filepath.Join("testdata", story+".txt"))
+	text, err := os.ReadFile(filepath.Join("testdata", transcript+".txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, verdict := tell(t, string(text), false)
+	_, verdict := runTranscript(t, string(text), false)
 	return verdict
 }
 
-// TestLeakyDriverIsCaught: a driver that lets messages leave before their
-// writes are durable breaks promises, and the judge sees it.
+// The checker detects a driver that sends messages before their writes are durable.
 func TestLeakyDriverIsCaught(t *testing.T) {
-	seed, verdict := hunt(func(c *chaos) { c.leaky = true })
+	seed, verdict := findViolation(func(c *chaos) { c.leaky = true })
 	t.Logf("seed %d: %s", seed, verdict)
 	if verdict == "" {
 		t.Error("not caught")
 	}
 }
 
-// hunt runs seeds on clusters spoilt by spoil until one breaks a property.
-func hunt(spoil func(*chaos)) (seed uint64, verdict string) {
+// findViolation runs seeds on clusters modified by injectBug until one violates a property.
+func findViolation(injectBug func(*chaos)) (seed uint64, verdict string) {
 	for seed := range uint64(3000) {
 		c := newChaos(seeded(seed))
-		spoil(c)
+		injectBug(c)
 		c.startAll()
 		if v := c.run(1500); v != "" {
 			return seed, v

@@ -7,12 +7,12 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// optionSets are the options a story may name. All but "figure2" have the empty first entry of §8.
+// optionSets are the options a transcript may name. All but "figure2" have the empty first entry of §8.
 var optionSets = map[string]raft.Options{
 	"figure2": raft.PaperOptions(), "paper": anyOptions(0b1000000), "etcd": raft.EtcdOptions(), "lease": leaseOptions(0b1011111), "empty": anyOptions(0b1100000),
 }
 
-// bounds of a "cluster" line.
+// bounds maps the limits of a "cluster" line to the fields of Config.
 var bounds = map[string]func(c *raft.Config) *int{
 	"entries":     func(c *raft.Config) *int { return &c.MaxEntries },
 	"message":     func(c *raft.Config) *int { return &c.MaxMessageBytes },
@@ -21,7 +21,7 @@ var bounds = map[string]func(c *raft.Config) *int{
 	"uncommitted": func(c *raft.Config) *int { return &c.MaxUncommittedBytes },
 	"chunk":       func(c *raft.Config) *int { return &c.MaxChunk },
 	"keep":        func(c *raft.Config) *int { return &c.KeepEntries },
-	"keep-most":   func(c *raft.Config) *int { return &c.MaxKeepEntries },
+	"max-keep":    func(c *raft.Config) *int { return &c.MaxKeepEntries },
 }
 
 func (s *script) cluster(args []string) error {
@@ -32,19 +32,19 @@ func (s *script) cluster(args []string) error {
 	config.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return (100 + 10*time.Duration(id) + time.Duration(attempt)) * time.Millisecond
 	}
-	members := codeUvarint(args[0])
+	members := atoi(args[0])
 	voters := members
 	for i := 2; i < len(args); i += 2 {
 		value := args[i+1]
 		switch args[i] {
 		case "voters":
-			voters = codeUvarint(value)
+			voters = atoi(value)
 		case "drift":
-			config.ClockDrift = int64(codeUvarint(value))
+			config.ClockDrift = int64(atoi(value))
 		case "prefer":
-			config.Priority = func(id raft.ID) int { return map[string]int{value: 1}[who(id)] }
+			config.Priority = func(id raft.ID) int { return map[string]int{value: 1}[memberName(id)] }
 		case "rule":
-			if !s.honest {
+			if !s.standardRules {
 				replacements[value](&config.Rules)
 			}
 		default:
@@ -52,11 +52,11 @@ func (s *script) cluster(args []string) error {
 			if bound == nil {
 				return fmt.Errorf("unknown %s", args[i])
 			}
-			*bound(&config) = codeUvarint(value)
+			*bound(&config) = atoi(value)
 		}
 	}
 	s.c = newCluster(members, voters, config)
-	s.c.watch = s.watch
-	s.told = map[string]bool{}
+	s.c.onStep = s.printStep
+	s.reported = map[string]bool{}
 	return nil
 }

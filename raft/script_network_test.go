@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// pick does something with the messages that the arguments name.
+// pick calls do for each in-flight message that the arguments select.
 func (s *script) pick(args []string, do func(i int)) error {
 	link, args := args[0], args[1:]
 	kind, nth, all := "", 1, false
 	for _, a := range args {
-		switch n := codeUvarint(a); {
+		switch n := atoi(a); {
 		case a == "all":
 			all = true
 		case n > 0:
@@ -24,13 +24,13 @@ func (s *script) pick(args []string, do func(i int)) error {
 	}
 	want := func(p packet) bool { return onLink(link, p) && (kind == "" || kindOf(p.message) == kind) }
 	count := 0
-	for _, p := range s.c.flight {
+	for _, p := range s.c.inflight {
 		if want(p) {
 			count++
 		}
 	}
 	if count < nth {
-		return fmt.Errorf("%d such messages under way", count)
+		return fmt.Errorf("%d such messages in flight", count)
 	}
 	if !all {
 		count = 1
@@ -42,7 +42,7 @@ func (s *script) pick(args []string, do func(i int)) error {
 }
 
 func (s *script) pickOne(want func(packet) bool, nth int, do func(i int)) {
-	for i, p := range s.c.flight {
+	for i, p := range s.c.inflight {
 		if want(p) {
 			if nth--; nth == 0 {
 				do(i)
@@ -55,34 +55,34 @@ func (s *script) pickOne(want func(packet) bool, nth int, do func(i int)) {
 // onLink reports whether a message fits S1>S2, *>S2, S1>* or *.
 func onLink(link string, p packet) bool {
 	from, to, _ := strings.Cut(link, ">")
-	return (from == "*" || from == who(p.from)) && (to == "" || to == "*" || to == who(p.to))
+	return (from == "*" || from == memberName(p.from)) && (to == "" || to == "*" || to == memberName(p.to))
 }
 
 func (s *script) deliver(i int) {
-	p := s.c.flight[i]
+	p := s.c.inflight[i]
 	lost := ""
-	if s.c.severed(p.from, p.to) || s.c.member(p.to).node == nil {
+	if s.c.partitioned(p.from, p.to) || s.c.member(p.to).node == nil {
 		lost = " (lost)"
 	}
-	s.say("%v%s", p, lost)
+	s.printDetail("%v%s", p, lost)
 	s.c.deliver(i)
 }
 
-func (s *script) drop(i int)   { s.say("%v (dropped)", s.c.take(i)) }
-func (s *script) double(i int) { s.c.flight = append(s.c.flight, s.c.flight[i]) }
+func (s *script) drop(i int)      { s.printDetail("%v (dropped)", s.c.take(i)) }
+func (s *script) duplicate(i int) { s.c.inflight = append(s.c.inflight, s.c.inflight[i]) }
 
 // inject forges what another leader of the paper might send: an empty
 // AppendEntries anywhere in its log.
 func (s *script) inject(args []string) error {
 	from, to, _ := strings.Cut(args[0], ">")
-	sender := s.named(from)
+	sender := s.memberNamed(from)
 	index, term, _ := strings.Cut(args[2], "@")
 	m := &raft.AppendEntries{
 		Term:   sender.node.Term(),
-		Prev:   raft.Position{Index: raft.Index(codeUvarint(index)), Term: raft.Term(codeUvarint(term))},
-		Commit: raft.Index(codeUvarint(args[4])),
+		Prev:   raft.Position{Index: raft.Index(atoi(index)), Term: raft.Term(atoi(term))},
+		Commit: raft.Index(atoi(args[4])),
 	}
-	s.c.flight = append(s.c.flight, packet{sender.id, s.named(to).id, m})
+	s.c.inflight = append(s.c.inflight, packet{sender.id, s.memberNamed(to).id, m})
 	return nil
 }
 
@@ -91,21 +91,21 @@ func (s *script) settle([]string) error {
 		for _, m := range s.c.members {
 			s.sync(m)
 		}
-		if len(s.c.flight) == 0 && s.c.idle() {
+		if len(s.c.inflight) == 0 && s.c.idle() {
 			return nil
 		}
-		if len(s.c.flight) > 0 {
+		if len(s.c.inflight) > 0 {
 			s.deliver(0)
 		}
 	}
 	return fmt.Errorf("does not settle")
 }
 
-func (s *script) cut(args []string) error {
-	a := s.named(args[0])
+func (s *script) partition(args []string) error {
+	a := s.memberNamed(args[0])
 	for _, b := range s.c.members {
 		if a != b && (len(args) == 1 || slices.Contains(args[1:], b.String())) {
-			s.c.sever(a.id, b.id)
+			s.c.partition(a.id, b.id)
 		}
 	}
 	return nil

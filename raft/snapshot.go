@@ -109,7 +109,9 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 	header := n.replyHeader(m.Round, m.Sent)
 	if m.Term < n.term {
 		n.ignore(Stale)
-		n.send(from, &InstallSnapshotReply{Term: n.term, Checksum: m.Snapshot.Checksum, ReplyHeader: n.staleReplyHeader()}, 0)
+		n.send(from, &InstallSnapshotReply{
+			Term: n.term, Checksum: m.Snapshot.Checksum, ReplyHeader: n.staleReplyHeader(),
+		}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {
@@ -192,7 +194,9 @@ func (n *Node) installSnapshot(s Snapshot) {
 // replySnapshot replies with the offset of the next chunk, or with a match above 0 once the
 // snapshot is installed.
 func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, header ReplyHeader) {
-	reply := &InstallSnapshotReply{Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, ReplyHeader: header}
+	reply := &InstallSnapshotReply{
+		Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, ReplyHeader: header,
+	}
 	n.send(to, reply, n.log.writeCovering(min(match, n.log.last().Index)))
 }
 

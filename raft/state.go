@@ -59,7 +59,8 @@ func (n *Node) State() State {
 		ID: n.config.ID, Incarnation: n.incarnation, Term: n.term, Vote: n.vote, Role: n.role, Leader: n.leader,
 		Commit: n.commit, Durable: n.log.durable, Last: n.log.last(),
 		TimerFrom: n.election.resetAt, TimerUntil: n.election.deadline,
-		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost, Members: n.members, MembersAt: n.membersIndex,
+		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost,
+		Members: n.members, MembersAt: n.membersIndex,
 		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.forwarded),
 	}
 	if n.role == Candidate || n.role == PreCandidate {
@@ -71,7 +72,8 @@ func (n *Node) State() State {
 	}
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		s.Followers = append(s.Followers, FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.inflight)})
+		s.Followers = append(s.Followers,
+			FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.inflight)})
 	}
 	return s
 }

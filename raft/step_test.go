@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// elected returns a cluster of three whose first member leads.
-func elected(t *testing.T) *cluster {
+// clusterWithLeader returns a cluster of three whose first member leads.
+func clusterWithLeader(t *testing.T) *cluster {
 	t.Helper()
 	var s script
 	if _, err := s.run("> cluster 3 etcd\n> elect S1\n"); err != nil || s.c.leader() != s.c.members[0] {
@@ -18,10 +18,9 @@ func elected(t *testing.T) *cluster {
 	return s.c
 }
 
-// TestStrangersCountForNothing: messages from members that nobody knows change
-// no tally, no progress and no round.
-func TestStrangersCountForNothing(t *testing.T) {
-	c := elected(t)
+// Replies from unknown members change no vote count, progress or round.
+func TestRepliesFromUnknownMembersAreIgnored(t *testing.T) {
+	c := clusterWithLeader(t)
 	leader := c.members[0].node
 	candidate := c.members[1].node.Clone()
 	candidate.Step(300*time.Millisecond, raft.Wake{})
@@ -33,13 +32,13 @@ func TestStrangersCountForNothing(t *testing.T) {
 		{"pre-vote", candidate, &raft.RequestPreVoteReply{Term: candidate.Term() + 1, Granted: true}},
 		{"acknowledgement", leader, &raft.AppendEntriesReply{Term: 1, Success: true, Match: 1, ReplyHeader: raft.ReplyHeader{Round: 1}}},
 		{"refusal", leader, &raft.AppendEntriesReply{Term: 1, Prev: 1, Conflict: raft.Position{Index: 1}}},
-		{"answer to a read", leader, &raft.ReadIndexReply{Term: 1, Index: 1}},
+		{"reply to a read", leader, &raft.ReadIndexReply{Term: 1, Index: 1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			before := test.node.State()
 			for _, stranger := range []raft.ID{0, 7, 8, 9} {
 				if out := test.node.Step(0, raft.Receive{From: stranger, Message: test.message}); len(out.Sends)+len(out.Writes) > 0 {
-					t.Errorf("answered %d: %+v", stranger, out)
+					t.Errorf("replied to %d: %+v", stranger, out)
 				}
 			}
 			if after := test.node.State(); !reflect.DeepEqual(after, before) {
@@ -49,21 +48,19 @@ func TestStrangersCountForNothing(t *testing.T) {
 	}
 }
 
-// TestStrangersAreServed: a member that is not among our voters yet, or no
-// longer, gets answers all the same (thesis §4.1).
-func TestStrangersAreServed(t *testing.T) {
-	c := elected(t)
+// Requests from members outside the configuration still get replies (thesis §4.1).
+func TestRequestsFromUnknownMembersAreServed(t *testing.T) {
+	c := clusterWithLeader(t)
 	follower := c.members[1].node
 	out := follower.Step(300*time.Millisecond, raft.Receive{From: 9, Message: &raft.AppendEntries{Term: 2}})
 	if follower.Leader() != 9 || len(out.Sends) != 1 {
-		t.Errorf("follows %d, answers %+v", follower.Leader(), out.Sends)
+		t.Errorf("follows %d, replies %+v", follower.Leader(), out.Sends)
 	}
 }
 
-// TestWrittenOfTheFuture: a driver can't report what it was not given; a vote
-// given later still waits for its record.
-func TestWrittenOfTheFuture(t *testing.T) {
-	c := elected(t)
+// Reporting a write that has not been issued has no effect: a later vote still waits for its record.
+func TestWrittenIgnoresUnissuedWrites(t *testing.T) {
+	c := clusterWithLeader(t)
 	voter := c.members[1].node
 	voter.Step(0, raft.Written{Number: 1000})
 	request := &raft.RequestVote{Term: 9, Last: raft.Position{Term: 1, Index: 1}}
@@ -74,13 +71,13 @@ func TestWrittenOfTheFuture(t *testing.T) {
 		}
 	}
 	if len(out.Sends) == 0 {
-		t.Error("no answer")
+		t.Error("no reply")
 	}
 }
 
-// TestClockNeverGoesBack: an earlier time is taken for the latest one seen.
+// If the clock goes backwards, the member keeps using the latest time that it has seen.
 func TestClockNeverGoesBack(t *testing.T) {
-	c := elected(t)
+	c := clusterWithLeader(t)
 	m := c.members[0]
 	late := m.clock + 90*time.Millisecond
 	wake := m.node.Step(late, raft.Wake{}).Wake
@@ -93,9 +90,8 @@ func TestClockNeverGoesBack(t *testing.T) {
 	}
 }
 
-// TestLeaseBindsVotesOfLaterTerms: a member's term can rise without an
-// election. It gives no vote in the new term as long as its help may hold up
-// the lease of a leader of the term before.
+// A member's term can increase without an election. It still grants no vote while the previous leader's lease may
+// rely on it.
 func TestLeaseBindsVotesOfLaterTerms(t *testing.T) {
 	config := testConfig(leaseOptions(0b11111))
 	config.ID = 3
@@ -125,26 +121,24 @@ func TestLeaseBindsVotesOfLaterTerms(t *testing.T) {
 	}
 }
 
-// TestOldRoundsConfirmNothing: a snapshot began to arrive in one term and is
-// whole in another. The answer carries no round and no time of the first, which
-// the same leader could take for those of the second.
+// If a snapshot transfer spans two terms, the final reply carries no round or time from the first, which the same
+// leader could mistake for those of the second.
 func TestOldRoundsConfirmNothing(t *testing.T) {
-	c := elected(t)
+	c := clusterWithLeader(t)
 	n := c.members[2].node
 	s := raft.Snapshot{Last: raft.Position{Term: 1, Index: 9}, Members: raft.Configuration{Voters: []raft.ID{1, 2, 3}}, Size: 1}
-	piece := &raft.InstallSnapshot{Term: 1, Snapshot: s, Length: 1, Data: "x", Round: 7, Sent: 70}
-	n.Step(0, raft.Receive{From: 1, Message: piece})
+	chunk := &raft.InstallSnapshot{Term: 1, Snapshot: s, Length: 1, Data: "x", Round: 7, Sent: 70}
+	n.Step(0, raft.Receive{From: 1, Message: chunk})
 	n.Step(0, raft.Receive{From: 1, Message: &raft.AppendEntries{Term: 2}})
 	out := n.Step(0, raft.SnapshotReceived{Snapshot: s, OK: true})
 	reply := out.Sends[len(out.Sends)-1].Message.(*raft.InstallSnapshotReply)
 	if reply.Term != 2 || reply.Match != 9 || reply.Round != 0 || reply.Sent != 0 {
-		t.Errorf("answers %+v", reply)
+		t.Errorf("replies %+v", reply)
 	}
 }
 
-// TestBackAfterALoss: a crash between the last missing entry and the record that
-// says so leaves no member that waits forever.
-func TestBackAfterALoss(t *testing.T) {
+// A member recovers from a loss even if it crashed between writing the last missing entry and recording the recovery.
+func TestLossRecoverySurvivesCrash(t *testing.T) {
 	config := testConfig(raft.EtcdOptions())
 	config.ID = 1
 	base := raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
@@ -178,7 +172,7 @@ func TestEmptyInputs(t *testing.T) {
 		raft.SnapshotReceived{},
 		raft.SnapshotReceived{OK: true},
 	} {
-		for _, m := range elected(t).members {
+		for _, m := range clusterWithLeader(t).members {
 			before := m.node.Last()
 			out := m.node.Step(m.clock, in)
 			if out.Violation != nil || len(out.Writes) > 0 || m.node.Last() != before {
@@ -193,9 +187,9 @@ func TestEmptyInputs(t *testing.T) {
 	}
 }
 
-// TestForeignProposal: a proposal whose answer would get lost is ignored, and the output says so.
+// TestForeignProposal: a proposal whose response would get lost is ignored, and the output says so.
 func TestForeignProposal(t *testing.T) {
-	for _, m := range elected(t).members {
+	for _, m := range clusterWithLeader(t).members {
 		for _, id := range []raft.RequestID{{}, {Member: 9, Incarnation: 1, Sequence: 1}, {Member: m.id, Incarnation: 7, Sequence: 1}} {
 			p := raft.Propose{Request: id, Data: "x"}
 			for _, in := range []raft.Input{p, raft.ProposeBatch{Proposals: []raft.Propose{p}}} {
@@ -208,7 +202,7 @@ func TestForeignProposal(t *testing.T) {
 }
 
 func TestReceiveWithoutMessage(t *testing.T) {
-	node := elected(t).members[1].node
+	node := clusterWithLeader(t).members[1].node
 	if out := node.Step(0, raft.Receive{From: 1}); out.Ignored != raft.Malformed || len(out.Sends) > 0 {
 		t.Errorf("ignored: %v, sends %v", out.Ignored, out.Sends)
 	}

@@ -10,9 +10,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
 
-// TestTranscripts runs the stories in testdata and compares what happens with
-// what is written there. Only a story with a replaced rule breaks a property,
-// and only because of that rule.
+// TestTranscripts runs the transcripts in testdata and compares their output. A transcript violates a property if and
+// only if it replaces a rule.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -24,13 +23,13 @@ func TestTranscripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, verdict := tell(t, string(want), false)
-			spoilt := strings.Contains(string(want), " rule ")
-			if spoilt != (verdict != "") {
-				t.Errorf("a rule is replaced: %v, but the verdict is %q", spoilt, verdict)
+			got, verdict := runTranscript(t, string(want), false)
+			replacesRule := strings.Contains(string(want), " rule ")
+			if replacesRule != (verdict != "") {
+				t.Errorf("a rule is replaced: %v, but the verdict is %q", replacesRule, verdict)
 			}
-			if _, verdict := tell(t, string(want), true); verdict != "" {
-				t.Errorf("broken with the right rules too: %s", verdict)
+			if _, verdict := runTranscript(t, string(want), true); verdict != "" {
+				t.Errorf("violated with the standard rules too: %s", verdict)
 			}
 			if *update {
 				err = os.WriteFile(file, []byte(got), 0o644)
@@ -42,12 +41,12 @@ func TestTranscripts(t *testing.T) {
 	}
 }
 
-// tell runs a story; honest, with the right rules in any case.
-func tell(t *testing.T, text string, honest bool) (transcript, verdict string) {
-	s := script{honest: honest}
+// runTranscript runs a transcript. If standardRules is set, replaced rules are ignored.
+func runTranscript(t *testing.T, text string, standardRules bool) (transcript, verdict string) {
+	s := script{standardRules: standardRules}
 	transcript, err := s.run(text)
-	if err != nil && !honest {
+	if err != nil && !standardRules {
 		t.Fatal(err)
 	}
-	return transcript, s.c.judge.verdict
+	return transcript, s.c.checker.verdict
 }

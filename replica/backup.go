@@ -22,7 +22,9 @@ type Backup struct {
 }
 
 // Restore is like Bootstrap, but reads a saved state and returns the encoded first record of the members' logs.
-func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writer) (raft.Snapshot, wal.Encoded, error) {
+func (b Backup) Restore(
+	config machine.Config, state io.Reader, snapshot io.Writer,
+) (raft.Snapshot, wal.Encoded, error) {
 	m := machine.New(config)
 	if err := m.Restore(state); err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)

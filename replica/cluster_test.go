@@ -15,33 +15,33 @@ import (
 
 const millisecond = 1_000_000
 
-// member is a replica with its disk, driven by hand.
+// member is a manually driven replica and its disk.
 type member struct {
 	id      raft.ID
 	replica *replica.Replica
 	now     time.Duration
 	wake    time.Duration
-	// file is what was written, of which synced bytes are durable and syncing
-	// bytes are meant by the Sync under way.
+	// file is the written log. Its first synced bytes are durable, and the Sync in flight covers the first syncing
+	// bytes.
 	file            []byte
 	synced, syncing int
 	busy            bool
-	// removed means that it has asked to be stopped permanently.
+	// removed records Effects.Removed.
 	removed bool
 }
 
-// cluster drives members and judges what leaves them.
+// cluster drives members and checks their effects.
 type cluster struct {
-	members []*member
-	flight  []packet
-	replies map[uint64]replica.Reply
-	applied map[uint64]replica.AppliedEntry
-	// watched is what the last step had for watching clients.
+	members  []*member
+	inflight []packet
+	replies  map[uint64]replica.Reply
+	applied  map[uint64]replica.AppliedEntry
+	// watched holds the watch responses of the last step.
 	watched []replica.WatchResponse
-	// story is told if it is not nil.
-	story *strings.Builder
-	// wrong is the first thing that is.
-	wrong string
+	// trace, if not nil, receives a line forevery input and effect.
+	trace *strings.Builder
+	// failure describes the first failed check.
+	failure string
 }
 
 type packet struct {
@@ -50,19 +50,19 @@ type packet struct {
 }
 
 func (c *cluster) fail(format string, args ...any) {
-	if c.wrong == "" {
-		c.wrong = fmt.Sprintf(format, args...)
+	if c.failure == "" {
+		c.failure = fmt.Sprintf(format, args...)
 	}
 }
 
-func (c *cluster) tell(format string, args ...any) {
-	if c.story != nil {
-		fmt.Fprintf(c.story, format+"\n", args...)
+func (c *cluster) tracef(format string, args ...any) {
+	if c.trace != nil {
+		fmt.Fprintf(c.trace, format+"\n", args...)
 	}
 }
 
-func newCluster(n int, story *strings.Builder) *cluster {
-	c := &cluster{replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, story: story}
+func newCluster(n int, trace *strings.Builder) *cluster {
+	c := &cluster{replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, trace: trace}
 	for i := range n {
 		c.members = append(c.members, &member{id: raft.ID(i + 1)})
 	}
@@ -90,11 +90,11 @@ func (c *cluster) config(id raft.ID) replica.Config {
 	}
 }
 
-// found is a log in one segment, without snapshots.
-func found(file []byte) replica.DiskContents { return replica.DiskContents{Log: [][]byte{file}} }
+// diskWith returns a disk with one log segment and no snapshots.
+func diskWith(file []byte) replica.DiskContents { return replica.DiskContents{Log: [][]byte{file}} }
 
 func (c *cluster) start(m *member) {
-	r, report, err := replica.Open(c.config(m.id), found(m.file))
+	r, report, err := replica.Open(c.config(m.id), diskWith(m.file))
 	if err != nil {
 		c.fail("S%d can't start: %v", m.id, err)
 		return
@@ -111,7 +111,7 @@ func (c *cluster) crash(m *member, more int) {
 }
 
 func (c *cluster) step(m *member, in replica.Input) {
-	c.tell("S%d %s", m.id, describe(in))
+	c.tracef("S%d %s", m.id, describe(in))
 	e := m.replica.Step(m.now, in)
 	if e.Violation != nil {
 		c.fail("S%d: %v", m.id, e.Violation)
@@ -119,21 +119,21 @@ func (c *cluster) step(m *member, in replica.Input) {
 	c.store(m, e)
 	c.watched = slices.Clone(e.WatchResponses)
 	for _, s := range e.Sends {
-		c.tell("   send S%d %s", s.To, words(s.Message))
-		c.promised(m, s)
-		c.flight = append(c.flight, packet{m.id, s.To, s.Message})
+		c.tracef("   send S%d %s", s.To, formatMessage(s.Message))
+		c.checkDurable(m, s)
+		c.inflight = append(c.inflight, packet{m.id, s.To, s.Message})
 	}
 	for _, a := range e.Applied {
-		c.tell("   apply %v: %v → %v, revision %d", a.Position, a.Request, a.Response, a.Revision)
+		c.tracef("   apply %v: %v → %v, revision %d", a.Position, a.Request, a.Response, a.Revision)
 		if first, ok := c.applied[a.Ticket]; ok && a.Ticket > 0 && fmt.Sprint(first) != fmt.Sprint(a) {
 			c.fail("S%d applies %v, another member %v", m.id, a, first)
 		}
 		c.applied[a.Ticket] = a
 	}
 	for _, r := range e.Replies {
-		c.tell("   reply to %d: %v %v, index %d", r.Ticket, r.Response, r.Err, r.Index)
+		c.tracef("   reply to %d: %v %v, index %d", r.Ticket, r.Response, r.Err, r.Index)
 		if _, twice := c.replies[r.Ticket]; twice {
-			c.fail("ticket %d is answered twice", r.Ticket)
+			c.fail("ticket %d got two replies", r.Ticket)
 		}
 		c.replies[r.Ticket] = r
 	}
@@ -143,20 +143,20 @@ func (c *cluster) step(m *member, in replica.Input) {
 	}
 }
 
-// store takes what a step wrote. All that is written is synced sooner or later,
-// by one Sync at a time.
+// store appends a step's writes to the file. It checks that every write gets synced, with one Sync in flight at a
+// time.
 func (c *cluster) store(m *member, e *replica.Effects) {
 	before := len(m.file)
 	for _, r := range e.Write {
 		m.file = append(m.file, r.Data...)
 	}
 	if len(m.file) > before {
-		c.tell("   write %d bytes", len(m.file)-before)
+		c.tracef("   write %d bytes", len(m.file)-before)
 	}
 	if e.Sync {
-		c.tell("   sync")
+		c.tracef("   sync")
 		if m.busy {
-			c.fail("S%d asks for a Sync while another one is under way", m.id)
+			c.fail("S%d requests a Sync while another one is in flight", m.id)
 		}
 		m.busy, m.syncing = true, len(m.file)
 	}
@@ -170,10 +170,9 @@ func (c *cluster) sync(m *member) {
 	c.step(m, replica.Synced{})
 }
 
-// promised checks that a member that crashes now still keeps what it says in a
-// message that leaves now.
-func (c *cluster) promised(m *member, s replica.Envelope) {
-	r, _, err := replica.Open(c.config(m.id), found(m.file[:m.synced]))
+// checkDurable checks that the term, vote and entries that a message vouches for would survive a crash right now.
+func (c *cluster) checkDurable(m *member, s replica.Envelope) {
+	r, _, err := replica.Open(c.config(m.id), diskWith(m.file[:m.synced]))
 	if err != nil {
 		c.fail("S%d can't start from what is synced: %v", m.id, err)
 		return
@@ -184,14 +183,14 @@ func (c *cluster) promised(m *member, s replica.Envelope) {
 	}
 	switch s.Message.(type) {
 	case *raft.RequestPreVote, *raft.RequestPreVoteReply:
-		return // questions, and answers that bind nobody
+		return // pre-votes depend on no durable state
 	}
 	term := s.Message.MessageTerm()
 	if after.Term < term {
-		c.fail("S%d sends %s and may forget term %d", m.id, words(s.Message), term)
+		c.fail("S%d sends %s and may forget term %d", m.id, formatMessage(s.Message), term)
 	}
 	if after.Term > term {
-		return // a later term has released it from what it said
+		return // a later term supersedes the message
 	}
 	switch x := s.Message.(type) {
 	case *raft.RequestVote:
@@ -219,14 +218,14 @@ func (c *cluster) mustHaveVoted(m *member, after raft.State, candidate raft.ID) 
 }
 
 func (c *cluster) deliver(i int) {
-	p := c.flight[i]
-	c.flight = slices.Delete(c.flight, i, i+1)
+	p := c.inflight[i]
+	c.inflight = slices.Delete(c.inflight, i, i+1)
 	if to := c.members[p.to-1]; to.replica != nil {
 		c.step(to, replica.Receive{From: p.from, Message: p.message})
 	}
 }
 
-// settle syncs and delivers until nothing is under way.
+// settle syncs and delivers until nothing is in flight.
 func (c *cluster) settle() {
 	for busy := true; busy; {
 		busy = false
@@ -236,7 +235,7 @@ func (c *cluster) settle() {
 				busy = true
 			}
 		}
-		if len(c.flight) > 0 {
+		if len(c.inflight) > 0 {
 			c.deliver(0)
 			busy = true
 		}
@@ -265,17 +264,17 @@ func describe(in replica.Input) string {
 	case replica.Wake:
 		return "wakes"
 	case replica.Receive:
-		return fmt.Sprintf("receives from S%d %s", in.From, words(in.Message))
+		return fmt.Sprintf("receives from S%d %s", in.From, formatMessage(in.Message))
 	case replica.Request:
-		return fmt.Sprintf("is asked, ticket %d: %v", in.Ticket, in.Request)
+		return fmt.Sprintf("receives request %d: %v", in.Ticket, in.Request)
 	case replica.Synced:
 		return "has synced"
 	}
 	return fmt.Sprintf("%T%+v", in, in)
 }
 
-// words is a message in short.
-func words(m raft.Message) string {
+// formatMessage summarizes a message.
+func formatMessage(m raft.Message) string {
 	name := strings.TrimPrefix(fmt.Sprintf("%T", m), "*raft.")
 	if a, ok := m.(*raft.AppendEntries); ok {
 		return fmt.Sprintf("%s term %d prev %v, %d entries, commit %d", name, a.Term, a.Prev, len(a.Entries), a.Commit)

@@ -33,7 +33,9 @@ type Core interface {
 
 // RestoreFunc starts a core from the records on a disk, like raft.Restore. It returns an error if
 // the core does not support the configuration or can't start from these records.
-type RestoreFunc func(config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation) (Core, error)
+type RestoreFunc func(
+	config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation,
+) (Core, error)
 
 // setCore starts the core: raft.Node, unless Config.Core names another one.
 func (r *Replica) setCore(base raft.Base, tail []raft.Record) (err error) {

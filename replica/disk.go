@@ -31,7 +31,9 @@ type diskState struct {
 func (r *Replica) writeAll(list []raft.Write) {
 	if !r.config.Rules.TermFirst() {
 		list = slices.Clone(list)
-		slices.SortStableFunc(list, func(a, b raft.Write) int { return cmp.Compare(termVoteRank(a.Record), termVoteRank(b.Record)) })
+		slices.SortStableFunc(list, func(a, b raft.Write) int {
+			return cmp.Compare(termVoteRank(a.Record), termVoteRank(b.Record))
+		})
 	}
 	for i := range list {
 		r.write(list[i].Record)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// The only member of a cluster answers a put and a get. A real driver also carries messages
+// The only member of a cluster serves a put and a get. A real driver also carries messages
 // between members, and steps the member with a Wake when its clock reaches Effects.Wake.
 func Example() {
 	config := replica.DefaultConfig(1, 1)

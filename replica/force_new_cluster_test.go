@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// started opens a member and returns it with the segments of its log after its first step.
-func started(t *testing.T, c replica.Config, log [][]byte) (*replica.Replica, [][]byte) {
+// openAndStep opens a member and returns it with the segments of its log after its first step.
+func openAndStep(t *testing.T, c replica.Config, log [][]byte) (*replica.Replica, [][]byte) {
 	t.Helper()
 	r, _, err := replica.Open(c, replica.DiskContents{Log: log})
 	if err != nil {
@@ -25,19 +25,19 @@ func started(t *testing.T, c replica.Config, log [][]byte) (*replica.Replica, []
 }
 
 // One of three members becomes a cluster of its own and elects itself. A member without data can't.
-func TestAlone(t *testing.T) {
+func TestForceNewCluster(t *testing.T) {
 	c := replica.DefaultConfig(2, 1, 2, 3)
 	if _, err := replica.ForceNewCluster(c, replica.DiskContents{}); !errors.Is(err, replica.ErrWiped) {
 		t.Error(err)
 	}
 	c.FirstStart = true
-	_, log := started(t, c, nil)
+	_, log := openAndStep(t, c, nil)
 	c.FirstStart = false
 	base, err := replica.ForceNewCluster(c, replica.DiskContents{Log: log})
 	if err != nil || !base.Base {
 		t.Fatal(base, err)
 	}
-	r, _ := started(t, c, [][]byte{base.Data})
+	r, _ := openAndStep(t, c, [][]byte{base.Data})
 	r.Step(0, replica.Campaign{})
 	r.Step(0, replica.Synced{}) // what Open wrote
 	r.Step(0, replica.Synced{}) // the vote for itself

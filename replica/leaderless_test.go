@@ -26,52 +26,51 @@ var leaderlessRequests = []struct {
 	{kv.LeaseTimeToLiveRequest{ID: 7}, kv.ErrNoLeader},
 }
 
-// askAll sends all leaderlessRequests to a member. Their tickets are their numbers from 1.
-func askAll(c *cluster, m *member) {
+// sendAll sends all leaderlessRequests to a member. Their tickets are their numbers from 1.
+func sendAll(c *cluster, m *member) {
 	for i, x := range leaderlessRequests {
 		c.step(m, replica.Request{Ticket: uint64(i + 1), Request: x.request})
 	}
 }
 
-// pass lets a member wake up until a moment, while it hears from nobody.
-func pass(c *cluster, m *member, until time.Duration) {
+// runIsolated runs a member's timers until the given time, dropping all messages.
+func runIsolated(c *cluster, m *member, until time.Duration) {
 	for m.wake <= until {
 		m.now = m.wake
 		c.step(m, replica.Wake{})
 		if m.busy {
 			c.sync(m)
 		}
-		c.flight = nil
+		c.inflight = nil
 	}
 	m.now = until
 }
 
 // A request waits for a leader as long as in etcd, and then gets etcd's error.
-func TestNoLeaderInTime(t *testing.T) {
+func TestRequestsTimeOutWithoutLeader(t *testing.T) {
 	c := newCluster(3, nil)
 	m := c.members[0]
-	askAll(c, m)
-	const patience = 5*time.Second + 2*100*time.Millisecond
-	if pass(c, m, patience-1); len(c.replies) > 0 {
-		t.Errorf("answered too early: %+v", c.replies)
+	sendAll(c, m)
+	const timeout = 5*time.Second + 2*100*time.Millisecond
+	if runIsolated(c, m, timeout-1); len(c.replies) > 0 {
+		t.Errorf("replied too early: %+v", c.replies)
 	}
-	pass(c, m, patience)
+	runIsolated(c, m, timeout)
 	for i, x := range leaderlessRequests {
 		if r, ok := c.replies[uint64(i+1)]; !ok || !errors.Is(r.Err, x.err) {
-			t.Errorf("%v is answered %+v, want %v", x.request, r, x.err)
+			t.Errorf("%v got %+v, want %v", x.request, r, x.err)
 		}
 	}
-	if c.settle(); len(c.applied) > 0 || c.wrong != "" {
-		t.Errorf("applied: %v; %s", c.applied, c.wrong)
+	if c.settle(); len(c.applied) > 0 || c.failure != "" {
+		t.Errorf("applied: %v; %s", c.applied, c.failure)
 	}
 }
 
-// Requests that wait go on when there is a leader, in their order, whether it is another member or
-// the one that has them.
-func TestLeaderTurnsUp(t *testing.T) {
+// Waiting requests proceed in order once a leader is elected, whether it is this member or another.
+func TestWaitingRequestsResume(t *testing.T) {
 	for _, leader := range []int{0, 1} {
 		c := newCluster(3, nil)
-		askAll(c, c.members[0])
+		sendAll(c, c.members[0])
 		c.settle()
 		c.elect(c.members[leader])
 		for range 3 { // the followers learn what is committed
@@ -81,11 +80,11 @@ func TestLeaderTurnsUp(t *testing.T) {
 		}
 		for i, x := range leaderlessRequests {
 			if r, ok := c.replies[uint64(i+1)]; !ok || r.Err != nil {
-				t.Errorf("S%d leads: %v is answered %+v", leader+1, x.request, r)
+				t.Errorf("S%d leads: %v got %+v", leader+1, x.request, r)
 			}
 		}
-		if c.wrong != "" {
-			t.Error(c.wrong)
+		if c.failure != "" {
+			t.Error(c.failure)
 		}
 	}
 }
@@ -96,13 +95,13 @@ func TestClientGivesUp(t *testing.T) {
 	m := c.members[0]
 	c.step(m, replica.Request{Ticket: 1, Request: put("x", "1"), Timeout: 50 * time.Millisecond})
 	c.step(m, replica.Request{Ticket: 2, Request: put("x", "2"), Timeout: time.Minute})
-	pass(c, m, 50*time.Millisecond)
+	runIsolated(c, m, 50*time.Millisecond)
 	c.elect(m)
-	if _, answered := c.replies[1]; answered || c.replies[2].Response == nil || m.replica.Store().Revision() != 2 {
+	if _, replied := c.replies[1]; replied || c.replies[2].Response == nil || m.replica.Store().Revision() != 2 {
 		t.Errorf("replies %+v, revision %d", c.replies, m.replica.Store().Revision())
 	}
-	if c.wrong != "" {
-		t.Error(c.wrong)
+	if c.failure != "" {
+		t.Error(c.failure)
 	}
 }
 
@@ -117,7 +116,7 @@ func TestPaperRefusesAtOnce(t *testing.T) {
 	for _, x := range leaderlessRequests {
 		e := r.Step(0, replica.Request{Ticket: 1, Request: x.request})
 		if len(e.Replies) != 1 || !errors.Is(e.Replies[0].Err, kv.ErrNoLeader) {
-			t.Errorf("%v is answered %+v", x.request, e.Replies)
+			t.Errorf("%v got %+v", x.request, e.Replies)
 		}
 	}
 }
@@ -127,10 +126,10 @@ func TestPaperRefusesAtOnce(t *testing.T) {
 func TestWatchNeedsLeader(t *testing.T) {
 	c := newCluster(3, nil)
 	m := c.members[0]
-	var heard []replica.WatchResponse
+	var received []replica.WatchResponse
 	step := func(in replica.Input) {
 		c.step(m, in)
-		heard = append(heard, c.watched...)
+		received = append(received, c.watched...)
 	}
 	open := func(stream uint64, needs bool) {
 		step(replica.WatchCreate{Stream: stream, Create: watch.CreateRequest{Span: kv.Span{Key: "x"}}, RequireLeader: needs})
@@ -138,10 +137,10 @@ func TestWatchNeedsLeader(t *testing.T) {
 	}
 	check := func(when string, want ...replica.WatchResponse) {
 		t.Helper()
-		if fmt.Sprint(heard) != fmt.Sprint(want) {
-			t.Errorf("%s: heard %v, want %v", when, heard, want)
+		if fmt.Sprint(received) != fmt.Sprint(want) {
+			t.Errorf("%s: received %v, want %v", when, received, want)
 		}
-		heard = nil
+		received = nil
 	}
 	refusal := watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: kv.ErrNoLeader.Error()}
 	created := watch.Response{Revision: 1, Created: true}
@@ -155,7 +154,7 @@ func TestWatchNeedsLeader(t *testing.T) {
 	open(3, true)
 	check("with a leader", replica.WatchResponse{Stream: 3, Response: created})
 
-	c.flight = nil
+	c.inflight = nil
 	for m.replica.Node().Leader() != 0 {
 		m.now = m.wake
 		step(replica.Wake{})
@@ -169,7 +168,7 @@ func TestWatchNeedsLeader(t *testing.T) {
 	m.now = lost + 300*time.Millisecond
 	step(replica.Wake{})
 	check("after them", replica.WatchResponse{Stream: 3, Response: watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}})
-	if m.now = m.wake; c.wrong != "" {
-		t.Error(c.wrong)
+	if m.now = m.wake; c.failure != "" {
+		t.Error(c.failure)
 	}
 }

@@ -79,7 +79,9 @@ func decodeQueryResult(request kv.Request, result string) (kv.Response, error) {
 	if x, ok := request.(kv.LeaseKeepAliveRequest); ok {
 		return kv.LeaseKeepAliveResponse{Header: header, ID: x.ID, TTL: ttl}, r.End()
 	}
-	response := kv.LeaseTimeToLiveResponse{Header: header, ID: request.(kv.LeaseTimeToLiveRequest).ID, TTL: ttl, Granted: kv.TTL(r.Uvarint())}
+	response := kv.LeaseTimeToLiveResponse{
+		Header: header, ID: request.(kv.LeaseTimeToLiveRequest).ID, TTL: ttl, Granted: kv.TTL(r.Uvarint()),
+	}
 	for n := r.Uvarint(); n > 0 && r.Err() == nil; n-- {
 		response.Keys = append(response.Keys, r.Text(r.Uvarint()))
 	}

@@ -19,40 +19,39 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
 
-// One Put, all the way: written, synced, sent, acknowledged, committed, applied,
-// answered.
+// The transcripts follow a put from the request through the log to the reply.
 func TestTranscripts(t *testing.T) {
 	for _, n := range []int{1, 3} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			var story strings.Builder
-			c := newCluster(n, &story)
+			var trace strings.Builder
+			c := newCluster(n, &trace)
 			c.settle()
 			c.elect(c.members[0])
-			c.tell("\n--- a put")
+			c.tracef("\n--- a put")
 			c.step(c.members[0], replica.Request{Ticket: 1, Request: put("x", "1")})
 			c.settle()
-			c.tell("\n--- two puts while a sync is under way share the next one")
+			c.tracef("\n--- two puts while a sync is in flight share the next one")
 			for ticket := range uint64(3) {
 				c.step(c.members[0], replica.Request{Ticket: ticket + 2, Request: put("x", fmt.Sprint(ticket+2))})
 			}
 			c.settle()
 			if n > 1 {
-				c.tell("\n--- a put by way of a follower")
+				c.tracef("\n--- a put through a follower")
 				c.step(c.members[1], replica.Request{Ticket: 5, Request: put("y", "1")})
 				c.settle()
 			}
-			c.tell("\n--- a read")
+			c.tracef("\n--- a read")
 			c.step(c.members[n-1], replica.Request{Ticket: 6, Request: getX()})
 			c.settle()
-			compare(t, fmt.Sprintf("testdata/put-%d.txt", n), story.String())
-			if c.wrong != "" {
-				t.Error(c.wrong)
+			compareGolden(t, fmt.Sprintf("testdata/put-%d.txt", n), trace.String())
+			if c.failure != "" {
+				t.Error(c.failure)
 			}
 		})
 	}
 }
 
-func compare(t *testing.T, file, got string) {
+func compareGolden(t *testing.T, file, got string) {
 	t.Helper()
 	if *update {
 		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
@@ -65,9 +64,8 @@ func compare(t *testing.T, file, got string) {
 	}
 }
 
-// Whatever happens in whatever order: nothing leaves a member that a crash could
-// make it forget, one Sync is under way at a time, no refused request is
-// applied, and a member that was down comes back and goes on.
+// Under random operations, no message depends on unsynced state, at most one Sync is in flight, no refused request is
+// applied, and crashed members can restart.
 func TestChaos(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := newCluster(rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "members"), nil)
@@ -76,11 +74,11 @@ func TestChaos(t *testing.T) {
 			c.elect(c.members[0])
 		}
 		ticket := uint64(0)
-		for range rapid.IntRange(20, 150).Draw(t, "deeds") {
+		for range rapid.IntRange(20, 150).Draw(t, "operations") {
 			m := c.members[rapid.IntRange(0, len(c.members)-1).Draw(t, "member")]
-			chaos(t, c, m, &ticket)
-			if c.wrong != "" {
-				t.Fatal(c.wrong)
+			randomStep(t, c, m, &ticket)
+			if c.failure != "" {
+				t.Fatal(c.failure)
 			}
 		}
 		for ticket, r := range c.replies {
@@ -89,31 +87,31 @@ func TestChaos(t *testing.T) {
 			case r.Err != nil && r.Index == 0 && applied:
 				t.Errorf("ticket %d was refused (%v) and applied at %v", ticket, r.Err, a.Position)
 			case r.Index > 0 && (!applied || a.Position.Index != r.Index || fmt.Sprint(a.Response, a.Err) != fmt.Sprint(r.Response, r.Err)):
-				t.Errorf("ticket %d was answered %+v; applied: %+v", ticket, r, a)
+				t.Errorf("ticket %d got %+v; applied: %+v", ticket, r, a)
 			}
 		}
 	})
 }
 
-// chaos does something to a cluster, or to one member of it.
-func chaos(t *rapid.T, c *cluster, m *member, ticket *uint64) {
-	deed := rapid.SampledFrom([]string{"deliver", "deliver", "deliver", "sync", "sync", "wake", "ask", "ask", "settle", "drop", "crash"}).Draw(t, "deed")
+// randomStep performs one random operation on the cluster or on member m.
+func randomStep(t *rapid.T, c *cluster, m *member, ticket *uint64) {
+	op := rapid.SampledFrom([]string{"deliver", "deliver", "deliver", "sync", "sync", "wake", "request", "request", "settle", "drop", "crash"}).Draw(t, "operation")
 	switch {
-	case deed == "deliver" && len(c.flight) > 0:
-		c.deliver(rapid.IntRange(0, len(c.flight)-1).Draw(t, "packet"))
-	case deed == "drop" && len(c.flight) > 0:
-		i := rapid.IntRange(0, len(c.flight)-1).Draw(t, "packet")
-		c.flight = slices.Delete(c.flight, i, i+1)
-	case deed == "settle":
+	case op == "deliver" && len(c.inflight) > 0:
+		c.deliver(rapid.IntRange(0, len(c.inflight)-1).Draw(t, "packet"))
+	case op == "drop" && len(c.inflight) > 0:
+		i := rapid.IntRange(0, len(c.inflight)-1).Draw(t, "packet")
+		c.inflight = slices.Delete(c.inflight, i, i+1)
+	case op == "settle":
 		c.settle()
 	case m.replica == nil:
 		c.start(m)
-	case deed == "sync" && m.busy:
+	case op == "sync" && m.busy:
 		c.sync(m)
-	case deed == "wake":
+	case op == "wake":
 		m.now = m.wake
 		c.step(m, replica.Wake{})
-	case deed == "ask":
+	case op == "request":
 		*ticket++
 		r := rapid.SampledFrom([]kv.Request{
 			put("x", fmt.Sprint(*ticket)), getX(),
@@ -123,12 +121,12 @@ func chaos(t *rapid.T, c *cluster, m *member, ticket *uint64) {
 			kv.LeaseTimeToLiveRequest{ID: 1, Keys: true},
 		}).Draw(t, "request")
 		c.step(m, replica.Request{Ticket: *ticket, Request: r})
-	case deed == "crash":
+	case op == "crash":
 		c.crash(m, rapid.IntRange(0, 300).Draw(t, "kept"))
 	}
 }
 
-// After a restart the log gives back the store.
+// A restart rebuilds the store from the log.
 func TestRestartReplays(t *testing.T) {
 	c := newCluster(1, nil)
 	m := c.members[0]
@@ -152,30 +150,30 @@ func TestRestartReplays(t *testing.T) {
 			t.Errorf("applied %d, store %x; want %d, %x", m.replica.Applied(), m.replica.Store().Hash(), applied, hash)
 		}
 	}
-	if c.wrong != "" {
-		t.Error(c.wrong)
+	if c.failure != "" {
+		t.Error(c.failure)
 	}
 }
 
-// A follower asks the leader about a lease, whose time only the leader's clock knows.
+// A follower forwards lease queries to the leader, which alone knows the deadlines.
 func TestLeaseAtFollower(t *testing.T) {
 	c := newCluster(3, nil)
 	leader, follower := c.members[0], c.members[1]
 	c.settle()
 	c.elect(leader)
 	ticket := uint64(0)
-	ask := func(m *member, r kv.Request) string {
+	send := func(m *member, r kv.Request) string {
 		ticket++
 		c.step(m, replica.Request{Ticket: ticket, Request: r})
 		c.settle()
 		reply, ok := c.replies[ticket]
 		if !ok {
-			t.Fatalf("%v is not answered", r)
+			t.Fatalf("%v got no reply", r)
 		}
 		return fmt.Sprint(reply.Response, reply.Err)
 	}
-	ask(follower, kv.LeaseGrantRequest{ID: 7, TTL: 100})
-	ask(follower, kv.PutRequest{Key: "k", Lease: 7})
+	send(follower, kv.LeaseGrantRequest{ID: 7, TTL: 100})
+	send(follower, kv.PutRequest{Key: "k", Lease: 7})
 	for _, r := range []kv.Request{
 		kv.LeaseTimeToLiveRequest{ID: 7, Keys: true},
 		kv.LeaseKeepAliveRequest{ID: 7},
@@ -184,24 +182,23 @@ func TestLeaseAtFollower(t *testing.T) {
 		kv.LeaseKeepAliveRequest{ID: 8},
 	} {
 		leader.now += 40 * millisecond
-		if got, want := ask(follower, r), ask(leader, r); got != want {
+		if got, want := send(follower, r), send(leader, r); got != want {
 			t.Errorf("%v at a follower: %s, want %s", r, got, want)
 		}
 	}
-	if c.wrong != "" {
-		t.Error(c.wrong)
+	if c.failure != "" {
+		t.Error(c.failure)
 	}
 }
 
-// A follower's read waits until the follower has applied what the leader had
-// committed when it was asked.
+// A follower's read waits until the follower has applied the read index.
 func TestReadWaitsForApplied(t *testing.T) {
 	c := newCluster(3, nil)
 	leader, late := c.members[0], c.members[1]
 	c.settle()
 	c.elect(leader)
 	lose := func() {
-		c.flight = slices.DeleteFunc(c.flight, func(p packet) bool {
+		c.inflight = slices.DeleteFunc(c.inflight, func(p packet) bool {
 			_, entries := p.message.(*raft.AppendEntries)
 			return entries && p.to == late.id
 		})
@@ -214,7 +211,7 @@ func TestReadWaitsForApplied(t *testing.T) {
 					c.sync(m)
 				}
 			}
-			if lose(); len(c.flight) > 0 {
+			if lose(); len(c.inflight) > 0 {
 				c.deliver(0)
 			}
 		}
@@ -222,12 +219,12 @@ func TestReadWaitsForApplied(t *testing.T) {
 	c.step(leader, replica.Request{Ticket: 1, Request: put("x", "1")})
 	quietly()
 	if r, ok := c.replies[1]; !ok || r.Err != nil {
-		t.Fatalf("the put is answered %+v", r)
+		t.Fatalf("the put got %+v", r)
 	}
 	c.step(late, replica.Request{Ticket: 2, Request: getX()})
 	quietly()
 	if r, ok := c.replies[2]; ok {
-		t.Errorf("the read is answered %+v before S2 has applied the put", r)
+		t.Errorf("the read got %+v before S2 has applied the put", r)
 	}
 	for range 3 {
 		leader.now = leader.wake
@@ -235,15 +232,15 @@ func TestReadWaitsForApplied(t *testing.T) {
 		c.settle()
 	}
 	if r := c.replies[2]; r.Response == nil || r.Response.String() != "x=1" || r.Index != 0 {
-		t.Errorf("the read is answered %+v, want x=1", r)
+		t.Errorf("the read got %+v, want x=1", r)
 	}
-	if c.wrong != "" {
-		t.Error(c.wrong)
+	if c.failure != "" {
+		t.Error(c.failure)
 	}
 }
 
-// Requests that can't be are refused at once; a serializable read is served at once.
-func TestAnswersAtOnce(t *testing.T) {
+// Invalid requests and serializable reads get an immediate reply.
+func TestImmediateReplies(t *testing.T) {
 	tests := []struct {
 		request  kv.Request
 		err      error
@@ -258,20 +255,20 @@ func TestAnswersAtOnce(t *testing.T) {
 		c.step(c.members[0], replica.Request{Ticket: 1, Request: test.request})
 		r, ok := c.replies[1]
 		if !ok || !errors.Is(r.Err, test.err) || test.err == nil && fmt.Sprint(r.Response) != test.response {
-			t.Errorf("%v is answered %+v, want %q, %v", test.request, r, test.response, test.err)
+			t.Errorf("%v got %+v, want %q, %v", test.request, r, test.response, test.err)
 		}
 	}
 }
 
-// A clone goes the same way as its original, and neither disturbs the other.
+// A clone behaves like its original, and neither affects the other.
 func TestClone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := newCluster(rapid.SampledFrom([]int{1, 3}).Draw(t, "members"), nil)
 		c.settle()
 		c.elect(c.members[0])
 		ticket := uint64(0)
-		for range rapid.IntRange(0, 60).Draw(t, "deeds") {
-			chaos(t, c, c.members[rapid.IntRange(0, len(c.members)-1).Draw(t, "member")], &ticket)
+		for range rapid.IntRange(0, 60).Draw(t, "operations") {
+			randomStep(t, c, c.members[rapid.IntRange(0, len(c.members)-1).Draw(t, "member")], &ticket)
 		}
 		m := c.members[0]
 		if m.replica == nil {
@@ -292,12 +289,12 @@ func TestClone(t *testing.T) {
 			},
 		}
 		play := func(m *member) string {
-			var story strings.Builder
-			d := &cluster{members: c.members, replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, story: &story}
+			var trace strings.Builder
+			d := &cluster{members: c.members, replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, trace: &trace}
 			for i := range 9 {
 				d.step(m, inputs[i%len(inputs)](m))
 			}
-			return story.String() + string(m.file)
+			return trace.String() + string(m.file)
 		}
 		if first, second := play(m), play(&clone); first != second {
 			t.Errorf("the original went\n%q\nits clone\n%q", first, second)
@@ -305,7 +302,7 @@ func TestClone(t *testing.T) {
 	})
 }
 
-// What Open refuses.
+// Open reports lost records, and rejects a wiped disk, an inconsistent log and an invalid configuration.
 func TestOpenRefuses(t *testing.T) {
 	c := newCluster(1, nil)
 	m := c.members[0]
@@ -315,7 +312,7 @@ func TestOpenRefuses(t *testing.T) {
 	c.settle()
 	damaged := slices.Clone(m.file)
 	damaged[210] ^= 1
-	_, report, err := replica.Open(c.config(1), found(damaged))
+	_, report, err := replica.Open(c.config(1), diskWith(damaged))
 	if err != nil || report.Loss == nil || report.Lost.Index == 0 {
 		t.Errorf("a log that lost synced records: %+v, %v", report, err)
 	}
@@ -332,7 +329,7 @@ func TestOpenRefuses(t *testing.T) {
 	} {
 		contradiction = append(contradiction, w.Append(r).Data...)
 	}
-	if _, _, err := replica.Open(c.config(1), found(contradiction)); err == nil || !strings.Contains(err.Error(), "record 1 after the base") {
+	if _, _, err := replica.Open(c.config(1), diskWith(contradiction)); err == nil || !strings.Contains(err.Error(), "record 1 after the base") {
 		t.Errorf("a log with a gap: %v", err)
 	}
 	config = c.config(1)
@@ -350,7 +347,7 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// An input without any field set does no harm: afterwards the member still answers.
+// An input without any field set does no harm: afterwards the member still serves requests.
 func TestEmptyInputs(t *testing.T) {
 	for _, in := range []replica.Input{
 		replica.Receive{},
@@ -371,18 +368,18 @@ func TestEmptyInputs(t *testing.T) {
 		c.elect(m)
 		c.step(m, in)
 		if m.busy {
-			t.Errorf("%T: asks for a Sync", in)
+			t.Errorf("%T: requests a Sync", in)
 		}
 		c.step(m, replica.Request{Ticket: 1, Request: put("x", "1")})
 		c.settle()
-		if r := c.replies[1]; r.Response == nil || c.wrong != "" {
-			t.Errorf("%T: then a put is answered %+v; %s", in, r, c.wrong)
+		if r := c.replies[1]; r.Response == nil || c.failure != "" {
+			t.Errorf("%T: then a put got %+v; %s", in, r, c.failure)
 		}
 	}
 }
 
-// What is missing in the arguments of Open is an error, not a panic.
-func TestOpenNeeds(t *testing.T) {
+// Incomplete arguments make Open return an error instead of panicking.
+func TestOpenRejectsIncompleteArguments(t *testing.T) {
 	for _, test := range []struct {
 		change func(*replica.Config)
 		want   string
@@ -404,7 +401,7 @@ func TestOpenNeeds(t *testing.T) {
 	base := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{
 		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{1}},
 	}})
-	if _, _, err := replica.Open(replica.DefaultConfig(1, 1), found(base.Data)); err == nil || !strings.Contains(err.Error(), "Found.Snapshot") {
-		t.Errorf("got %v, want an error with Found.Snapshot", err)
+	if _, _, err := replica.Open(replica.DefaultConfig(1, 1), diskWith(base.Data)); err == nil || !strings.Contains(err.Error(), "DiskContents.Snapshot") {
+		t.Errorf("got %v, want an error with DiskContents.Snapshot", err)
 	}
 }

@@ -93,7 +93,9 @@ func (r *Replica) deliverWatchResponses() {
 		return
 	}
 	for s := range r.machine.Watches().Ready() {
-		i, _ := slices.BinarySearchFunc(r.streams, s.ID(), func(x watchStream, id watch.StreamID) int { return cmp.Compare(x.id, id) })
+		i, _ := slices.BinarySearchFunc(r.streams, s.ID(), func(x watchStream, id watch.StreamID) int {
+			return cmp.Compare(x.id, id)
+		})
 		r.deliverTo(&r.streams[i], s)
 	}
 }

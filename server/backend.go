@@ -27,17 +27,17 @@ type Backend interface {
 // WatchStream is a client's stream of watch responses. It can have many watchers.
 type WatchStream interface {
 	// Responses is closed when the member ends the stream. Err then returns the reason.
-Responses() <-chan watch.Response
-Err() error
-// Next must be called after each response, to make room for another.
-Next()
+	Responses() <-chan watch.Response
+	Err() error
+	// Next must be called after each response, to make room for another.
+	Next()
 
-// The remaining methods behave like those of watch.Stream.
-Create(watch.CreateRequest)
-Cancel(watch.ID)
-RequestProgress()
-Tick()
-Close()
+	// The remaining methods behave like those of watch.Stream.
+	Create(watch.CreateRequest)
+	Cancel(watch.ID)
+	RequestProgress()
+	Tick()
+	Close()
 }
 
 // PeerURL is a placeholder for member lists, where clients expect one. Nothing listens on it.

@@ -32,7 +32,8 @@ func ParseCompaction(mode, retention string) (c Compaction, err error) {
 		return c, fmt.Errorf("--auto-compaction-mode: %q is neither periodic nor revision", mode)
 	}
 	if err != nil || c.Age < 0 || c.Revisions < 0 {
-		return c, fmt.Errorf("--auto-compaction-retention: %q is not an amount of history for the mode %s", retention, mode)
+		return c, fmt.Errorf("--auto-compaction-retention: %q is not an amount of history for the mode %s",
+			retention, mode)
 	}
 	return c, nil
 }

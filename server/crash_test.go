@@ -19,18 +19,36 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
 
-var crashes = flag.Int("crashes", 20, "how often TestPowerCuts cuts the power, and TestFailingDisk lets the disk fail")
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+)
 
-// crowd are clients that record what they see.
-type crowd struct {
-	clock atomic.Int64
-	mu    sync.Mutex
-	seen  linearize.History
+var crashes = flag.Int("crashes", 20, "number of failures in TestPowerLoss and TestFailingDisk")
+
+// clientGroup runs concurrent clients and records their history.
+type clientGroup struct {
+	clock   atomic.Int64
+	mu      sync.Mutex
+	history linearize.History
 }
 
 // start lets clients work until the node stops.
-func (c *crowd) start(n *Node, random *rand.Rand) *sync.WaitGroup {
+func (c *clientGroup) start(n *Node, random *rand.Rand) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for client := range 8 {
 		own := rand.New(rand.NewPCG(random.Uint64(), 0))
@@ -39,7 +57,7 @@ func (c *crowd) start(n *Node, random *rand.Rand) *sync.WaitGroup {
 	return &working
 }
 
-func (c *crowd) run(client int, n *Node, random *rand.Rand) {
+func (c *clientGroup) run(client int, n *Node, random *rand.Rand) {
 	for {
 		op := linearize.Operation{Client: client, Call: c.clock.Add(1), Outcome: linearize.Answered}
 		op.Request = someRequest(random, fmt.Sprint(client, ".", op.Call))
@@ -49,7 +67,7 @@ func (c *crowd) run(client int, n *Node, random *rand.Rand) {
 			op.Outcome, op.Response = linearize.Unknown, nil
 		}
 		c.mu.Lock()
-		c.seen = append(c.seen, op)
+		c.history = append(c.history, op)
 		c.mu.Unlock()
 		if op.Err != nil {
 			return
@@ -57,7 +75,7 @@ func (c *crowd) run(client int, n *Node, random *rand.Rand) {
 	}
 }
 
-// someRequest returns a read, a write, or a write that depends on what is there.
+// someRequest returns a random get, put or conditional write.
 func someRequest(random *rand.Rand, value string) kv.Request {
 	key := fmt.Sprint("k", random.IntN(5))
 	put := kv.PutRequest{Key: key, Value: value}
@@ -73,23 +91,23 @@ func someRequest(random *rand.Rand, value string) kv.Request {
 	return put
 }
 
-// powerCuts cuts the power at random moments under load, again and again, and judges what clients saw in all that time.
-// The error says that the node could not start again.
-func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) {
+// runPowerLosses repeatedly cuts the power under load, and checks the clients' combined history. It returns an error
+// if the node fails to restart.
+func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, error) {
 	t.Helper()
 	d := newDisk(t)
-	noteAfter, minEvents := 5*time.Millisecond, int64(0)
+	markerDelay, minEvents := 5*time.Millisecond, int64(0)
 	if noSync {
-		noteAfter = time.Hour // it comes with a sync
-		minEvents = 1000      // too many writes to survive by chance
+		markerDelay = time.Hour // updating the marker would sync the log
+		minEvents = 1000        // too many writes to survive by chance
 	}
-	var clients crowd
+	var clients clientGroup
 	for range times {
-		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: noteAfter, open: d.open})
+		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: markerDelay, open: d.open})
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
-		// The moment is one of the clients' logical clock, so that a slow machine has as much to lose as a fast one.
+		// The failure is scheduled in logical time, so that a slow machine has as much to lose as a fast one.
 		moment := clients.clock.Load() + minEvents + d.random.Int64N(500)
 		working := clients.start(n, d.random)
 		var stopped atomic.Bool
@@ -113,18 +131,18 @@ func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) 
 			t.Fatal(err)
 		}
 	}
-	return clients.judge(t, d, times)
+	return clients.check(t, d, times)
 }
 
-// judge checks what clients saw. Each write has a value of its own, by which it is found in the log.
-func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, error) {
+// check checks the history for linearizability. Each write has a unique value, which identifies it in the log.
+func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.Verdict, error) {
 	t.Helper()
 	if err := d.collect(); err != nil {
 		return linearize.Verdict{}, err
 	}
 	numbers := map[string]int{}
-	for i := range c.seen {
-		numbers[c.seen[i].Request.String()] = i
+	for i := range c.history {
+		numbers[c.history[i].Request.String()] = i
 	}
 	var log []linearize.AppliedEntry
 	state := machine.New(machine.DefaultConfig(1))
@@ -137,7 +155,7 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 			return linearize.Verdict{}, err
 		}
 		before := state.Store().Revision()
-		_, _ = state.Apply(0, request) // it was refused then too
+		_, _ = state.Apply(0, request) // a request that fails now also failed originally
 		now := state.Store().Revision()
 		op, known := numbers[request.String()]
 		if !known {
@@ -145,26 +163,26 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 		}
 		log = append(log, linearize.AppliedEntry{Index: uint64(e.Index), Revision: now, Op: op, Request: request, Changed: now != before})
 	}
-	v := kvcheck.Check(c.seen, linearize.Options{Applied: log})
-	if v.Operations < least {
+	v := kvcheck.Check(c.history, linearize.Options{Applied: log})
+	if v.Operations < minOps {
 		t.Fatalf("only %d operations", v.Operations)
 	}
 	return v, nil
 }
 
-// Nothing that was acknowledged is lost, and nothing is there by half.
-func TestPowerCuts(t *testing.T) {
+// No acknowledged write is lost, and no write is partially applied.
+func TestPowerLoss(t *testing.T) {
 	const each = 20 // in one directory
 	for range max(1, *crashes/each) {
-		if v, err := powerCuts(t, each, false); err != nil || v.Result != linearize.Linearizable {
+		if v, err := runPowerLosses(t, each, false); err != nil || v.Result != linearize.Linearizable {
 			t.Fatal(v, err)
 		}
 	}
 }
 
-// Without syncs, the same shows what is lost: the node can't start, or clients miss something.
-func TestPowerCutsWithoutSync(t *testing.T) {
-	if v, err := powerCuts(t, 5, true); err == nil && v.Result != linearize.Violation {
+// With NoSync, power losses are detected: the node can't restart, or the history is not linearizable.
+func TestPowerLossWithoutSync(t *testing.T) {
+	if v, err := runPowerLosses(t, 5, true); err == nil && v.Result != linearize.Violation {
 		t.Fatalf("%v, though nothing was synced", v)
 	}
 }
@@ -176,11 +194,11 @@ func TestFailingDisk(t *testing.T) {
 	failed := map[string]int{}
 	for range max(2, *crashes/each) {
 		d := newDisk(t)
-		var clients crowd
+		var clients clientGroup
 		for range each {
-			d.failLife(t, &clients)
+			d.runUntilFailure(t, &clients)
 		}
-		if v, err := clients.judge(t, d, each); err != nil || v.Result != linearize.Linearizable {
+		if v, err := clients.check(t, d, each); err != nil || v.Result != linearize.Linearizable {
 			t.Fatal(v, err)
 		}
 		for step, times := range d.failed {
@@ -190,14 +208,14 @@ func TestFailingDisk(t *testing.T) {
 	t.Log(failed)
 }
 
-// failLife lets a node work until its disk fails.
-func (d *disk) failLife(t *testing.T, clients *crowd) {
+// runUntilFailure runs a node until its disk fails.
+func (d *faultyDisk) runUntilFailure(t *testing.T, clients *clientGroup) {
 	t.Helper()
 	d.rare = d.random.IntN(2) == 0
-	d.left.Store(int64(1 + d.random.IntN(map[bool]int{false: 200, true: 30}[d.rare])))
+	d.stepsToFailure.Store(int64(1 + d.random.IntN(map[bool]int{false: 200, true: 30}[d.rare])))
 	n, err := Open(Config{Dir: d.dir, syncMarkerDelay: 5 * time.Millisecond, snapshotBytes: 10_000, open: d.open})
 	if err == nil {
-		clients.start(n, d.random).Wait() // they go on until the node stops
+		clients.start(n, d.random).Wait() // they continue until the node stops
 		err = n.Close()
 	}
 	if !errors.Is(err, errDisk) || strings.Count(err.Error(), errDisk.Error()) != 1 || !strings.Contains(err.Error(), "files: ") {

@@ -17,7 +17,8 @@ type DamagedError struct {
 }
 
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved", e.Dir, e.Detail, e.Dir)
+	return fmt.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved",
+		e.Dir, e.Detail, e.Dir)
 }
 
 // asDamagedError converts an error of wal.Recover to a *DamagedError if only damage can have caused it.
@@ -45,11 +46,13 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 		return err
 	}
 	if found.Records < synced {
-		return &DamagedError{dir, fmt.Sprintf("its log was synced up to record %d, and is intact only up to record %d%s",
+		return &DamagedError{dir, fmt.Sprintf(
+			"its log was synced up to record %d, and is intact only up to record %d%s",
 			synced, found.Records, formatLogEnd(log, found.End))}
 	}
 	if found.Torn && !files.IsTorn(log.Segments, found.End) {
-		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s", found.Records+1, formatLogEnd(log, found.End))}
+		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
+			found.Records+1, formatLogEnd(log, found.End))}
 	}
 	return nil
 }

@@ -9,25 +9,24 @@ import (
 	"time"
 )
 
-// Whatever bit of a data directory flips, and wherever a file of it ends too early: either everything that was
-// acknowledged is there, or the node says what is wrong. Only if it has crashed, and a file ends too early, what was
-// written in the last moment before the crash can be missing without a word: it looks like a write that was never done.
+// After any bit flip or truncation in a data directory, either all acknowledged data is present or the damage is
+// reported. The one exception is a truncation of the last writes before a crash, which looks like a torn write.
 func TestEveryDamage(t *testing.T) {
-	inMemory(t)
+	useTmpfs(t)
 	for _, stop := range []struct {
-		name      string
-		noteAfter time.Duration
-		closed    bool
-		// lossy says that the crash came before the note.
+		name        string
+		markerDelay time.Duration
+		closed      bool
+		// lossy means that the node crashed before it updated the sync marker.
 		lossy bool
 	}{
-		{name: "closed", noteAfter: time.Hour, closed: true},
-		{name: "crashed", noteAfter: time.Millisecond},
-		{name: "crashed at once", noteAfter: time.Hour, lossy: true},
+		{name: "closed", markerDelay: time.Hour, closed: true},
+		{name: "crashed", markerDelay: time.Millisecond},
+		{name: "crashed at once", markerDelay: time.Hour, lossy: true},
 	} {
 		t.Run(stop.name, func(t *testing.T) {
 			dir := t.TempDir()
-			n := open(t, Config{Dir: dir, syncMarkerDelay: stop.noteAfter})
+			n := open(t, Config{Dir: dir, syncMarkerDelay: stop.markerDelay})
 			for _, key := range []string{"a", "b", "c"} {
 				put(t, n, key, "value")
 			}
@@ -36,16 +35,16 @@ func TestEveryDamage(t *testing.T) {
 					t.Fatal(err)
 				}
 			} else {
-				dir = crashed(t, n, !stop.lossy)
+				dir = crashImage(t, n, !stop.lossy)
 			}
 			refused := 0
-			damageAll(t, dir, func(what string, isCut bool) {
+			damageAll(t, dir, func(what string, truncated bool) {
 				switch r, err := Verify(dir); {
 				case errors.As(err, new(*DamagedError)):
 					refused++
 				case err != nil:
 					t.Fatalf("%s: %v", what, err)
-				case r.Keys != 3 && (!isCut || !stop.lossy):
+				case r.Keys != 3 && (!truncated || !stop.lossy):
 					t.Fatalf("%s: %d keys and no error", what, r.Keys)
 				}
 			})
@@ -59,15 +58,15 @@ func TestEveryDamage(t *testing.T) {
 	}
 }
 
-// inMemory lets a test that syncs very often do it where that costs nothing, if there is a file system in memory.
-func inMemory(t *testing.T) {
+// useTmpfs puts temporary directories on an in-memory file system, if there is one, to make syncs cheap.
+func useTmpfs(t *testing.T) {
 	if info, err := os.Stat("/dev/shm"); err == nil && info.IsDir() {
 		t.Setenv("TMPDIR", "/dev/shm")
 	}
 }
 
-// crashed returns a copy of a node's directory, as a crash leaves it before or after the note about the last write.
-func crashed(t *testing.T, n *Node, noted bool) string {
+// crashImage returns a copy of a running node's directory, taken before or after the sync marker is updated.
+func crashImage(t *testing.T, n *Node, noted bool) string {
 	t.Helper()
 	for noted {
 		log, err := recoverLog(n.config.Dir)
@@ -85,8 +84,8 @@ func crashed(t *testing.T, n *Node, noted bool) string {
 	return dir
 }
 
-// damageAll flips a bit of every byte of a directory, one after the other, and cuts each file at every byte.
-func damageAll(t *testing.T, dir string, check func(what string, isCut bool)) {
+// damageAll flips a bit of every byte of a directory, one after the other, and truncates each file at every byte.
+func damageAll(t *testing.T, dir string, check func(what string, truncated bool)) {
 	t.Helper()
 	for _, pattern := range []string{"*.json", "log/*/*", "snapshot/*"} {
 		files, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -98,14 +97,14 @@ func damageAll(t *testing.T, dir string, check func(what string, isCut bool)) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			try := func(what string, data []byte, isCut bool) {
+			try := func(what string, data []byte, truncated bool) {
 				if err := os.WriteFile(file, data, 0o600); err != nil {
 					t.Fatal(err)
 				}
-				check(fmt.Sprintf("%s of %s", what, filepath.Base(file)), isCut)
+				check(fmt.Sprintf("%s of %s", what, filepath.Base(file)), truncated)
 			}
 			for i := range whole {
-				try(fmt.Sprint("cut at byte ", i), whole[:i], true)
+				try(fmt.Sprint("truncated at byte ", i), whole[:i], true)
 				flipped := []byte(string(whole))
 				flipped[i] ^= 1 << (i % 8)
 				try(fmt.Sprint("bit flip in byte ", i), flipped, false)

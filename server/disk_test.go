@@ -20,53 +20,53 @@ var (
 	errDisk  = errors.New("input/output error")
 )
 
-// disk is a disk that can fail, and lose its power with all that was not synced. It outlives the nodes that use it.
-type disk struct {
+// faultyDisk injects I/O errors and power losses. It outlives the nodes that use it.
+type faultyDisk struct {
 	dir    string
 	random *rand.Rand
-	// off is set while there is no power, and left counts the steps until one fails. If rare is set, it counts only those
-	// that are seldom done.
-	off  atomic.Bool
-	left atomic.Int64
-	rare bool
+	// off is set while there is no power. stepsToFailure counts down to the next error. If rare is set, it skips
+	// writes and syncs.
+	off            atomic.Bool
+	stepsToFailure atomic.Int64
+	rare           bool
 
-	// chance decides how a step fails, and failed counts those that have, by name.
-	chance *rand.Rand
-	failed map[string]int
-	// durable are the sizes up to which the log's files are on the medium. Those in stale are so permanently: a sync has
-	// failed, the kernel takes them for written, and only what is written once more gets there.
+	// failureRNG decides how a step fails. failed counts the failures by step name.
+	failureRNG *rand.Rand
+	failed     map[string]int
+	// durable holds the durable size of each log file. After a failed sync, stale caps that size until the file is
+	// rewritten, because the kernel considers its pages clean.
 	durable, stale map[string]int64
-	// entries are all that were in the log, also those that a snapshot has replaced.
+	// entries holds every entry that was ever in the log, including compacted ones.
 	entries []raft.Entry
 }
 
-func newDisk(t *testing.T) *disk {
+func newDisk(t *testing.T) *faultyDisk {
 	t.Helper()
 	seed := rand.Uint64()
 	t.Logf("seed %d; what happens also depends on the machine", seed)
-	return &disk{
-		dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0)), chance: rand.New(rand.NewPCG(seed, 1)),
+	return &faultyDisk{
+		dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0)), failureRNG: rand.New(rand.NewPCG(seed, 1)),
 		failed: map[string]int{}, durable: map[string]int64{},
 	}
 }
 
 // open is for Config.open.
-func (d *disk) open(dir string) (storage, error) {
+func (d *faultyDisk) open(dir string) (storage, error) {
 	d.off.Store(false)
 	opened, err := files.OpenWithHook(dir, d.step)
 	if err != nil {
 		return nil, err
 	}
-	return &attached{opened, d}, nil
+	return &faultyStorage{opened, d}, nil
 }
 
 // step is for files.OpenWithHook.
-func (d *disk) step(name string, do func() error) error {
+func (d *faultyDisk) step(name string, do func() error) error {
 	if d.off.Load() {
 		return errPower
 	}
 	isCommon := name == "write" || name == "sync"
-	if (!isCommon || !d.rare) && d.left.Add(-1) == 0 {
+	if (!isCommon || !d.rare) && d.stepsToFailure.Add(-1) == 0 {
 		return d.fail(name, do)
 	}
 	if err := do(); err != nil {
@@ -74,7 +74,7 @@ func (d *disk) step(name string, do func() error) error {
 	}
 	switch name {
 	case "close":
-		return d.synced()
+		return d.markSynced()
 	case "rewrite":
 		sizes, err := d.sizes("log/*/*")
 		delete(d.stale, slices.Max(slices.Collect(maps.Keys(sizes))))
@@ -84,7 +84,7 @@ func (d *disk) step(name string, do func() error) error {
 }
 
 // fail lets a step fail before it is done, half-way or afterwards.
-func (d *disk) fail(name string, do func() error) error {
+func (d *faultyDisk) fail(name string, do func() error) error {
 	d.failed[name]++
 	switch {
 	case name == "sync" || name == "close":
@@ -94,18 +94,18 @@ func (d *disk) fail(name string, do func() error) error {
 		}
 		d.stale = sizes
 		return errors.Join(err, errDisk)
-	case d.chance.IntN(3) == 0:
+	case d.failureRNG.IntN(3) == 0:
 		return errDisk
 	case name == "write":
-		return d.cutShort("log/*/*", do)
+		return d.partialWrite("log/*/*", do)
 	case name == "save":
-		return d.cutShort("snapshot/*.part", do)
+		return d.partialWrite("snapshot/*.part", do)
 	}
 	return errors.Join(do(), errDisk)
 }
 
-// cutShort does a write, of which only a part gets into the files.
-func (d *disk) cutShort(pattern string, write func() error) error {
+// partialWrite performs a write and then discards a random suffix of it.
+func (d *faultyDisk) partialWrite(pattern string, write func() error) error {
 	before, err := d.sizes(pattern)
 	if err := errors.Join(err, write()); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (d *disk) cutShort(pattern string, write func() error) error {
 		return err
 	}
 	for path, size := range after {
-		if err := os.Truncate(path, before[path]+d.chance.Int64N(size-before[path]+1)); err != nil {
+		if err := os.Truncate(path, before[path]+d.failureRNG.Int64N(size-before[path]+1)); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (d *disk) cutShort(pattern string, write func() error) error {
 }
 
 // sizes returns the sizes of some files.
-func (d *disk) sizes(pattern string) (map[string]int64, error) {
+func (d *faultyDisk) sizes(pattern string) (map[string]int64, error) {
 	paths, err := filepath.Glob(filepath.Join(d.dir, pattern))
 	if err != nil {
 		return nil, err
@@ -139,13 +139,13 @@ func (d *disk) sizes(pattern string) (map[string]int64, error) {
 	return sizes, nil
 }
 
-// synced notes that the log is on the medium now, but for stale files.
-func (d *disk) synced() error {
+// markSynced records that the log is durable, except for stale files.
+func (d *faultyDisk) markSynced() error {
 	durable, err := d.sizes("log/*/*")
 	if err != nil {
 		return err
 	}
-	if d.off.Load() { // it may have been cut before the sync: nobody hears of it
+	if d.off.Load() { // the power may have failed during the sync, which is then not acknowledged
 		return errPower
 	}
 	for path, size := range d.stale {
@@ -155,8 +155,8 @@ func (d *disk) synced() error {
 	return nil
 }
 
-// losePower takes away a random part of what is not on the medium: the ends of files, and sectors before them.
-func (d *disk) losePower() error {
+// losePower discards a random part of the unsynced data: the ends of files, and sectors before them.
+func (d *faultyDisk) losePower() error {
 	sizes, err := d.sizes("log/*/*")
 	if err != nil {
 		return err
@@ -205,7 +205,7 @@ func recoverLog(dir string) (*wal.Recovery, error) {
 }
 
 // collect reads the entries of the log.
-func (d *disk) collect() error {
+func (d *faultyDisk) collect() error {
 	log, err := recoverLog(d.dir)
 	if err != nil {
 		return err
@@ -216,29 +216,29 @@ func (d *disk) collect() error {
 	return nil
 }
 
-// attached is a disk while a node uses it.
-type attached struct {
+// faultyStorage connects a node to a faultyDisk.
+type faultyStorage struct {
 	*files.Dir
-	disk *disk
+	disk *faultyDisk
 }
 
-func (a *attached) Load() (files.Log, error) {
+func (a *faultyStorage) Load() (files.Log, error) {
 	log, err := a.Dir.Load()
 	if err == nil {
-		err = a.disk.synced()
+		err = a.disk.markSynced()
 	}
 	return log, err
 }
 
-func (a *attached) Sync() error {
+func (a *faultyStorage) Sync() error {
 	if err := a.Dir.Sync(); err != nil {
 		return err
 	}
-	return a.disk.synced()
+	return a.disk.markSynced()
 }
 
 // Append reads the log before a Base makes Recover skip it.
-func (a *attached) Append(records []wal.Encoded) error {
+func (a *faultyStorage) Append(records []wal.Encoded) error {
 	if slices.ContainsFunc(records, func(r wal.Encoded) bool { return r.Base }) {
 		if err := a.disk.collect(); err != nil {
 			return err

@@ -47,7 +47,7 @@ func readIdentity(dir string) (Identity, error) {
 	}
 	var saved savedIdentity
 	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
-		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s, which holds the cluster and member IDs, can't be read", path)}
+		return Identity{}, &DamagedError{dir, path + ", which holds the cluster and member IDs, can't be read"}
 	}
 	return saved.Identity, nil
 }

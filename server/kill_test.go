@@ -78,11 +78,11 @@ func checkKeys(t *testing.T, dir string, acknowledged []string) {
 	t.Helper()
 	n := open(t, Config{Dir: dir})
 	for _, key := range acknowledged {
-		answer, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: key}})
+		resp, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: key}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if found := answer.(kv.RangeResponse).KVs; len(found) != 1 || found[0].Value != key {
+		if found := resp.(kv.RangeResponse).KVs; len(found) != 1 || found[0].Value != key {
 			t.Fatalf("%s was acknowledged, and there is %v", key, found)
 		}
 	}
@@ -91,7 +91,7 @@ func checkKeys(t *testing.T, dir string, acknowledged []string) {
 	}
 }
 
-// The operating system cuts a write short and refuses the rest: the process says so, and nothing is lost.
+// When the disk is full, the process reports the error and loses no acknowledged write.
 func TestFullDisk(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("there is no shell that can limit the size of files")

@@ -107,7 +107,8 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
-	r, report, err := replica.Open(n.replicaConfig(), replica.DiskContents{Log: log.Segments, Snapshot: snapshotOpener(n.storage)})
+	contents := replica.DiskContents{Log: log.Segments, Snapshot: snapshotOpener(n.storage)}
+	r, report, err := replica.Open(n.replicaConfig(), contents)
 	if err != nil {
 		return asDamagedError(n.config.Dir, log, err)
 	}

@@ -37,30 +37,30 @@ func put(t *testing.T, n *Node, key, value string) {
 // count returns how many keys begin with a prefix.
 func count(t *testing.T, n *Node, prefix string) int64 {
 	t.Helper()
-	answer, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Prefix(prefix), CountOnly: true})
+	resp, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Prefix(prefix), CountOnly: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.(kv.RangeResponse).Count
+	return resp.(kv.RangeResponse).Count
 }
 
-// What was acknowledged is there after a restart.
+// Acknowledged writes survive a restart.
 func TestRestart(t *testing.T) {
 	c := Config{Dir: t.TempDir()}
 	var id Identity
-	for life := range 3 {
+	for incarnation := range 3 {
 		n := open(t, c)
-		if life == 0 {
+		if incarnation == 0 {
 			id = n.Identity()
 		} else if n.Identity() != id {
 			t.Errorf("the node is %v now, and was %v", n.Identity(), id)
 		}
-		if got := count(t, n, "k"); got != int64(100*life) {
-			t.Errorf("start %d: %d keys, want %d", life, got, 100*life)
+		if got := count(t, n, "k"); got != int64(100*incarnation) {
+			t.Errorf("start %d: %d keys, want %d", incarnation, got, 100*incarnation)
 		}
 		var all sync.WaitGroup
 		for i := range 100 {
-			all.Go(func() { put(t, n, fmt.Sprint("k", life, "/", i), "v") })
+			all.Go(func() { put(t, n, fmt.Sprint("k", incarnation, "/", i), "v") })
 		}
 		all.Wait()
 		if err := n.Close(); err != nil {
@@ -123,27 +123,27 @@ func testWatch(t *testing.T) {
 	for i := range 100 {
 		put(t, n, fmt.Sprintf("%c%d", "ab"[i%2], i), "v")
 	}
-	heard := map[watch.ID]int{}
-	for heard[0]+heard[1] < 100 {
+	received := map[watch.ID]int{}
+	for received[0]+received[1] < 100 {
 		r := <-w.Responses()
-		heard[r.ID] += len(r.Events)
+		received[r.ID] += len(r.Events)
 		w.Next()
 	}
-	if heard[0] != 50 || heard[1] != 50 {
-		t.Errorf("heard of %v, want 50 each", heard)
+	if received[0] != 50 || received[1] != 50 {
+		t.Errorf("received %v, want 50 each", received)
 	}
 }
 
-// A lease ends by itself, with its keys.
+// A lease expires, and its keys are deleted.
 func TestLease(t *testing.T) { synctest.Test(t, testLease) }
 
 func testLease(t *testing.T) {
 	n := open(t, Config{})
-	answer, err := n.Do(t.Context(), kv.LeaseGrantRequest{TTL: 1})
+	resp, err := n.Do(t.Context(), kv.LeaseGrantRequest{TTL: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	granted := answer.(kv.LeaseGrantResponse)
+	granted := resp.(kv.LeaseGrantResponse)
 	w := n.Watch(t.Context())
 	defer w.Close()
 	w.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}, NoPut: true})
@@ -208,14 +208,14 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// While the node serves, snapshots take the place of the log's beginning, and a restart begins with the newest.
+// Snapshots replace the start of the log while the node serves, and a restart uses the newest one.
 func TestSnapshots(t *testing.T) {
 	c := Config{Dir: t.TempDir(), snapshotBytes: 10_000}
-	const lives, keys = 3, 200
-	for life := range lives {
+	const incarnations, keys = 3, 200
+	for incarnation := range incarnations {
 		n := open(t, c)
-		if got := count(t, n, ""); got != int64(min(life, 1)*keys) {
-			t.Errorf("start %d: %d keys", life, got)
+		if got := count(t, n, ""); got != int64(min(incarnation, 1)*keys) {
+			t.Errorf("start %d: %d keys", incarnation, got)
 		}
 		for i := range 5 * keys {
 			put(t, n, fmt.Sprint("k", i%keys), strings.Repeat("v", 100))
@@ -224,11 +224,11 @@ func TestSnapshots(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := Verify(c.Dir)
-		if err != nil || r.Keys != keys || r.Revision != kv.Revision(1+5*keys*(life+1)) {
+		if err != nil || r.Keys != keys || r.Revision != kv.Revision(1+5*keys*(incarnation+1)) {
 			t.Errorf("%+v, %v", r, err)
 		}
 		snapshots, err := os.ReadDir(filepath.Join(c.Dir, "snapshot"))
-		if err != nil || len(snapshots) == 0 || len(snapshots) > 2 || r.Entries >= 5*keys*(life+1) {
+		if err != nil || len(snapshots) == 0 || len(snapshots) > 2 || r.Entries >= 5*keys*(incarnation+1) {
 			t.Errorf("%d snapshots and a log of %d entries, %v", len(snapshots), r.Entries, err)
 		}
 	}

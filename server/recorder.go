@@ -53,7 +53,13 @@ func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &Recorder{Backend: b, onError: onError, file: file, out: history.NewWriter(file), clientPrefix: strconv.FormatInt(time.Now().UnixMilli(), 36)}, nil
+	return &Recorder{
+		Backend:      b,
+		onError:      onError,
+		file:         file,
+		out:          history.NewWriter(file),
+		clientPrefix: strconv.FormatInt(time.Now().UnixMilli(), 36),
+	}, nil
 }
 
 // truncatePartialLine removes an incomplete last line, which a crash can leave, and moves to the end of the file.

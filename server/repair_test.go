@@ -14,16 +14,16 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// Whatever damage makes a node refuse its directory can be repaired: it then serves what it had at some moment.
+// All damage that Verify detects can be repaired. The node then serves one of its earlier states.
 func TestRepairEveryDamage(t *testing.T) {
-	inMemory(t)
+	useTmpfs(t)
 	for _, snapshotBytes := range []int64{0, 100} {
 		t.Run(fmt.Sprint("snapshots after ", snapshotBytes), func(t *testing.T) {
 			n := open(t, Config{Dir: t.TempDir(), snapshotBytes: snapshotBytes})
-			moments := [][]kv.KeyValue{nil}
+			states := [][]kv.KeyValue{nil}
 			for i := range 3 {
 				put(t, n, fmt.Sprint("k", i%2), fmt.Sprint("v", i))
-				moments = append(moments, all(t, n))
+				states = append(states, allPairs(t, n))
 				if i == 1 && snapshotBytes > 0 {
 					awaitSnapshot(t, n)
 				}
@@ -40,7 +40,7 @@ func TestRepairEveryDamage(t *testing.T) {
 				if err := os.CopyFS(dir, os.DirFS(n.config.Dir)); err != nil {
 					t.Fatal(err)
 				}
-				served[checkRepair(t, what, dir, moments)]++
+				served[checkRepair(t, what, dir, states)]++
 			})
 			t.Log("the moments that were served, and how often:", served)
 			if len(served) == 0 {
@@ -50,14 +50,14 @@ func TestRepairEveryDamage(t *testing.T) {
 	}
 }
 
-// all returns what a node has.
-func all(t *testing.T, n *Node) []kv.KeyValue {
+// allPairs returns all keys and values of a node.
+func allPairs(t *testing.T, n *Node) []kv.KeyValue {
 	t.Helper()
-	answer, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Prefix("")})
+	resp, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Prefix("")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.(kv.RangeResponse).KVs
+	return resp.(kv.RangeResponse).KVs
 }
 
 // awaitSnapshot waits until the log builds on a snapshot.
@@ -72,8 +72,8 @@ func awaitSnapshot(t *testing.T, n *Node) {
 	}
 }
 
-// checkRepair repairs a directory and returns at which moment the node then is.
-func checkRepair(t *testing.T, what, dir string, moments [][]kv.KeyValue) int {
+// checkRepair repairs a directory and returns the index of the earlier state that the node then serves.
+func checkRepair(t *testing.T, what, dir string, states [][]kv.KeyValue) int {
 	t.Helper()
 	r, err := PlanRepair(dir)
 	if err != nil || r == nil {
@@ -90,13 +90,13 @@ func checkRepair(t *testing.T, what, dir string, moments [][]kv.KeyValue) int {
 		t.Fatalf("%s: the copy of the damaged directory: %v", what, err)
 	}
 	n := open(t, Config{Dir: dir})
-	got := all(t, n)
+	got := allPairs(t, n)
 	put(t, n, "more", "v")
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for i := range moments {
-		if reflect.DeepEqual(got, moments[i]) {
+	for i := range states {
+		if reflect.DeepEqual(got, states[i]) {
 			return i
 		}
 	}
@@ -106,12 +106,12 @@ func checkRepair(t *testing.T, what, dir string, moments [][]kv.KeyValue) int {
 
 // A repair that is interrupted at any step can be done again, and saves as much as one that is not.
 func TestRepairInterrupted(t *testing.T) {
-	inMemory(t)
+	useTmpfs(t)
 	n := open(t, Config{Dir: t.TempDir()})
 	for i := range 5 {
 		put(t, n, fmt.Sprint("k", i), "v")
 	}
-	damaged := crashed(t, n, true)
+	damaged := crashImage(t, n, true)
 	logs, err := filepath.Glob(filepath.Join(damaged, "log/*/*"))
 	if err != nil || len(logs) != 1 {
 		t.Fatal(logs, err)
@@ -131,10 +131,10 @@ func TestRepairInterrupted(t *testing.T) {
 		if err := os.CopyFS(dir, os.DirFS(damaged)); err != nil {
 			t.Fatal(err)
 		}
-		planned, err := repairFor(t, dir, steps)
+		planned, err := interruptedRepair(t, dir, steps)
 		report, verifyErr := Verify(dir)
 		if verifyErr != nil {
-			if _, err := repairFor(t, dir, 1000); err != nil {
+			if _, err := interruptedRepair(t, dir, 1000); err != nil {
 				t.Fatalf("again after %d steps: %v", steps, err)
 			}
 			report, verifyErr = Verify(dir)
@@ -151,8 +151,9 @@ func TestRepairInterrupted(t *testing.T) {
 	}
 }
 
-// repairFor repairs a directory, but is interrupted after some steps. It returns how many keys were to be saved.
-func repairFor(t *testing.T, dir string, steps int) (int64, error) {
+// interruptedRepair repairs a directory, but is interrupted after some steps. It returns how many keys were to be
+// saved.
+func interruptedRepair(t *testing.T, dir string, steps int) (int64, error) {
 	t.Helper()
 	r, err := PlanRepair(dir)
 	if err != nil {
@@ -176,11 +177,11 @@ func repairFor(t *testing.T, dir string, steps int) (int64, error) {
 	}
 	begun = true
 	err = r.Apply()
-	_ = r.Close() // after an interrupt it has nothing to say
+	_ = r.Close() // the error of Apply is the relevant one
 	return r.Keys, err
 }
 
-// What can't be read is damaged, and what stands before it can be saved.
+// An unreadable file counts as damage, and the records before it are salvaged.
 func TestRepairUnreadable(t *testing.T) {
 	const unreadable = "/proc/self/mem" // at its beginning nothing is mapped
 	if _, err := os.ReadFile(unreadable); !errors.Is(err, syscall.EIO) {
@@ -188,7 +189,7 @@ func TestRepairUnreadable(t *testing.T) {
 	}
 	n := open(t, Config{Dir: t.TempDir()})
 	put(t, n, "a", "v")
-	moments := [][]kv.KeyValue{nil, all(t, n)}
+	states := [][]kv.KeyValue{nil, allPairs(t, n)}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +208,7 @@ func TestRepairUnreadable(t *testing.T) {
 	if _, err := Open(n.config); !errors.Is(err, syscall.EIO) {
 		t.Errorf("a node on an unreadable log: %v", err)
 	}
-	if at := checkRepair(t, "an unreadable file", n.config.Dir, moments); at != 1 {
+	if at := checkRepair(t, "an unreadable file", n.config.Dir, states); at != 1 {
 		t.Errorf("moment %d was saved", at)
 	}
 }

@@ -50,7 +50,11 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	if err := writeSyncMarker(to, records); err != nil {
 		return err
 	}
-	backup := replica.Backup{Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{memberID}}, Bump: bump}
+	backup := replica.Backup{
+		Last:    raft.Position{Term: 1, Index: 1},
+		Members: raft.Configuration{Voters: []raft.ID{memberID}},
+		Bump:    bump,
+	}
 	var base raft.Base
 	if err := to.SaveSnapshot(func(w io.Writer) (name string, err error) {
 		base, err = backup.Bootstrap(state, w)
@@ -58,7 +62,8 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	}); err != nil {
 		return err
 	}
-	// The IDs of new leases contain the incarnation. Clients may still hold IDs from the first incarnations of the saved node.
+	// The IDs of new leases contain the incarnation. Clients may still hold IDs from the first incarnations of the
+	// saved node.
 	incarnation := raft.Incarnation(1<<14 + rand.N(1<<15))
 	var log wal.Writer
 	if err := to.Append([]wal.Encoded{log.Append(base), log.AppendStart(incarnation)}); err != nil {

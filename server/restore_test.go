@@ -21,11 +21,11 @@ func stateOf(t *testing.T, n *Node) *machine.Machine {
 
 func grant(t *testing.T, n *Node, id kv.LeaseID) kv.LeaseID {
 	t.Helper()
-	answer, err := n.Do(t.Context(), kv.LeaseGrantRequest{ID: id, TTL: 1000})
+	resp, err := n.Do(t.Context(), kv.LeaseGrantRequest{ID: id, TTL: 1000})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.(kv.LeaseGrantResponse).ID
+	return resp.(kv.LeaseGrantResponse).ID
 }
 
 func TestRestore(t *testing.T) {

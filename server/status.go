@@ -34,6 +34,7 @@ func (n *Node) publishStatus() {
 	}
 	n.status.Store(&Status{
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),
-		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(), Size: state.Size(), Alarms: state.Alarms(),
+		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),
+		Size: state.Size(), Alarms: state.Alarms(),
 	})
 }

@@ -76,7 +76,8 @@ func (c *closeAtEOF) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// storageJob is work for the goroutine that owns the storage: records to append and sync, or the record before which to trim the log.
+// storageJob is work for the goroutine that owns the storage: records to append and sync, or the record before which
+// to trim the log.
 type storageJob struct {
 	records []wal.Encoded
 	trim    uint64

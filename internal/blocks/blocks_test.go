@@ -13,7 +13,7 @@ import (
 
 const kind, version = "castaway test", 3
 
-// encode writes each string and, after it, its length plus base.
+// encode writes the number of strings, then each string.
 func encode(t rapid.TB, texts []string) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -49,7 +49,7 @@ func TestReaderInvertsWriter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := someTexts.Draw(t, "texts")
 		encoded := encode(t, want)
-		// What stands behind the end mark is left in the stream.
+		// Bytes after the end mark stay in the stream.
 		in := bytes.NewReader(append(bytes.Clone(encoded), "rest"...))
 		got, err := decode(iotest.HalfReader(in))
 		if err != nil || len(got) != len(want) || strings.Join(got, "|") != strings.Join(want, "|") {
@@ -70,7 +70,7 @@ func TestBlocksThatAreExactlyFull(t *testing.T) {
 	}
 }
 
-// No damage of one byte, no cut and no swap of blocks goes unseen.
+// Every flipped byte, truncation and reordering of blocks is detected.
 func TestDamageIsFound(t *testing.T) {
 	whole := encode(t, []string{"a", strings.Repeat("b", 2*BlockSize), "c"})
 	refuse := func(why string, damaged []byte) {
@@ -83,7 +83,7 @@ func TestDamageIsFound(t *testing.T) {
 		damaged := bytes.Clone(whole)
 		damaged[i] ^= 0x10
 		refuse("a flipped bit", damaged)
-		refuse("a cut", whole[:i])
+		refuse("truncated", whole[:i])
 	}
 	start, size := len(kind)+2, headerSize+BlockSize
 	first, second := whole[start:start+size], whole[start+size:start+2*size]
@@ -92,14 +92,14 @@ func TestDamageIsFound(t *testing.T) {
 	refuse("lost", bytes.Join([][]byte{whole[:start], whole[start+size:]}, nil))
 }
 
-func TestErrorsNameThePlace(t *testing.T) {
+func TestErrorsNameTheOffset(t *testing.T) {
 	whole := encode(t, []string{"abc"})
 	for _, tc := range []struct {
 		encoded string
 		want    string
 	}{
 		{"", `castaway test is damaged: block 0, byte 0: the stream ends here`},
-		{"castaway x\x01\x01\x01\x01\x01\x01", `castaway test is damaged: block 0, byte 15: begins with "castaway x\x01\x01\x01\x01": this is no castaway test`},
+		{"castaway x\x01\x01\x01\x01\x01\x01", `castaway test is damaged: block 0, byte 15: begins with "castaway x\x01\x01\x01\x01": this is not a castaway test`},
 		{"castaway test\n\x02", `castaway test is damaged: block 0, byte 15: version 2 of the format, want 3: read it with the program that wrote it`},
 		{"castaway test\n\x03\x00\x00\x01\x01----", `castaway test is damaged: block 1, byte 23: a block of 16842752 bytes, expected at most 65536`},
 		{string(whole[:25]), `castaway test is damaged: block 1, byte 25: the stream ends here`},
@@ -145,17 +145,17 @@ func TestValuesOutOfBounds(t *testing.T) {
 	}
 }
 
-// What the stream itself says comes through, on both sides.
-func TestErrorsOfTheStream(t *testing.T) {
-	broken := errors.New("the disk is on fire")
-	r := NewReader(iotest.ErrReader(broken), kind, version)
+// I/O errors are returned unchanged, by the reader and the writer.
+func TestIOErrors(t *testing.T) {
+	errIO := errors.New("the disk is on fire")
+	r := NewReader(iotest.ErrReader(errIO), kind, version)
 	r.Uvarint(9)
-	if err := r.Close(); !errors.Is(err, broken) || errors.Is(err, ErrDamaged) {
+	if err := r.Close(); !errors.Is(err, errIO) || errors.Is(err, ErrDamaged) {
 		t.Errorf("reading: %v", err)
 	}
-	w := NewWriter(failingWriter{broken}, kind, version)
+	w := NewWriter(failingWriter{errIO}, kind, version)
 	w.Text(strings.Repeat("x", 3*BlockSize))
-	if err := w.Close(); !errors.Is(err, broken) {
+	if err := w.Close(); !errors.Is(err, errIO) {
 		t.Errorf("writing: %v", err)
 	}
 }

@@ -48,7 +48,8 @@ func (r *Reader) Err() error { return r.err }
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
 		why := fmt.Sprintf(format, args...)
-		r.err = fmt.Errorf("%s is %w: block %d, byte %d: %s", r.kind, ErrDamaged, r.blockNumber, r.offset-int64(len(r.block)), why)
+		r.err = fmt.Errorf("%s is %w: block %d, byte %d: %s",
+			r.kind, ErrDamaged, r.blockNumber, r.offset-int64(len(r.block)), why)
 	}
 }
 

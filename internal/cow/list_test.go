@@ -14,7 +14,7 @@ func TestListBehavesLikeASlice(t *testing.T) {
 	})
 }
 
-// What a clone costs does not grow with the list.
+// The cost of a clone is independent of the length of the list.
 func BenchmarkListCloneAppend(b *testing.B) {
 	var l List[int]
 	for i := range 1 << 20 {

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Clones of clones against Go's maps: order, starts in the middle, isolation.
+// A Map and its clones behave like independent Go maps, with ordered iteration from any key.
 func TestMapAgainstGo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type both struct {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// intCodec packs numbers; odd ones go beside the bytes.
+// intCodec packs even numbers as bytes, and keeps odd ones in Block.Rest.
 type intCodec struct{}
 
 func (intCodec) Pack(values []int) (b Block) {

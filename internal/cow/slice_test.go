@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// list is what the lists of this package have in common.
+// list is the common interface of List, Vector and Packed.
 type list[L any] interface {
 	*L
 	Len() int
@@ -17,13 +17,12 @@ type list[L any] interface {
 	Clone() L
 }
 
-// change is one more thing that a list can do: it does it, and returns what a slice is then.
-// next numbers the values.
-type change[P any] func(t *rapid.T, l P, model []int, next *int) []int
+// extraOp applies a type-specific operation to a list, and returns the updated model. next generates unique values.
+type extraOp[P any] func(t *rapid.T, l P, model []int, next *int) []int
 
 // behavesLikeASlice runs random operations on a list and clones of clones, each beside a plain
 // slice that is copied in full.
-func behavesLikeASlice[L any, P list[L]](t *testing.T, more ...change[P]) {
+func behavesLikeASlice[L any, P list[L]](t *testing.T, more ...extraOp[P]) {
 	appends := rapid.OneOf(rapid.SampledFrom([]int{1, 31, 32, 33, 1000}), rapid.IntRange(1, 300))
 	rapid.Check(t, func(t *rapid.T) {
 		lists, models := []P{new(L)}, [][]int{nil}

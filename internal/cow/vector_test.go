@@ -41,8 +41,7 @@ func TestVectorBehavesLikeASlice(t *testing.T) {
 	)
 }
 
-// TestSlicesStayValid: what Slice handed out does not change through later
-// appends and truncations.
+// A result of Slice is unaffected by later appends and truncations.
 func TestSlicesStayValid(t *testing.T) {
 	var v Vector[int]
 	for i := range 300 {

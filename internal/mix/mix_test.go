@@ -16,8 +16,8 @@ func TestBitsIsSplitmix(t *testing.T) {
 	}
 }
 
-// TestHashTellsSequencesApart: order, length and every bit matter.
-func TestHashTellsSequencesApart(t *testing.T) {
+// TestHashDistinguishesSequences: order, length and every bit matter.
+func TestHashDistinguishesSequences(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := rapid.SliceOf(rapid.String()).Draw(t, "a")
 		b := rapid.SliceOf(rapid.String()).Draw(t, "b")

@@ -18,7 +18,7 @@ func TestSharing(t *testing.T) {
 		r := NewStringReader(data, errMalformed)
 		r.Text(3)
 		if s := r.Text(uint64(c.length)); s != data[3:][:c.length] || (unsafe.StringData(s) == unsafe.StringData(data[3:])) != c.shared {
-			t.Errorf("%+v: wrong, or not so: %q", c, s)
+			t.Errorf("%+v: wrong contents or sharing: %q", c, s)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-func granted(t *testing.T, l *Lessor, now time.Duration, id kv.LeaseID, ttl kv.TTL) {
+func mustGrant(t *testing.T, l *Lessor, now time.Duration, id kv.LeaseID, ttl kv.TTL) {
 	t.Helper()
 	if _, err := l.Grant(now, id, ttl); err != nil {
 		t.Fatal(err)
@@ -24,11 +24,11 @@ func TestMinTTL(t *testing.T) {
 	}
 }
 
-// The longest TTL late in the longest of lives does not wrap around.
+// Deadlines do not overflow, even with the longest TTL at the latest time.
 func TestDeadlinesSaturate(t *testing.T) {
 	l := newPair().lessor
 	l.Promote(0, 0)
-	granted(t, l, Never-1, 1, kv.MaxTTL)
+	mustGrant(t, l, Never-1, 1, kv.MaxTTL)
 	if l.Wake() != Never || len(slices.Collect(l.Expired(Never-1))) != 0 {
 		t.Errorf("due at %d", l.Wake())
 	}
@@ -38,12 +38,12 @@ func TestDeadlinesSaturate(t *testing.T) {
 	}
 }
 
-// A caller that stops early is shown the rest the next time.
+// If the caller stops early, the next call returns the remaining leases.
 func TestExpiredMayStop(t *testing.T) {
 	l := newPair().lessor
 	l.Promote(0, 0)
 	for id := range kv.LeaseID(10) {
-		granted(t, l, 0, id+1, 5)
+		mustGrant(t, l, 0, id+1, 5)
 	}
 	now := 5 * time.Second
 	var shown []kv.LeaseID
@@ -63,13 +63,12 @@ func TestExpiredMayStop(t *testing.T) {
 	}
 }
 
-// After a promotion many leases are spread over time, each of them later than it
-// would be alone, none earlier.
+// After a promotion, expirations are spread over time. A lease may be extended, but never shortened.
 func TestPromoteSpreads(t *testing.T) {
 	l := newPair().lessor
 	const leases = 10_000
 	for id := range kv.LeaseID(leases) {
-		granted(t, l, 0, id+1, 10+kv.TTL(id%3))
+		mustGrant(t, l, 0, id+1, 10+kv.TTL(id%3))
 	}
 	now := 100 * time.Second
 	l.Promote(now, time.Second)
@@ -77,12 +76,12 @@ func TestPromoteSpreads(t *testing.T) {
 	for id, x := range l.timers.All() {
 		perSecond[x.deadline/time.Second]++
 		if ttl := l.TTL(id); x.deadline < promotionDeadline(now, time.Second, ttl) {
-			t.Fatalf("lease %v of %d s runs out %d ns after its promotion", id, ttl, x.deadline-now)
+			t.Fatalf("lease %v of %d s expires %d ns after its promotion", id, ttl, x.deadline-now)
 		}
 	}
 	for second, n := range perSecond {
 		if n > maxExpiriesPerSecond {
-			t.Errorf("%d leases run out in second %d", n, second)
+			t.Errorf("%d leases expire in second %d", n, second)
 		}
 	}
 	if last := l.List()[leases-1]; l.timers.Len() != leases || last == 0 {
@@ -90,14 +89,14 @@ func TestPromoteSpreads(t *testing.T) {
 	}
 }
 
-// Each rule is needed: with another in its place a promise is broken.
+// Replacing a rule violates a guarantee.
 func TestRulesAreNeeded(t *testing.T) {
-	early := func(broken func(*Rules)) bool {
+	early := func(replace func(*Rules)) bool {
 		rules := StandardRules()
-		broken(&rules)
+		replace(&rules)
 		l := New(Config{MinTTL: 1, Rules: rules})
 		l.Promote(0, 0)
-		granted(t, l, 0, 1, 10)
+		mustGrant(t, l, 0, 1, 10)
 		held := 10 * time.Second
 		if ttl, err := l.Renew(4*time.Second, 1); err == nil {
 			held = 4*time.Second + time.Duration(ttl)*time.Second
@@ -112,7 +111,7 @@ func TestRulesAreNeeded(t *testing.T) {
 		}
 		return false
 	}
-	for name, broken := range map[string]func(*Rules){
+	for name, replace := range map[string]func(*Rules){
 		"none": func(*Rules) {},
 		"expired": func(r *Rules) {
 			r.Expired = func(deadline, now time.Duration) bool { return now+5*time.Second >= deadline }
@@ -124,7 +123,7 @@ func TestRulesAreNeeded(t *testing.T) {
 			r.PromotionDeadline = func(time.Duration, time.Duration, kv.TTL) time.Duration { return 10 * time.Second }
 		},
 	} {
-		if got := early(broken); got != (name != "none") {
+		if got := early(replace); got != (name != "none") {
 			t.Errorf("%s: a lease ends early: %v", name, got)
 		}
 	}
@@ -132,8 +131,8 @@ func TestRulesAreNeeded(t *testing.T) {
 	rules.MayRenew = func(_, _ time.Duration) bool { return true }
 	l := New(Config{MinTTL: 1, Rules: rules})
 	l.Promote(0, 0)
-	granted(t, l, 0, 1, 10)
-	for id := range l.Expired(10 * time.Second) { // its revocation is under way
+	mustGrant(t, l, 0, 1, 10)
+	for id := range l.Expired(10 * time.Second) { // its revocation is in flight
 		if ttl, err := l.Renew(10*time.Second, id); err != nil || ttl != 10 {
 			t.Errorf("without MayRenew a lease about to be revoked is renewed: %d, %v", ttl, err)
 		}

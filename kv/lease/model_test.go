@@ -13,12 +13,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// model is a lessor as naively as can be: a map of leases, looked through from
-// end to end for everything.
+// model is a naive reference lessor that scans a map of leases forevery operation.
 type model struct {
 	primary bool
 	leases  map[kv.LeaseID]*modelLease
-	of      map[string]kv.LeaseID
+	leaseOf map[string]kv.LeaseID
 }
 
 type modelLease struct {
@@ -32,7 +31,7 @@ const (
 )
 
 func (m *model) clone() *model {
-	c := &model{primary: m.primary, leases: map[kv.LeaseID]*modelLease{}, of: maps.Clone(m.of)}
+	c := &model{primary: m.primary, leases: map[kv.LeaseID]*modelLease{}, leaseOf: maps.Clone(m.leaseOf)}
 	for id, x := range m.leases {
 		copied := *x
 		c.leases[id] = &copied
@@ -64,9 +63,9 @@ func (m *model) revoke(id kv.LeaseID) (keys []string, err error) {
 		return nil, kv.ErrLeaseNotFound
 	}
 	delete(m.leases, id)
-	for key, of := range m.of {
+	for key, of := range m.leaseOf {
 		if of == id {
-			delete(m.of, key)
+			delete(m.leaseOf, key)
 			keys = append(keys, key)
 		}
 	}
@@ -135,27 +134,27 @@ func (m *model) wake() time.Duration {
 	return wake
 }
 
-// pair is a lessor beside its model.
-type pair struct {
+// lessorAndModel is a lessor and its reference model.
+type lessorAndModel struct {
 	lessor *Lessor
 	model  *model
 }
 
-func newPair() pair {
-	return pair{
+func newPair() lessorAndModel {
+	return lessorAndModel{
 		New(Config{MinTTL: testMinTTL, Rules: StandardRules()}),
-		&model{leases: map[kv.LeaseID]*modelLease{}, of: map[string]kv.LeaseID{}},
+		&model{leases: map[kv.LeaseID]*modelLease{}, leaseOf: map[string]kv.LeaseID{}},
 	}
 }
 
-func same[T comparable](t *rapid.T, what string, got T, gotErr error, want T, wantErr error) {
+func expectEqual[T comparable](t *rapid.T, what string, got T, gotErr error, want T, wantErr error) {
 	t.Helper()
 	if got != want || !errors.Is(gotErr, wantErr) {
 		t.Fatalf("%s: %v (%v), want %v (%v)", what, got, gotErr, want, wantErr)
 	}
 }
 
-func (p pair) step(t *rapid.T, now time.Duration) {
+func (p lessorAndModel) step(t *rapid.T, now time.Duration) {
 	l, m := p.lessor, p.model
 	id := kv.LeaseID(rapid.Int64Range(-1, 5).Draw(t, "id"))
 	key := rapid.SampledFrom([]string{"a", "b", "c", "\xff"}).Draw(t, "key")
@@ -164,7 +163,7 @@ func (p pair) step(t *rapid.T, now time.Duration) {
 		ttl := kv.TTL(rapid.SampledFrom([]int64{-1, 0, 2, 3, 7, 60, int64(kv.MaxTTL) + 1}).Draw(t, "ttl"))
 		got, gotErr := l.Grant(now, id, ttl)
 		want, wantErr := m.grant(now, id, ttl)
-		same(t, "grant", got, gotErr, want, wantErr)
+		expectEqual(t, "grant", got, gotErr, want, wantErr)
 	case 2:
 		got, gotErr := l.Revoke(id)
 		want, wantErr := m.revoke(id)
@@ -174,18 +173,18 @@ func (p pair) step(t *rapid.T, now time.Duration) {
 	case 3:
 		got, gotErr := l.Renew(now, id)
 		want, wantErr := m.renew(now, id)
-		same(t, "renew", got, gotErr, want, wantErr)
+		expectEqual(t, "renew", got, gotErr, want, wantErr)
 	case 4, 5:
 		if m.leases[id] == nil {
 			id = 0
 		}
 		l.Observe(&kv.Event{KV: kv.KeyValue{Key: key, Lease: id, Version: 1}})
-		if m.of[key] = id; id == 0 {
-			delete(m.of, key)
+		if m.leaseOf[key] = id; id == 0 {
+			delete(m.leaseOf, key)
 		}
 	case 6:
 		l.Observe(&kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: key}})
-		delete(m.of, key)
+		delete(m.leaseOf, key)
 	case 7:
 		if got, want := slices.Collect(l.Expired(now)), m.expired(now); !slices.Equal(got, want) {
 			t.Fatalf("expired: %v, want %v", got, want)
@@ -199,7 +198,7 @@ func (p pair) step(t *rapid.T, now time.Duration) {
 	}
 }
 
-func (p pair) check(t *rapid.T, now time.Duration) {
+func (p lessorAndModel) check(t *rapid.T, now time.Duration) {
 	l, m := p.lessor, p.model
 	l.checkInvariants(t)
 	if !slices.Equal(l.List(), m.list()) {
@@ -211,10 +210,10 @@ func (p pair) check(t *rapid.T, now time.Duration) {
 	for id := kv.LeaseID(-1); id <= 5; id++ {
 		got, gotErr := l.Remaining(now, id)
 		want, wantErr := m.remaining(now, id)
-		same(t, "remaining", got, gotErr, want, wantErr)
+		expectEqual(t, "remaining", got, gotErr, want, wantErr)
 		var keys []string
-		for _, key := range slices.Sorted(maps.Keys(m.of)) {
-			if m.of[key] == id {
+		for _, key := range slices.Sorted(maps.Keys(m.leaseOf)) {
+			if m.leaseOf[key] == id {
 				keys = append(keys, key)
 			}
 		}
@@ -257,13 +256,13 @@ func (l *Lessor) checkInvariants(t *rapid.T) {
 // Lessors and their clones do what the model does, and clones are isolated.
 func TestLessorAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		pairs := []pair{newPair()}
+		pairs := []lessorAndModel{newPair()}
 		now := time.Duration(0)
 		for range rapid.IntRange(20, 60).Draw(t, "steps") {
 			now += time.Duration(rapid.Int64Range(0, int64(4*time.Second)).Draw(t, "pause"))
 			p := pairs[rapid.IntRange(0, len(pairs)-1).Draw(t, "pair")]
 			if len(pairs) < 3 && rapid.IntRange(0, 9).Draw(t, "clone") == 0 {
-				pairs = append(pairs, pair{p.lessor.Clone(), p.model.clone()})
+				pairs = append(pairs, lessorAndModel{p.lessor.Clone(), p.model.clone()})
 			}
 			p.step(t, now)
 		}
@@ -273,8 +272,7 @@ func TestLessorAgainstModel(t *testing.T) {
 	})
 }
 
-// Members that applied the same requests have the same hash, whoever led when;
-// members that did not have another.
+// The hash depends on the applied requests, but not on which member was the leader.
 func TestHash(t *testing.T) {
 	leader, follower := newPair().lessor, newPair().lessor
 	leader.Promote(0, 0)

@@ -9,8 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// arguments are the words of a command, taken one by one. The first mistake is
-// kept for end.
+// arguments parses the words of a script command. It keeps the first error, which end returns.
 type arguments struct {
 	words []string
 	err   error
@@ -60,7 +59,7 @@ func (a *arguments) flag(word string) bool {
 
 func (a *arguments) end() error {
 	if a.err == nil && len(a.words) > 0 {
-		return fmt.Errorf("what is %q?", a.words)
+		return fmt.Errorf("unexpected arguments %q", a.words)
 	}
 	return a.err
 }
@@ -74,7 +73,7 @@ func (a *arguments) span(options ...string) kv.Span {
 	return s
 }
 
-// request takes a request, nil if word begins none.
+// request parses the request that starts with word. It returns nil if word is not a request.
 func (a *arguments) request(word string) kv.Request {
 	switch word {
 	case "put":

@@ -12,8 +12,7 @@ import (
 // benchKey is 32 bytes; consecutive numbers are far apart in the order.
 func benchKey(i int) string { return fmt.Sprintf("key/%08d/%019d", i*7919%10_000, i%10_000) }
 
-// benchMachine has 10,000 keys, each with as many watchers of its own as asked for,
-// all on streams of 100.
+// benchMachine returns a machine with 10,000 keys and the given number of watchers, one per key and 100 per stream.
 func benchMachine(b *testing.B, watchers int, span func(key string) kv.Span) (*machine.Machine, []string) {
 	m := machine.New(testConfig())
 	keys := make([]string, 10_000)
@@ -34,10 +33,10 @@ func benchMachine(b *testing.B, watchers int, span func(key string) kv.Span) (*m
 	return m, keys
 }
 
-// A put of a key among 10,000, with its events read by whoever watches it.
+// benchPut measures a put, including the delivery of its events to watchers.
 func benchPut(b *testing.B, watchers, want int, span func(key string) kv.Span) {
 	m, keys := benchMachine(b, watchers, span)
-	i, heard := 0, 0
+	i, received := 0, 0
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := m.Apply(0, kv.PutRequest{Key: keys[i%len(keys)], Value: "value"}); err != nil {
@@ -45,20 +44,20 @@ func benchPut(b *testing.B, watchers, want int, span func(key string) kv.Span) {
 		}
 		for s := range m.Watches().Ready() {
 			for r, ok := s.Next(); ok; r, ok = s.Next() {
-				heard += len(r.Events)
+				received += len(r.Events)
 			}
 		}
 		i++
 	}
-	if heard != want*i {
-		b.Fatalf("%d puts, %d events", i, heard)
+	if received != want*i {
+		b.Fatalf("%d puts, %d events", i, received)
 	}
 }
 
-func single(key string) kv.Span { return kv.Span{Key: key} }
+func singleKey(key string) kv.Span { return kv.Span{Key: key} }
 
-func BenchmarkPutUnwatched(b *testing.B)         { benchPut(b, 0, 0, single) }
-func BenchmarkPut10kWatchersOfKeys(b *testing.B) { benchPut(b, 10_000, 1, single) }
+func BenchmarkPutUnwatched(b *testing.B)         { benchPut(b, 0, 0, singleKey) }
+func BenchmarkPut10kWatchersOfKeys(b *testing.B) { benchPut(b, 10_000, 1, singleKey) }
 
 func BenchmarkPut10kWatchersOfRanges(b *testing.B) {
 	benchPut(b, 10_000, 1, kv.Prefix)
@@ -66,7 +65,7 @@ func BenchmarkPut10kWatchersOfRanges(b *testing.B) {
 
 // Watchers whose events are not read cost a put only the time to record that.
 func BenchmarkPut10kWatchersUnread(b *testing.B) {
-	m, keys := benchMachine(b, 10_000, single)
+	m, keys := benchMachine(b, 10_000, singleKey)
 	i := 0
 	b.ReportAllocs()
 	for b.Loop() {
@@ -77,9 +76,9 @@ func BenchmarkPut10kWatchersUnread(b *testing.B) {
 	}
 }
 
-// A put with a lease, as a lock or a registration makes it.
+// A put with a lease, as used by locks and service registration.
 func BenchmarkPutLeased(b *testing.B) {
-	m, keys := benchMachine(b, 0, single)
+	m, keys := benchMachine(b, 0, singleKey)
 	for id := range kv.LeaseID(1000) {
 		if _, err := m.Apply(0, kv.LeaseGrantRequest{ID: id + 1, TTL: 60}); err != nil {
 			b.Fatal(err)
@@ -97,7 +96,7 @@ func BenchmarkPutLeased(b *testing.B) {
 }
 
 func BenchmarkClone(b *testing.B) {
-	m, _ := benchMachine(b, 0, single)
+	m, _ := benchMachine(b, 0, singleKey)
 	b.ReportAllocs()
 	for b.Loop() {
 		_ = m.Clone()
@@ -105,7 +104,7 @@ func BenchmarkClone(b *testing.B) {
 }
 
 func BenchmarkClone100Watchers(b *testing.B) {
-	m, _ := benchMachine(b, 100, single)
+	m, _ := benchMachine(b, 100, singleKey)
 	b.ReportAllocs()
 	for b.Loop() {
 		_ = m.Clone()

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// must applies a request that can't fail here.
-func must(m *machine.Machine, now time.Duration, r kv.Request) kv.Response {
+// mustApply applies a request that can't fail here.
+func mustApply(m *machine.Machine, now time.Duration, r kv.Request) kv.Response {
 	response, err := m.Apply(now, r)
 	if err != nil {
 		panic(err)
@@ -21,7 +21,7 @@ func must(m *machine.Machine, now time.Duration, r kv.Request) kv.Response {
 
 // get reads one key; a missing one is all zero.
 func get(m *machine.Machine, key string) (pair kv.KeyValue) {
-	found := must(m, 0, kv.RangeRequest{Span: kv.Span{Key: key}}).(kv.RangeResponse)
+	found := mustApply(m, 0, kv.RangeRequest{Span: kv.Span{Key: key}}).(kv.RangeResponse)
 	if len(found.KVs) > 0 {
 		pair = found.KVs[0]
 	}
@@ -35,7 +35,7 @@ func Example_counter() {
 	m := machine.New(machine.DefaultConfig(1))
 	swap := func(read kv.KeyValue) bool {
 		n, _ := strconv.Atoi(read.Value)
-		return must(m, 0, kv.TxnRequest{
+		return mustApply(m, 0, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "counter", Target: kv.TargetMod, Number: int64(read.ModRevision)}},
 			Success: []kv.Request{kv.PutRequest{Key: "counter", Value: strconv.Itoa(n + 1)}},
 		}).(kv.TxnResponse).Succeeded
@@ -61,15 +61,15 @@ func Example_lock() {
 	m := machine.New(machine.DefaultConfig(1))
 	m.Promote(0, 0)
 	acquire := func(now time.Duration, name string, id kv.LeaseID) (token kv.Revision, ok bool) {
-		must(m, now, kv.LeaseGrantRequest{ID: id, TTL: 10})
-		r := must(m, now, kv.TxnRequest{
+		mustApply(m, now, kv.LeaseGrantRequest{ID: id, TTL: 10})
+		r := mustApply(m, now, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "lock", Target: kv.TargetCreate, Number: 0}},
 			Success: []kv.Request{kv.PutRequest{Key: "lock", Value: name, Lease: id}},
 		}).(kv.TxnResponse)
 		return r.Revision, r.Succeeded
 	}
 	write := func(token kv.Revision, value string) bool {
-		return must(m, 0, kv.TxnRequest{
+		return mustApply(m, 0, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "lock", Target: kv.TargetCreate, Number: int64(token)}},
 			Success: []kv.Request{kv.PutRequest{Key: "precious", Value: value}},
 		}).(kv.TxnResponse).Succeeded
@@ -84,7 +84,7 @@ func Example_lock() {
 	later := 10 * time.Second
 	for r := range m.DueProposals(later) {
 		fmt.Println("due:", r)
-		must(m, later, r)
+		mustApply(m, later, r)
 	}
 	bob, ok := acquire(later, "bob", 3)
 	fmt.Println("bob has it:", ok)
@@ -107,35 +107,35 @@ func Example_lock() {
 func Example_election() {
 	m := machine.New(machine.DefaultConfig(1))
 	leader := func() string {
-		r := must(m, 0, kv.RangeRequest{
+		r := mustApply(m, 0, kv.RangeRequest{
 			Span: kv.Prefix("election/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
 		}).(kv.RangeResponse)
 		return r.KVs[0].Value
 	}
 	for i, name := range []string{"ann", "bob", "cid"} {
 		id := kv.LeaseID(i + 1)
-		must(m, 0, kv.LeaseGrantRequest{ID: id, TTL: 10})
-		must(m, 0, kv.PutRequest{Key: "election/" + id.String(), Value: name, Lease: id})
+		mustApply(m, 0, kv.LeaseGrantRequest{ID: id, TTL: 10})
+		mustApply(m, 0, kv.PutRequest{Key: "election/" + id.String(), Value: name, Lease: id})
 	}
 	fmt.Println("leader:", leader())
 
 	// Bob gives up, then ann resigns; cid watches the keys before his own.
 	s := m.Watches().Open()
 	s.Create(watch.CreateRequest{Span: kv.Span{Key: "election/1", End: "election/3"}, NoPut: true})
-	must(m, 0, kv.LeaseRevokeRequest{ID: 2})
+	mustApply(m, 0, kv.LeaseRevokeRequest{ID: 2})
 	fmt.Println("leader:", leader())
-	must(m, 0, kv.LeaseRevokeRequest{ID: 1})
+	mustApply(m, 0, kv.LeaseRevokeRequest{ID: 1})
 	fmt.Println("leader:", leader())
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
-		fmt.Println("cid hears:", r)
+		fmt.Println("cid receives:", r)
 	}
 	// Output:
 	// leader: ann
 	// leader: ann
 	// leader: cid
-	// cid hears: 0 @4 created
-	// cid hears: 0 @5 5 delete election/2
-	// cid hears: 0 @6 6 delete election/1
+	// cid receives: 0 @4 created
+	// cid receives: 0 @5 5 delete election/2
+	// cid receives: 0 @6 6 delete election/1
 }
 
 // After a reconnect, a client resumes its watch at the revision after the last one that it
@@ -143,34 +143,34 @@ func Example_election() {
 // reads all keys, and watches from the next revision on.
 func Example_watch() {
 	m := machine.New(machine.DefaultConfig(1))
-	var heard kv.Revision
+	var received kv.Revision
 	resume := func() {
 		s := m.Watches().Open()
 		defer s.Close()
-		s.Create(watch.CreateRequest{Span: kv.Prefix("config/"), Start: heard + 1})
+		s.Create(watch.CreateRequest{Span: kv.Prefix("config/"), Start: received + 1})
 		for r, ok := s.Next(); ok; r, ok = s.Next() {
 			switch {
 			case r.CompactRevision != 0:
-				all := must(m, 0, kv.RangeRequest{Span: kv.Prefix("config/")}).(kv.RangeResponse)
+				all := mustApply(m, 0, kv.RangeRequest{Span: kv.Prefix("config/")}).(kv.RangeResponse)
 				fmt.Println("compacted; now it is", all.KVs)
-				heard = all.Revision
+				received = all.Revision
 			case len(r.Events) > 0:
 				fmt.Println(r)
-				heard = r.Events[len(r.Events)-1].KV.ModRevision
+				received = r.Events[len(r.Events)-1].KV.ModRevision
 			}
 		}
 	}
 
-	must(m, 0, kv.PutRequest{Key: "config/a", Value: "1"})
-	must(m, 0, kv.PutRequest{Key: "config/b", Value: "1"})
+	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "1"})
+	mustApply(m, 0, kv.PutRequest{Key: "config/b", Value: "1"})
 	resume()
-	must(m, 0, kv.PutRequest{Key: "config/a", Value: "2"})
-	must(m, 0, kv.PutRequest{Key: "else", Value: "1"})
-	must(m, 0, kv.DeleteRangeRequest{Span: kv.Span{Key: "config/b"}})
+	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "2"})
+	mustApply(m, 0, kv.PutRequest{Key: "else", Value: "1"})
+	mustApply(m, 0, kv.DeleteRangeRequest{Span: kv.Span{Key: "config/b"}})
 	resume()
-	must(m, 0, kv.PutRequest{Key: "config/a", Value: "3"})
-	must(m, 0, kv.PutRequest{Key: "config/a", Value: "4"})
-	must(m, 0, kv.CompactRequest{Revision: 8})
+	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "3"})
+	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "4"})
+	mustApply(m, 0, kv.CompactRequest{Revision: 8})
 	resume()
 	resume()
 	// Output:

@@ -17,13 +17,13 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// model is what members share, as naively as can be.
+// model is a naive reference implementation of the replicated state.
 type model struct {
-	keys   map[string]leased
+	keys   map[string]leasedValue
 	leases map[kv.LeaseID]kv.TTL
 }
 
-type leased struct {
+type leasedValue struct {
 	value string
 	lease kv.LeaseID
 }
@@ -32,16 +32,16 @@ func (m *model) clone() *model {
 	return &model{maps.Clone(m.keys), maps.Clone(m.leases)}
 }
 
-// apply carries out a request; the error is all that it answers.
+// apply executes a request and returns only its error.
 func (m *model) apply(r kv.Request) error {
 	switch r := r.(type) {
 	case kv.PutRequest:
 		if _, ok := m.leases[r.Lease]; !ok && r.Lease != 0 {
 			return kv.ErrLeaseNotFound
 		}
-		m.keys[r.Key] = leased{r.Value, r.Lease}
+		m.keys[r.Key] = leasedValue{r.Value, r.Lease}
 	case kv.DeleteRangeRequest:
-		maps.DeleteFunc(m.keys, func(key string, _ leased) bool { return r.Contains(key) })
+		maps.DeleteFunc(m.keys, func(key string, _ leasedValue) bool { return r.Contains(key) })
 	case kv.TxnRequest:
 		after := m.clone()
 		for _, op := range r.Success {
@@ -60,7 +60,7 @@ func (m *model) apply(r kv.Request) error {
 			return kv.ErrLeaseNotFound
 		}
 		delete(m.leases, r.ID)
-		maps.DeleteFunc(m.keys, func(_ string, l leased) bool { return l.lease == r.ID })
+		maps.DeleteFunc(m.keys, func(_ string, l leasedValue) bool { return l.lease == r.ID })
 	}
 	return nil
 }
@@ -68,21 +68,20 @@ func (m *model) apply(r kv.Request) error {
 // member is a machine with a clock of its own and one client that mirrors the store
 // by watching it.
 type member struct {
-	m      *machine.Machine
-	ahead  time.Duration // of the true time
-	stream watch.StreamID
-	mirror map[string]string
+	m           *machine.Machine
+	clockOffset time.Duration // offset of the member's clock from true time
+	stream      watch.StreamID
+	mirror      map[string]string
 }
 
 func newMember(ahead time.Duration) *member {
-	x := &member{m: machine.New(testConfig()), ahead: ahead}
-	x.follow()
+	x := &member{m: machine.New(testConfig()), clockOffset: ahead}
+	x.listAndWatch()
 	return x
 }
 
-// follow lists the store and watches from there on, as a client does that has just
-// come, or that was told of a compaction.
-func (x *member) follow() {
+// listAndWatch lists the store and watches from the next revision, as a client does at startup or after a compaction.
+func (x *member) listAndWatch() {
 	x.mirror = map[string]string{}
 	for pair := range x.m.Store().All() {
 		x.mirror[pair.Key] = pair.Value
@@ -92,13 +91,13 @@ func (x *member) follow() {
 	x.stream = s.ID()
 }
 
-// read takes what the client's stream has to say.
+// read applies all pending watch responses to the mirror.
 func (x *member) read() {
 	s := x.m.Watches().Stream(x.stream)
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		if r.CompactRevision != 0 {
 			s.Close()
-			x.follow()
+			x.listAndWatch()
 			return
 		}
 		for _, e := range r.Events {
@@ -111,20 +110,19 @@ func (x *member) read() {
 	}
 }
 
-// world is a leader, a follower and a model. What the leader promised about leases
-// is kept in true time.
+// world is a leader, a follower and a model. validUntil holds the guaranteed lifetime of each lease, in true time.
 type world struct {
 	now              time.Duration
 	leader, follower *member
 	model            *model
-	promised         map[kv.LeaseID]time.Duration
+	validUntil       map[kv.LeaseID]time.Duration
 }
 
 func newWorld() *world {
 	w := &world{
 		leader: newMember(0), follower: newMember(1e15),
-		model:    &model{map[string]leased{}, map[kv.LeaseID]kv.TTL{}},
-		promised: map[kv.LeaseID]time.Duration{},
+		model:      &model{map[string]leasedValue{}, map[kv.LeaseID]kv.TTL{}},
+		validUntil: map[kv.LeaseID]time.Duration{},
 	}
 	w.leader.m.Promote(0, 0)
 	return w
@@ -154,7 +152,7 @@ func (w *world) step(t *rapid.T) {
 	case 3:
 		w.apply(t, someDelete(t))
 	case 4:
-		// Deletions first: what is put is not deleted again.
+		// Deletions come first, so that they don't remove the put.
 		w.apply(t, kv.TxnRequest{Success: []kv.Request{
 			kv.TxnRequest{Success: []kv.Request{someDelete(t)}},
 			kv.TxnRequest{Success: []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: "\xff", End: "\x00"}}}},
@@ -171,7 +169,7 @@ func (w *world) step(t *rapid.T) {
 		at := rapid.Int64Range(1, int64(w.leader.m.Store().Revision())).Draw(t, "compact")
 		w.apply(t, kv.CompactRequest{Revision: kv.Revision(at)})
 	case 11:
-		w.change()
+		w.swapLeader()
 	case 12:
 		w.install(t)
 	case 13:
@@ -180,13 +178,13 @@ func (w *world) step(t *rapid.T) {
 	case 14:
 		w.leader.m, w.follower.m = w.leader.m.Clone(), w.follower.m.Clone()
 	}
-	w.pass(t)
+	w.advanceTime(t)
 }
 
-// apply gives a request to both members, whose clocks say different things.
+// apply applies a request to both members, each at its own local time.
 func (w *world) apply(t *rapid.T, r kv.Request) {
-	got, err := w.leader.m.Apply(w.now+w.leader.ahead, r)
-	same, sameErr := w.follower.m.Apply(w.now+w.follower.ahead, r)
+	got, err := w.leader.m.Apply(w.now+w.leader.clockOffset, r)
+	same, sameErr := w.follower.m.Apply(w.now+w.follower.clockOffset, r)
 	if !reflect.DeepEqual(got, same) || !errors.Is(err, sameErr) {
 		t.Fatalf("%v\nleader   %v (%v)\nfollower %v (%v)", r, got, err, same, sameErr)
 	}
@@ -194,34 +192,34 @@ func (w *world) apply(t *rapid.T, r kv.Request) {
 		t.Fatalf("%v: %v, want %v", r, err, want)
 	}
 	if granted, ok := got.(kv.LeaseGrantResponse); ok {
-		w.promise(granted.ID, granted.TTL)
+		w.recordRenewal(granted.ID, granted.TTL)
 	}
 }
 
-func (w *world) promise(id kv.LeaseID, ttl kv.TTL) {
-	w.promised[id] = w.now + time.Duration(ttl)*time.Second
+func (w *world) recordRenewal(id kv.LeaseID, ttl kv.TTL) {
+	w.validUntil[id] = w.now + time.Duration(ttl)*time.Second
 }
 
 func (w *world) keepAlive(t *rapid.T, id kv.LeaseID) {
-	if _, err := w.follower.m.Apply(w.now+w.follower.ahead, kv.LeaseKeepAliveRequest{ID: id}); !errors.Is(err, kv.ErrNotLeader) {
+	if _, err := w.follower.m.Apply(w.now+w.follower.clockOffset, kv.LeaseKeepAliveRequest{ID: id}); !errors.Is(err, kv.ErrNotLeader) {
 		t.Fatalf("a follower keeps a lease alive: %v", err)
 	}
-	got, err := w.leader.m.Apply(w.now+w.leader.ahead, kv.LeaseKeepAliveRequest{ID: id})
+	got, err := w.leader.m.Apply(w.now+w.leader.clockOffset, kv.LeaseKeepAliveRequest{ID: id})
 	ttl, granted := w.model.leases[id]
 	switch {
 	case errors.Is(err, lease.ErrExpired) && granted:
 	case err != nil || got.(kv.LeaseKeepAliveResponse).TTL != ttl:
 		t.Fatalf("keep-alive of %v: %v (%v), want %d", id, got, err, ttl)
 	case granted:
-		w.promise(id, ttl)
+		w.recordRenewal(id, ttl)
 	}
 }
 
-// change makes the follower the leader.
-func (w *world) change() {
+// swapLeader makes the follower the leader.
+func (w *world) swapLeader() {
 	w.leader.m.Demote()
 	w.leader, w.follower = w.follower, w.leader
-	w.leader.m.Promote(w.now+w.leader.ahead, time.Second)
+	w.leader.m.Promote(w.now+w.leader.clockOffset, time.Second)
 }
 
 // install gives the follower the leader's state as a snapshot.
@@ -235,24 +233,24 @@ func (w *world) install(t *rapid.T) {
 	}
 }
 
-// pass lets time go by and the leader propose what is due.
-func (w *world) pass(t *rapid.T) {
+// advanceTime advances the clock and applies most of the leader's proposals.
+func (w *world) advanceTime(t *rapid.T) {
 	w.now += time.Duration(rapid.Int64Range(0, 4).Draw(t, "pass")) * time.Second
-	now := w.now + w.leader.ahead
-	for range w.follower.m.DueProposals(w.now + w.follower.ahead) {
+	now := w.now + w.leader.clockOffset
+	for range w.follower.m.DueProposals(w.now + w.follower.clockOffset) {
 		t.Fatal("a follower has something to propose")
 	}
 	for r := range w.leader.m.DueProposals(now) {
 		id := r.(kv.LeaseRevokeRequest).ID
-		if w.now < w.promised[id] {
-			t.Fatalf("lease %v runs out %d ns early", id, w.promised[id]-w.now)
+		if w.now < w.validUntil[id] {
+			t.Fatalf("lease %v expires %d ns early", id, w.validUntil[id]-w.now)
 		}
 		if rapid.IntRange(0, 3).Draw(t, "lost") > 0 {
 			w.apply(t, r)
 		}
 	}
 	if wake := w.leader.m.Wake(); wake <= now {
-		t.Fatalf("all that is due was said, but it wakes at %d, now is %d", wake, now)
+		t.Fatalf("nothing more is due, but it wakes at %d, now is %d", wake, now)
 	}
 }
 
@@ -261,9 +259,9 @@ func (w *world) check(t *rapid.T) {
 		t.Fatalf("hashes: %x and %x", a, b)
 	}
 	for _, x := range []*member{w.leader, w.follower} {
-		found, values := map[string]leased{}, map[string]string{}
+		found, values := map[string]leasedValue{}, map[string]string{}
 		for pair := range x.m.Store().All() {
-			found[pair.Key], values[pair.Key] = leased{pair.Value, pair.Lease}, pair.Value
+			found[pair.Key], values[pair.Key] = leasedValue{pair.Value, pair.Lease}, pair.Value
 		}
 		if !maps.Equal(found, w.model.keys) || !maps.Equal(maps.Collect(x.m.Leases().All()), w.model.leases) {
 			t.Fatalf("%v, want %v, leases %v", found, w.model.keys, w.model.leases)
@@ -276,7 +274,7 @@ func (w *world) check(t *rapid.T) {
 }
 
 // checkLeases checks that leases and store agree about which key has which lease.
-func (x *member) checkLeases(t *rapid.T, found map[string]leased) {
+func (x *member) checkLeases(t *rapid.T, found map[string]leasedValue) {
 	for id := range x.m.Leases().All() {
 		var want []string
 		for key, l := range found {
@@ -291,8 +289,8 @@ func (x *member) checkLeases(t *rapid.T, found map[string]leased) {
 	}
 }
 
-// Members with different clocks that apply the same requests agree; leases end, but
-// never before what was promised; a client that watches sees what the store has.
+// Members with different clocks agree if they apply the same requests. Leases never expire early, and a watching
+// client mirrors the store.
 func TestMachinesAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
@@ -303,7 +301,7 @@ func TestMachinesAgainstModel(t *testing.T) {
 	})
 }
 
-// A clone and what it was cloned from go separate ways.
+// A clone and its original are independent.
 func TestClonesAreIsolated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
@@ -318,7 +316,7 @@ func TestClonesAreIsolated(t *testing.T) {
 		if kept.Hash() != hash || kept.Store().Revision() != revision {
 			t.Fatal("the clone has changed")
 		}
-		// It goes on by itself, its watchers too.
+		// The clone and its watchers keep working.
 		if _, err := kept.Apply(w.now, kv.PutRequest{Key: "k", Value: "v"}); err != nil {
 			t.Fatal(err)
 		}

@@ -13,26 +13,26 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// script runs a story on one machine, command by command, and tells what happens.
+// script runs the commands of a transcript on one machine and records their output.
 //
 //	machine [quota N] [buffer N] [rule NAME]
 //	                       a fresh machine; a replaced rule (see replacements)
-//	at MS                  the clock is there now
+//	at MS                  set the clock
 //	put K V [lease ID] [prev] [ignore-value] [ignore-lease]
 //	get K [END] [rev N]    del K [END] [prev]
 //	both R ; R             put and del as one transaction; if R ; R: only if K's
 //	if K V R ; R           value is V
-//	fill K N [V]           N puts of a key, without a word
+//	fill K N [V]           N puts of a key, without output
 //	compact N, grant ID TTL, revoke ID, keep-alive ID, ttl ID [keys], leases
 //	alarm list|raise|disarm [NOSPACE|CORRUPT]
-//	promote [MS], demote   this member leads, with what leases get besides; another
-//	due                    what a leader proposes now, applied; ask: not applied
-//	save, restore          a snapshot of all; put it in the place of what is there
+//	promote [MS], demote   become leader and extend all leases by MS; step down
+//	due                    apply the leader's due proposals; peek: only list them
+//	save, restore          take a snapshot; replace the state with it
 //	later COMMAND          do it on a copy from which the snapshot is then taken
 //	stream                 open one; the commands below go to the last, or to S: N
 //	watch K [END] [id N] [from N] [prev] [fragment] [progress] [no-put] [no-delete]
 //	cancel ID, progress, tick, close
-//	read [N]               what the stream has to say, all or N; sizes: without the events
+//	read [N]               print all pending responses, or N; sizes: without the events
 //
 // K may be "" for none, END "\0" for no bound.
 type script struct {
@@ -43,7 +43,7 @@ type script struct {
 	out   strings.Builder
 }
 
-// replacements are rules gone wrong, one at a time.
+// replacements are deliberately wrong rules, by name.
 var replacements = map[string]func(*machine.Config){
 	"progress-overtakes": func(c *machine.Config) {
 		c.Watch.Rules.MayReportProgress = func(bool, kv.Revision, kv.Revision) bool { return true }
@@ -64,7 +64,7 @@ func testConfig() machine.Config {
 	}
 }
 
-// run replaces the answers under the commands of a transcript.
+// run executes a transcript and returns it with the actual output under each command.
 func (s *script) run(text string) (string, error) {
 	for i, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {
 		if strings.HasPrefix(line, "  ") {
@@ -82,7 +82,7 @@ func (s *script) run(text string) (string, error) {
 	return s.out.String(), nil
 }
 
-func (s *script) say(format string, args ...any) { fmt.Fprintf(&s.out, "  "+format+"\n", args...) }
+func (s *script) printf(format string, args ...any) { fmt.Fprintf(&s.out, "  "+format+"\n", args...) }
 
 func (s *script) do(words []string) error {
 	a := &arguments{words: words[1:]}
@@ -95,7 +95,7 @@ func (s *script) do(words []string) error {
 		s.m.Promote(s.now, time.Duration(a.optional())*time.Second/1000)
 	case "demote":
 		s.m.Demote()
-	case "due", "ask":
+	case "due", "peek":
 		s.due(words[0] == "due")
 	case "fill":
 		s.fill(a)
@@ -109,7 +109,7 @@ func (s *script) do(words []string) error {
 		if err := s.m.Restore(&s.saved); err != nil {
 			return err
 		}
-		s.say("at revision %d, compacted %d", s.m.Store().Revision(), s.m.Store().Compacted())
+		s.printf("at revision %d, compacted %d", s.m.Store().Revision(), s.m.Store().Compacted())
 	default:
 		return s.doMore(words[0], a)
 	}
@@ -153,21 +153,21 @@ func (s *script) begin(a *arguments) {
 func (s *script) apply(r kv.Request) {
 	response, err := s.m.Apply(s.now, r)
 	if err != nil {
-		s.say("error: %v", err)
+		s.printf("error: %v", err)
 		return
 	}
-	s.say("%v @%d", response, response.At())
+	s.printf("%v @%d", response, response.At())
 }
 
 func (s *script) due(apply bool) {
 	for r := range s.m.DueProposals(s.now) {
-		s.say("proposes %v", r)
+		s.printf("proposes %v", r)
 		if apply {
 			s.apply(r)
 		}
 	}
 	if wake := s.m.Wake(); wake != lease.Never {
-		s.say("wakes at %d", wake*1000/time.Second)
+		s.printf("wakes at %d", wake*1000/time.Second)
 	}
 }
 
@@ -175,13 +175,13 @@ func (s *script) fill(a *arguments) {
 	key, n, value := a.next(), a.number(), a.optionalText("x")
 	for range n {
 		if _, err := s.m.Apply(s.now, kv.PutRequest{Key: key, Value: value}); err != nil {
-			s.say("error: %v", err)
+			s.printf("error: %v", err)
 			return
 		}
 	}
 }
 
-// later takes the snapshot from a copy that has gone on by one command.
+// later runs one command on a clone, and saves a snapshot of that clone.
 func (s *script) later(a *arguments) error {
 	here := s.m
 	defer func() { s.m = here }()
@@ -227,14 +227,14 @@ func (s *script) read(stream *watch.Stream, n int, sizes bool) {
 	for i := 0; n == 0 || i < n; i++ {
 		r, ok := stream.Next()
 		if !ok {
-			s.say("(nothing more)")
+			s.printf("(nothing more)")
 			return
 		}
 		if sizes && len(r.Events) > 0 {
-			s.say("%d @%d %d events of revisions %d to %d, fragment %v", r.ID, r.Revision, len(r.Events),
+			s.printf("%d @%d %d events of revisions %d to %d, fragment %v", r.ID, r.Revision, len(r.Events),
 				r.Events[0].KV.ModRevision, r.Events[len(r.Events)-1].KV.ModRevision, r.Fragment)
 			continue
 		}
-		s.say("%v", r)
+		s.printf("%v", r)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
-// snapshots are of an empty machine, and of one with everything in it.
+// snapshots returns the snapshots of an empty machine and of one with keys, leases and alarms.
 func snapshots(t testing.TB) (all [][]byte) {
 	t.Helper()
 	m := machine.New(testConfig())
@@ -34,7 +34,7 @@ func snapshots(t testing.TB) (all [][]byte) {
 		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: 2, Alarm: kv.NoSpace},
 		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: 1, Alarm: kv.Corrupt},
 	} {
-		must(m, 0, r)
+		mustApply(m, 0, r)
 	}
 	save()
 	return all
@@ -53,11 +53,10 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	}
 }
 
-// Whatever bit is flipped and wherever it is cut: an error that says so, and the
-// machine is as before.
+// Every bit flip and truncation is reported as ErrDamaged and leaves the machine unchanged.
 func TestDamagedSnapshots(t *testing.T) {
 	m := machine.New(testConfig())
-	must(m, 0, kv.PutRequest{Key: "k", Value: "v"})
+	mustApply(m, 0, kv.PutRequest{Key: "k", Value: "v"})
 	hash := m.Hash()
 	refused := func(what string, at int, b []byte) {
 		if err := m.Restore(bytes.NewReader(b)); !errors.Is(err, mvcc.ErrDamaged) || m.Hash() != hash {
@@ -66,7 +65,7 @@ func TestDamagedSnapshots(t *testing.T) {
 	}
 	for _, b := range snapshots(t) {
 		for i := range b {
-			refused("cut", i, b[:i])
+			refused("truncated", i, b[:i])
 			for bit := range 8 {
 				flipped := bytes.Clone(b)
 				flipped[i] ^= 1 << bit
@@ -76,7 +75,7 @@ func TestDamagedSnapshots(t *testing.T) {
 	}
 }
 
-// A store with a key whose lease is nowhere is not restored.
+// A snapshot is rejected if a key is attached to a missing lease.
 func TestSnapshotWithoutLease(t *testing.T) {
 	all := snapshots(t)
 	store := bytes.LastIndex(all[1], []byte("castaway store"))
@@ -89,8 +88,7 @@ func TestSnapshotWithoutLease(t *testing.T) {
 	t.Log(err)
 }
 
-// No bytes are too strange: they are refused, or stand for a state that can be
-// saved and restored.
+// Arbitrary input is either rejected or yields a state that can be saved and restored.
 func FuzzRestore(f *testing.F) {
 	for _, b := range snapshots(f) {
 		f.Add(b)

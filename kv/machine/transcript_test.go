@@ -9,7 +9,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the transcripts in testdata")
 
-// Each file in testdata is a story: commands behind "> ", what happened below them.
+// Each file in testdata is a transcript: commands start with "> " and are followed by their output.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

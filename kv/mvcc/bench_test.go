@@ -77,8 +77,7 @@ func BenchmarkTxn(b *testing.B) {
 	}
 }
 
-// Ranges in the middle of many keys: counts don't walk the range, limits don't
-// walk what they leave out, reads of 100 keys walk these.
+// Ranges in a large store. Neither a count nor a limit should visit the keys that it does not return.
 func BenchmarkRange(b *testing.B) {
 	for _, n := range []int{benchKeys, 1_000_000} {
 		s, _ := benchStore(b, n, 64)
@@ -104,7 +103,7 @@ func BenchmarkRange(b *testing.B) {
 	}
 }
 
-// checkpoint keeps a clone alive, as a checkpoint is kept.
+// checkpoint keeps the latest clone reachable, as the simulator's timeline does.
 var checkpoint *Store
 
 func BenchmarkClone(b *testing.B) {
@@ -133,7 +132,7 @@ func BenchmarkPutAndClone(b *testing.B) {
 	}
 }
 
-// What the store takes beside the bytes of keys and values.
+// The memory overhead per key, excluding the bytes of keys and values.
 func BenchmarkMemory(b *testing.B) {
 	for b.Loop() {
 		const n, payload = 1_000_000, 32 + 64
@@ -172,7 +171,7 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// Half of 100,000 changes are given up.
+// The compaction discards half of 100,000 changes.
 func BenchmarkCompact(b *testing.B) {
 	full, keys := benchStore(b, benchKeys/2, 256)
 	for _, key := range keys {

@@ -14,7 +14,7 @@ func logOf(mods ...kv.Revision) (l changelog) {
 	return l
 }
 
-// mods returns what a log holds from change i on.
+// mods returns the revisions of the changes from index i on.
 func mods(l *changelog, i int) (all []kv.Revision) {
 	for i < l.len() {
 		run := l.sliceFrom(i)
@@ -33,8 +33,7 @@ func revisions(from, to kv.Revision) (all []kv.Revision) {
 	return all
 }
 
-// A log is cloned at each length of some segments; then both grow by more than a
-// segment, each its own way, one before the other.
+// A changelog is cloned at every length up to three segments. Then both copies grow independently, in either order.
 func TestChangelogClones(t *testing.T) {
 	for n := range kv.Revision(3*segmentSize + 2) {
 		for _, first := range []int{0, 1} {
@@ -56,8 +55,7 @@ func TestChangelogClones(t *testing.T) {
 	}
 }
 
-// Three changes of each even revision, looked for from each revision; and each
-// change reached from each place without walking the whole chain of segments.
+// search finds the first change of every revision, and jump links reach any segment in few steps.
 func TestChangelogSearch(t *testing.T) {
 	const n = 70 * segmentSize / 3
 	var all []kv.Revision

@@ -14,8 +14,8 @@ import (
 
 func compact(r kv.Revision) kv.Request { return kv.CompactRequest{Revision: r} }
 
-// compacted runs requests and a compaction, and returns the store.
-func compacted(t testing.TB, at kv.Revision, requests ...kv.Request) *Store {
+// compactedStore runs requests and a compaction, and returns the store.
+func compactedStore(t testing.TB, at kv.Revision, requests ...kv.Request) *Store {
 	t.Helper()
 	s := New()
 	for _, r := range append(requests, compact(at)) {
@@ -24,8 +24,7 @@ func compacted(t testing.TB, at kv.Revision, requests ...kv.Request) *Store {
 	return s
 }
 
-// A count of what is left: one version of each key that is there, whatever its
-// history was, and nothing of those that are not.
+// After a compaction, one version of each live key remains, and none of deleted keys.
 func TestCompactionFrees(t *testing.T) {
 	const keys, rounds = 1000, 20
 	s := New()
@@ -62,8 +61,8 @@ func TestCompactionFrees(t *testing.T) {
 	checkStore(t, clone)
 }
 
-// What is free, the collector takes: the memory itself, not our count of it.
-func TestCompactionGivesMemoryBack(t *testing.T) {
+// A compaction lets the garbage collector free the removed versions.
+func TestCompactionReleasesMemory(t *testing.T) {
 	const size = 1 << 14
 	s := New()
 	before := heapInUse()
@@ -108,10 +107,9 @@ func TestCompactionErrors(t *testing.T) {
 	}
 }
 
-// Reads at the compacted revision and after it go on, those before it end; within
-// a transaction negative revisions count as before it.
+// Reads before the compacted revision fail, and later ones succeed. In a transaction, negative revisions also fail.
 func TestReadsAfterCompaction(t *testing.T) {
-	s := compacted(t, 4, put("k", "a"), put("k", "b"), del("k", ""), put("k", "c"))
+	s := compactedStore(t, 4, put("k", "a"), put("k", "b"), del("k", ""), put("k", "c"))
 	for _, tc := range []struct {
 		at            kv.Revision
 		want          string
@@ -136,8 +134,8 @@ func TestReadsAfterCompaction(t *testing.T) {
 	}
 }
 
-// eventWords returns all events since a revision, a line for each revision.
-func eventWords(t testing.TB, s *Store, since kv.Revision) (lines []string) {
+// formatEvents returns all events since a revision, a line for each revision.
+func formatEvents(t testing.TB, s *Store, since kv.Revision) (lines []string) {
 	t.Helper()
 	events, err := s.Events(since)
 	if err != nil {
@@ -164,8 +162,7 @@ func TestEvents(t *testing.T) {
 	requests := []kv.Request{
 		put("k", "a"),
 		then(put("l", "x"), put("k", "b")),
-		// A transaction that puts and then clears: two events of one key, and what
-		// was before them is the state before the revision.
+		// A put and a delete in one transaction give two events. Both have the state before the revision as Prev.
 		then(kv.TxnRequest{Success: []kv.Request{put("k", "c")}}, kv.TxnRequest{Success: []kv.Request{del("k", "l")}}),
 		put("k", "d"),
 	}
@@ -175,29 +172,28 @@ func TestEvents(t *testing.T) {
 		mustApply(t, s, r)
 	}
 	for since := kv.Revision(-1); since <= 7; since++ {
-		if got, want := eventWords(t, s, since), all[min(max(since, 2)-2, 4):]; !slices.Equal(got, want) {
+		if got, want := formatEvents(t, s, since), all[min(max(since, 2)-2, 4):]; !slices.Equal(got, want) {
 			t.Errorf("since %d: %q, want %q", since, got, want)
 		}
 	}
-	s = compacted(t, 4, requests...)
+	s = compactedStore(t, 4, requests...)
 	for since, want := range map[kv.Revision][]string{
 		3: {kv.ErrCompacted.Error()},
 		4: {"4 del k", "5 put k=d"},
 		5: {"5 put k=d"},
 		6: nil,
 	} {
-		if got := eventWords(t, s, since); !slices.Equal(got, want) {
+		if got := formatEvents(t, s, since); !slices.Equal(got, want) {
 			t.Errorf("compacted, since %d: %q, want %q", since, got, want)
 		}
 	}
 	mustApply(t, s, compact(5))
-	if got := eventWords(t, s, 5); !slices.Equal(got, []string{"5 put k=d"}) {
+	if got := formatEvents(t, s, 5); !slices.Equal(got, []string{"5 put k=d"}) {
 		t.Errorf("at the next compacted revision: %q", got)
 	}
 }
 
-// Events from anywhere in a long log, with each of its segments begun, full and
-// gone.
+// Events can start at any revision of a log with many segments, also after compactions.
 func TestEventsSinceEveryRevision(t *testing.T) {
 	const n = 20*segmentSize + 3
 	s := New()
@@ -221,14 +217,14 @@ func TestEventsSinceEveryRevision(t *testing.T) {
 	}
 	for s.Revision()-s.Compacted() > segmentSize {
 		mustApply(t, s, compact(max(2, s.Compacted()+97)))
-		if got := eventWords(t, s, s.Compacted()); len(got) != int(s.Revision()-s.Compacted())+1 {
+		if got := formatEvents(t, s, s.Compacted()); len(got) != int(s.Revision()-s.Compacted())+1 {
 			t.Fatalf("compacted at %d: %d revisions", s.Compacted(), len(got))
 		}
 	}
 	checkStore(t, s)
 }
 
-// A delete by the store's own hand, as at the end of a lease.
+// Delete removes several keys in one revision, as revoking a lease does.
 func TestDelete(t *testing.T) {
 	s := New()
 	mustApply(t, s, then(put("a", "1"), put("b", "2"), put("c", "3")))
@@ -238,13 +234,13 @@ func TestDelete(t *testing.T) {
 	if n := s.Delete([]string{"a", "c", "none", "a"}); n != 2 || contents(s) != "3 b=2" {
 		t.Errorf("%d deleted: %s", n, contents(s))
 	}
-	if got := eventWords(t, s, 3); !slices.Equal(got, []string{"3 del a was 1 del c was 3"}) {
+	if got := formatEvents(t, s, 3); !slices.Equal(got, []string{"3 del a was 1 del c was 3"}) {
 		t.Errorf("%q", got)
 	}
 }
 
-// After Bump, the keys are the same, and nothing before the new revision can be read. The next change makes the revision after
-// it.
+// After BumpRevision, the keys are the same, and nothing before the new revision can be read. The next change makes the
+// revision after it.
 func TestBump(t *testing.T) {
 	s := New()
 	for _, r := range []kv.Request{

@@ -51,8 +51,8 @@ func (x *index) testPut(key string, live bool) {
 	x.put(x.find(key), v)
 }
 
-// ascending returns an index of the even numbers below 2n, put in order: full chunks,
-// the last of which has what is left.
+// ascending returns an index of the even numbers below 2n, inserted in order, so that all chunks but the last are
+// full.
 func ascending(n int) *index {
 	x := newIndex()
 	for i := range n {
@@ -68,8 +68,8 @@ func indexKeys(x *index, span kv.Span) (keys []string) {
 	return keys
 }
 
-// A new key at each place of indexes of about one, two and three chunks, full or
-// nearly so: each border, each half of each split, with and without a clone.
+// A key is inserted at every position of cloned indexes of one to three chunks. This covers every chunk boundary and
+// both halves of every split.
 func TestInsertEverywhere(t *testing.T) {
 	for _, n := range []int{0, 1, chunkSize - 1, chunkSize, chunkSize + 1, 2*chunkSize - 1, 2 * chunkSize, 2*chunkSize + 1, 3 * chunkSize} {
 		original := ascending(n)
@@ -132,8 +132,7 @@ func TestRemoveEverywhere(t *testing.T) {
 	}
 }
 
-// All spans over three chunks, with ends on keys and between them, against a count
-// by hand; every third key is deleted.
+// count agrees with a linear scan for all spans over three chunks in which every third key is deleted.
 func TestCountOfEverySpan(t *testing.T) {
 	const n = 2*chunkSize + 40
 	x := ascending(n)
@@ -226,17 +225,16 @@ func TestIndexAgainstMap(t *testing.T) {
 	})
 }
 
-// Keys in ascending order fill their chunks, keys in any other order fill them at
-// least by half; removing most of them leaves no crumbs.
+// Ascending inserts fill chunks completely, and other orders at least half. Removals merge sparse chunks.
 func TestChunksAreWellFilled(t *testing.T) {
 	const n = 100 * chunkSize
-	for name, tc := range map[string]struct{ step, most int }{"ascending": {1, 100}, "scattered": {7919, 170}, "descending": {-1, 200}} {
+	for name, tc := range map[string]struct{ step, maxChunks int }{"ascending": {1, 100}, "scattered": {7919, 170}, "descending": {-1, 200}} {
 		x := newIndex()
 		for i := range n {
 			x.testPut(fmt.Sprintf("%06d", (i*tc.step%n+n)%n), true)
 		}
-		if got := x.tree.Len(); got > tc.most {
-			t.Errorf("%s: %d chunks, expected at most %d", name, got, tc.most)
+		if got := x.tree.Len(); got > tc.maxChunks {
+			t.Errorf("%s: %d chunks, expected at most %d", name, got, tc.maxChunks)
 		}
 		for i := range n {
 			if i%50 != 0 {
@@ -250,7 +248,7 @@ func TestChunksAreWellFilled(t *testing.T) {
 	}
 }
 
-// Keys that come down into the gap behind a full chunk must not get a chunk each.
+// Descending inserts after a full chunk must not create one chunk per key.
 func TestDescendingIntoAGap(t *testing.T) {
 	x := ascending(2 * chunkSize)
 	for i := range 10 * chunkSize {

@@ -10,21 +10,20 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// model is the store as naively as can be: a copy of all pairs for each revision.
-// It decides as little as possible like the store: a transaction works on a copy,
-// and an error throws that away.
+// model is a naive reference store that keeps a copy of all pairs for each revision. It deliberately works unlike the
+// store: a transaction runs on a copy, which is discarded after an error.
 type model struct {
 	states    []map[string]kv.KeyValue // the state at revision i+1
-	events    [][]kv.Event             // what made revision i+1, with no Prev
+	events    [][]kv.Event             // the events of revision i+1, without Prev
 	compacted kv.Revision
 }
 
-// granted are the leases that there are, in the store's tests and in the model.
-type granted []kv.LeaseID
+// leaseSet implements Leases with a fixed list.
+type leaseSet []kv.LeaseID
 
-func (g granted) Granted(id kv.LeaseID) bool { return slices.Contains(g, id) }
+func (g leaseSet) Granted(id kv.LeaseID) bool { return slices.Contains(g, id) }
 
-var someLeases = granted{7, -8}
+var someLeases = leaseSet{7, -8}
 
 func newModel() *model {
 	return &model{states: []map[string]kv.KeyValue{{}}, events: [][]kv.Event{nil}, compacted: -1}
@@ -55,9 +54,9 @@ func (m *model) apply(r kv.Request) (kv.Response, error) {
 	return response, nil
 }
 
-// told returns what Events must tell of a revision: at the compacted one, the last
-// change of each key, of which nobody knows any more what was before.
-func (m *model) told(r kv.Revision) (events []kv.Event) {
+// expectedEvents returns what Events must yield for a revision. At the compacted revision, that is the last change of
+// each key, without Prev.
+func (m *model) expectedEvents(r kv.Revision) (events []kv.Event) {
 	for i, e := range m.events[r-1] {
 		later := slices.ContainsFunc(m.events[r-1][i+1:], func(l kv.Event) bool { return l.KV.Key == e.KV.Key })
 		if r == m.compacted && later {
@@ -177,7 +176,7 @@ func (t *modelTxn) compact(r kv.CompactRequest) (kv.Response, error) {
 	return kv.CompactResponse{Header: t.header()}, nil
 }
 
-// find returns what state has of span, by key.
+// find returns the pairs of state that are in span, sorted by key.
 func (t *modelTxn) find(span kv.Span, state map[string]kv.KeyValue) (found []kv.KeyValue) {
 	for _, key := range slices.Sorted(maps.Keys(state)) {
 		if span.Contains(key) {
@@ -317,7 +316,7 @@ func somePut(t *rapid.T) kv.Request {
 	}
 }
 
-// someRequest draws requests over few keys, with transactions up to depth deep;
+// someRequest generates requests over few keys, with transactions up to depth deep;
 // some of them are invalid.
 func someRequest(depth int) *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {

@@ -10,9 +10,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// colours returns a store whose keys differ in every order: by key, version, create and
+// colorStore returns a store whose keys differ in every order: by key, version, create and
 // mod revision, value.
-func colours(t testing.TB) *Store {
+func colorStore(t testing.TB) *Store {
 	s := New()
 	for _, r := range []kv.Request{
 		put("red", "1"), put("blue", "5"), put("green", "3"), put("red", "2"), put("red", "4"), put("grey", "5"), put("blue", "0"),
@@ -23,7 +23,7 @@ func colours(t testing.TB) *Store {
 }
 
 func TestRangeOptions(t *testing.T) {
-	s := colours(t)
+	s := colorStore(t)
 	for _, tc := range []struct {
 		r    kv.RangeRequest
 		want string
@@ -37,14 +37,14 @@ func TestRangeOptions(t *testing.T) {
 		{kv.RangeRequest{Target: kv.SortByCreate, Order: kv.SortAscend}, `red=4 blue=0 green=3 grey=5`},
 		{kv.RangeRequest{Target: kv.SortByMod, Order: kv.SortAscend}, `green=3 red=4 grey=5 blue=0`},
 		{kv.RangeRequest{Target: kv.SortByVersion, Order: kv.SortDescend}, `red=4 blue=0 green=3 grey=5`},
-		// With a limit and no order, the limit and one more cut before the sort.
+		// With a limit and no order, only the first limit+1 keys are sorted.
 		{kv.RangeRequest{Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1}, `red=4 (1 of 4)`},
 		{kv.RangeRequest{Target: kv.SortByCreate, Limit: 1}, `blue=0 (1 of 4)`},
 		{kv.RangeRequest{Target: kv.SortByMod, Limit: 1}, `green=3 (1 of 4)`},
 		{kv.RangeRequest{Target: kv.SortByMod, Limit: 3}, `green=3 red=4 grey=5 (3 of 4)`},
 		{kv.RangeRequest{Target: kv.SortByMod, Limit: 4}, `green=3 red=4 grey=5 blue=0`},
 		{kv.RangeRequest{Target: kv.SortByMod, Limit: math.MaxInt64}, `green=3 red=4 grey=5 blue=0`},
-		// A bound makes the sort see all.
+		// With a revision bound, all keys are sorted.
 		{kv.RangeRequest{Target: kv.SortByCreate, Limit: 1, MinModRevision: 1}, `red=4 (1 of 4)`},
 		{kv.RangeRequest{MinModRevision: 6}, `blue=0 grey=5 red=4`},
 		{kv.RangeRequest{MaxModRevision: 6}, `green=3 red=4`},
@@ -74,7 +74,7 @@ func TestRangeOptions(t *testing.T) {
 	}
 }
 
-// Equal ones stay in the order of their keys.
+// Pairs with equal sort targets stay in key order.
 func TestSortIsStable(t *testing.T) {
 	s := New()
 	for _, key := range strings.Fields("b d a c e") {
@@ -133,8 +133,8 @@ func TestPutOptions(t *testing.T) {
 	}
 }
 
-func TestDeleteTellsWhatWas(t *testing.T) {
-	s := colours(t)
+func TestDeletePrevKV(t *testing.T) {
+	s := colorStore(t)
 	got := mustApply(t, s, kv.DeleteRangeRequest{Span: kv.Prefix("gr"), PrevKV: true})
 	if got.String() != "deleted 2: green=3 grey=5" {
 		t.Error(got)
@@ -146,7 +146,7 @@ func TestDeleteTellsWhatWas(t *testing.T) {
 
 // A comparison of a span must hold for each of its keys.
 func TestCompareSpans(t *testing.T) {
-	s := colours(t)
+	s := colorStore(t)
 	if _, err := s.Execute(kv.PutRequest{Key: "green", IgnoreValue: true, Lease: 7}, someLeases); err != nil {
 		t.Fatal(err)
 	}
@@ -178,11 +178,13 @@ func TestCompareSpans(t *testing.T) {
 	}
 }
 
-// keep returns a put that keeps the value.
-func keep(key string) kv.Request { return kv.PutRequest{Key: key, IgnoreValue: true, PrevKV: true} }
+// putIgnoringValue returns a put that keeps the value.
+func putIgnoringValue(key string) kv.Request {
+	return kv.PutRequest{Key: key, IgnoreValue: true, PrevKV: true}
+}
 
-// Puts that depend on what was there are checked on the state before, in the order
-// in which they stand on the path that is taken.
+// The preconditions of puts are checked against the state before the transaction, in order, and only in the branches
+// that run.
 func TestChecksInTransactions(t *testing.T) {
 	s := New()
 	mustApply(t, s, put("k", "v"))
@@ -192,25 +194,25 @@ func TestChecksInTransactions(t *testing.T) {
 		r    kv.Request
 		want error
 	}{
-		{then(keep("none")), kv.ErrKeyNotFound},
-		{then(put("l", "v"), then(keep("none"))), kv.ErrKeyNotFound},
+		{then(putIgnoringValue("none")), kv.ErrKeyNotFound},
+		{then(put("l", "v"), then(putIgnoringValue("none"))), kv.ErrKeyNotFound},
 		{then(put("k", "w"), unknownLease), kv.ErrLeaseNotFound},
-		{then(keep("none"), unknownLease), kv.ErrKeyNotFound},
-		{then(unknownLease, keep("none")), kv.ErrLeaseNotFound},
+		{then(putIgnoringValue("none"), unknownLease), kv.ErrKeyNotFound},
+		{then(unknownLease, putIgnoringValue("none")), kv.ErrLeaseNotFound},
 		{then(at(get("k"), 9), unknownLease), kv.ErrFutureRevision},
-		// Cleared and then kept: etcd 3.7 panics.
-		{then(del("a", "\x00"), keep("k")), kv.ErrKeyNotFound},
-		{then(then(del("k", "\x00")), put("l", "v"), then(keep("k"))), kv.ErrKeyNotFound},
+		// An unbounded delete followed by IgnoreValue: etcd 3.7 panics.
+		{then(del("a", "\x00"), putIgnoringValue("k")), kv.ErrKeyNotFound},
+		{then(then(del("k", "\x00")), put("l", "v"), then(putIgnoringValue("k"))), kv.ErrKeyNotFound},
 	} {
 		if response, err := s.Apply(tc.r); response != nil || !errors.Is(err, tc.want) || contents(s) != before {
 			t.Errorf("%v: %v, %v, want %v; %s", tc.r, response, err, tc.want, contents(s))
 		}
 	}
 	for _, r := range []kv.Request{
-		kv.TxnRequest{Failure: []kv.Request{keep("none"), unknownLease, compactedRead()}},
-		then(kv.TxnRequest{Failure: []kv.Request{keep("none")}}),
-		then(keep("k"), del("l", "\x00")),
-		then(del("l", "\x00"), keep("k")),
+		kv.TxnRequest{Failure: []kv.Request{putIgnoringValue("none"), unknownLease, compactedRead()}},
+		then(kv.TxnRequest{Failure: []kv.Request{putIgnoringValue("none")}}),
+		then(putIgnoringValue("k"), del("l", "\x00")),
+		then(del("l", "\x00"), putIgnoringValue("k")),
 	} {
 		mustApply(t, s, r)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// world is a store beside its model.
+// world is a store and its reference model.
 type world struct {
 	store *Store
 	model *model
@@ -23,7 +23,7 @@ func newWorld() world { return world{New(), newModel()} }
 
 func (w world) clone() world { return world{w.store.Clone(), w.model.clone()} }
 
-// step applies one request to both and compares the answers.
+// step applies one request to both and compares the responses.
 func (w world) step(t rapid.TB, r kv.Request) {
 	got, gotErr := w.store.Execute(r, someLeases)
 	want, wantErr := w.model.apply(r)
@@ -83,7 +83,7 @@ func (w world) checkState(t *rapid.T, revision kv.Revision, state map[string]kv.
 }
 
 func (w world) checkEvents(t *rapid.T) {
-	if got, want := w.store.LatestEvents(), w.model.told(w.model.revision()); !reflect.DeepEqual(got, want) {
+	if got, want := w.store.LatestEvents(), w.model.expectedEvents(w.model.revision()); !reflect.DeepEqual(got, want) {
 		t.Fatalf("events of the newest revision %d: %v, want %v", w.model.revision(), got, want)
 	}
 	if _, err := w.store.Events(w.model.compacted - 1); !errors.Is(err, kv.ErrCompacted) {
@@ -96,22 +96,21 @@ func (w world) checkEvents(t *rapid.T) {
 		}
 		next := max(since, 2)
 		for revision, got := range events {
-			for next < revision && len(w.model.told(next)) == 0 {
+			for next < revision && len(w.model.expectedEvents(next)) == 0 {
 				next++ // a compaction may leave nothing of a revision
 			}
-			if want := w.model.told(next); revision != next || !reflect.DeepEqual(got, want) {
+			if want := w.model.expectedEvents(next); revision != next || !reflect.DeepEqual(got, want) {
 				t.Fatalf("events since %d: revision %d %v, want %d %v", since, revision, got, next, want)
 			}
 			next++
 		}
-		if next <= w.model.revision() && len(w.model.told(next)) > 0 {
+		if next <= w.model.revision() && len(w.model.expectedEvents(next)) > 0 {
 			t.Fatalf("events since %d end before revision %d of %d", since, next, w.model.revision())
 		}
 	}
 }
 
-// checkStore checks what must always hold of a store, and that it comes back from
-// its snapshot with the same history, size and hash, and the same snapshot.
+// checkStore checks the store's invariants, and that a snapshot round trip preserves its history, size and hash.
 func checkStore(t rapid.TB, s *Store) {
 	t.Helper()
 	checkIndex(t, &s.index)
@@ -185,7 +184,7 @@ func TestStoreAgainstModel(t *testing.T) {
 	})
 }
 
-// History tells, for each revision, the state of the key then.
+// History agrees with a read of the key at every revision.
 func TestHistoryAgainstReads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := New()
@@ -240,8 +239,8 @@ func TestClonesAreIsolated(t *testing.T) {
 	})
 }
 
-// Equal requests make equal hashes, whatever clones were made on the way; a
-// compaction changes no hash that can still be asked for.
+// Equal requests give equal hashes, regardless of clones. A compaction does not change the hash of any readable
+// revision.
 func TestHashDependsOnContentsAlone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := New(), New()

@@ -20,12 +20,13 @@ type Change struct {
 // Deletion reports whether the change deletes its key.
 func (c *Change) Deletion() bool { return c.Version == 0 }
 
-// Versions iterates over all versions that are kept, in strictly ascending order of revision and sub-revision. The store
-// must not be changed during the iteration, but a clone may be.
+// Versions iterates over all versions that are kept, in strictly ascending order of revision and sub-revision. The
+// store must not be changed during the iteration, but a clone may be.
 func (s *Store) Versions() iter.Seq[Change] {
 	return func(yield func(Change) bool) {
 		var last Change
-		for _, part := range []iter.Seq[*version]{slices.Values(slices.SortedStableFunc(s.versionsBeforeCompaction(), byRevision)), s.changes(0)} {
+		older := slices.SortedStableFunc(s.versionsBeforeCompaction(), byRevision)
+		for _, part := range []iter.Seq[*version]{slices.Values(older), s.changes(0)} {
 			for v := range part {
 				c := Change{v.keyValue(), v.sub}
 				if c.ModRevision == last.ModRevision { // a snapshot may omit sub-revisions
@@ -107,7 +108,8 @@ func describeInconsistency(v, last *version, compacted kv.Revision) string {
 	case v.live() && v.older.live() && v.older.mod == v.mod:
 		return "it is a second put"
 	case v.live() && (v.create != create || v.number != number):
-		return fmt.Sprintf("it has version %d and create revision %d, expected %d and %d", v.number, v.create, number, create)
+		return fmt.Sprintf("it has version %d and create revision %d, expected %d and %d",
+			v.number, v.create, number, create)
 	}
 	return ""
 }

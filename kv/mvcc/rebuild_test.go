@@ -36,8 +36,8 @@ func checkRebuild(t rapid.TB, want *Store, history []Change) {
 
 // etcd compacts in the background, from the oldest version on. A snapshot can catch it at any point.
 func TestRebuildDuringCompaction(t *testing.T) {
-	for r := story(t).Compacted() + 1; r <= story(t).Revision(); r++ {
-		s := story(t)
+	for r := sampleStore(t).Compacted() + 1; r <= sampleStore(t).Revision(); r++ {
+		s := sampleStore(t)
 		history := slices.Collect(s.Versions())
 		mustApply(t, s, kv.CompactRequest{Revision: r})
 		kept := slices.Collect(s.Versions())
@@ -75,7 +75,7 @@ func TestImpossibleHistories(t *testing.T) {
 
 // Without sub-revisions in its snapshot, a store still gives each version a position of its own.
 func TestSnapshotWithoutSubRevisions(t *testing.T) {
-	saved, err := os.ReadFile("testdata/story-without-sub.snapshot")
+	saved, err := os.ReadFile("testdata/sample-without-sub.snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,5 +83,5 @@ func TestSnapshotWithoutSubRevisions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkRebuild(t, story(t), slices.Collect(s.Versions()))
+	checkRebuild(t, sampleStore(t), slices.Collect(s.Versions()))
 }

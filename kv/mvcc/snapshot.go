@@ -181,7 +181,8 @@ func (l *loader) readKeptVersion(key string, sub int64) *version {
 // loadCompacted reads the remaining changes at the compacted revision.
 func (l *loader) loadCompacted() {
 	at := l.store.compacted
-	for tag, sub := l.readTagWithSub(tagKept, tagDelete); tag != tagEnd; tag, sub = l.readTagWithSub(tagKept, tagDelete) {
+	next := func() (tag uint64, sub int64) { return l.readTagWithSub(tagKept, tagDelete) }
+	for tag, sub := next(); tag != tagEnd; tag, sub = next() {
 		v := &version{key: l.key(), mod: at, sub: sub}
 		if tag == tagKept {
 			v = l.readKeptVersion(v.key, sub)
@@ -200,9 +201,10 @@ func (l *loader) loadCompacted() {
 // loadChanges reads the changes after the compacted revision.
 func (l *loader) loadChanges() {
 	w := writer{store: l.store}
+	next := func() uint64 { return l.readTag(tagPut, tagDelete, tagNextRevision) }
 	tag := l.readTag(tagNextRevision)
 	for tag != tagEnd {
-		for tag = l.readTag(tagPut, tagDelete, tagNextRevision); tag == tagPut || tag == tagDelete; tag = l.readTag(tagPut, tagDelete, tagNextRevision) {
+		for tag = next(); tag == tagPut || tag == tagDelete; tag = next() {
 			l.loadChange(&w, tag)
 		}
 		if w.changes == 0 {

@@ -19,10 +19,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// story returns a store with something in each part of its snapshot: keys before the
+// sampleStore returns a store with something in each part of its snapshot: keys before the
 // compacted revision, a put and a deletion at it, changes after it, a key with
 // history, a lease, a transaction.
-func story(t testing.TB) *Store {
+func sampleStore(t testing.TB) *Store {
 	s := New()
 	for _, r := range []kv.Request{
 		put("config", "on"), put("counter", "5"), put("gone", "x"), put("counter", "6"),
@@ -38,10 +38,10 @@ func story(t testing.TB) *Store {
 	return s
 }
 
-// Snapshots lie on disks and travel between versions: their bytes are golden.
+// The snapshot format must not change, because snapshots are stored on disk and exchanged between versions.
 func TestSnapshotBytes(t *testing.T) {
-	got := save(t, story(t))
-	golden := filepath.Join("testdata", "story.snapshot")
+	got := save(t, sampleStore(t))
+	golden := filepath.Join("testdata", "sample.snapshot")
 	if *update {
 		if err := os.WriteFile(golden, got, 0o600); err != nil {
 			t.Fatal(err)
@@ -59,14 +59,14 @@ func TestSnapshotBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkStore(t, restored)
-	if got, want := contents(restored), contents(story(t)); got != want {
+	if got, want := contents(restored), contents(sampleStore(t)); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }
 
 // A restored store behaves like the original.
-func TestRestoredStoreGoesOn(t *testing.T) {
-	a := story(t)
+func TestRestoredStoreMatchesOriginal(t *testing.T) {
+	a := sampleStore(t)
 	b, err := Restore(bytes.NewReader(save(t, a)))
 	if err != nil {
 		t.Fatal(err)
@@ -83,8 +83,8 @@ func TestRestoredStoreGoesOn(t *testing.T) {
 }
 
 // Two snapshots can follow each other in one stream.
-func TestRestoreTakesNoByteMore(t *testing.T) {
-	a, b := story(t), New()
+func TestRestoreStopsAtEndOfSnapshot(t *testing.T) {
+	a, b := sampleStore(t), New()
 	in := bytes.NewReader(append(save(t, a), save(t, b)...))
 	for _, want := range []*Store{a, b} {
 		got, err := Restore(iotest.OneByteReader(in))
@@ -94,8 +94,8 @@ func TestRestoreTakesNoByteMore(t *testing.T) {
 	}
 }
 
-// large returns a store whose snapshot has several blocks.
-func large(t testing.TB) *Store {
+// largeStore returns a store whose snapshot has several blocks.
+func largeStore(t testing.TB) *Store {
 	s := New()
 	for i := range 300 {
 		mustApply(t, s, put(fmt.Sprint("key", i%200), strings.Repeat("v", i*3)))
@@ -106,14 +106,14 @@ func large(t testing.TB) *Store {
 
 // Whichever byte is flipped or missing, the snapshot is refused.
 func TestDamagedSnapshots(t *testing.T) {
-	for name, s := range map[string]*Store{"story": story(t), "large": large(t)} {
+	for name, s := range map[string]*Store{"sample": sampleStore(t), "large": largeStore(t)} {
 		saved := save(t, s)
 		for i := range saved {
 			if name == "large" && i%1013 != 0 {
 				continue
 			}
 			if _, err := Restore(bytes.NewReader(saved[:i])); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("%s cut at %d: %v", name, i, err)
+				t.Fatalf("%s truncated at %d: %v", name, i, err)
 			}
 			damaged := bytes.Clone(saved)
 			damaged[i] ^= 1 << (i % 8)
@@ -124,7 +124,7 @@ func TestDamagedSnapshots(t *testing.T) {
 	}
 }
 
-// Blocks that are whole, with contents that no store can have had.
+// Snapshots with valid checksums but impossible contents are rejected.
 func TestImpossibleSnapshots(t *testing.T) {
 	lists := func(fields ...any) []any { return fields }
 	for _, tc := range []struct {
@@ -134,9 +134,9 @@ func TestImpossibleSnapshots(t *testing.T) {
 		{lists(1, 0, tagEnd, tagEnd, tagEnd), ""},
 		{lists(0), "block 1, byte 25: revision 0, expected at least 1"},
 		{lists(3, 5), "the number 5, expected at most 4"},
-		{lists(1, 0, tagPut), "the mark 2, expected 0 or one of [1]"},
+		{lists(1, 0, tagPut), "the tag 2, expected 0 or one of [1]"},
 		{lists(1, 0, 9), "the number 9, expected at most 5"},
-		{lists(1, 0, tagEnd, tagEnd, tagPut), "the mark 2, expected 0 or one of [4]"},
+		{lists(1, 0, tagEnd, tagEnd, tagPut), "the tag 2, expected 0 or one of [4]"},
 		{lists(1, 0, tagEnd, tagEnd, tagEnd, 0), "1 bytes more than expected"},
 		{lists(1, 0, tagEnd, tagEnd), "ends too early"},
 		// Kept before the compacted revision: key value create mod number lease.
@@ -154,7 +154,7 @@ func TestImpossibleSnapshots(t *testing.T) {
 		{lists(5, 6, tagKept, "k", "v", 2, 3, 2, 0, tagEnd, tagDelete, "k"), `the key "k" a second time`},
 		{lists(5, 6, tagEnd, tagDelete, "k", tagDelete, "k"), `the key "k" a second time`},
 		{lists(5, 2, tagEnd, tagDelete, "k"), "a change at revision 1 among those at the compacted revision 1"},
-		{lists(5, 6, tagEnd, tagPut, "k"), "the mark 2, expected 0 or one of [1 3]"},
+		{lists(5, 6, tagEnd, tagPut, "k"), "the tag 2, expected 0 or one of [1 3]"},
 		// After it.
 		{lists(2, 0, tagEnd, tagEnd, tagNextRevision, tagPut, "k", "v", 0, tagEnd), ""},
 		{lists(2, 0, tagEnd, tagEnd, tagNextRevision, tagDelete, "k", tagEnd), `a deletion of the key "k", which does not exist`},
@@ -164,7 +164,7 @@ func TestImpossibleSnapshots(t *testing.T) {
 		{lists(1, 0, tagEnd, tagEnd, tagNextRevision, tagPut, "k", "v", 0, tagEnd), "changes up to revision 2, expected 1"},
 		{lists(2, 0, tagEnd, tagEnd, tagNextRevision, tagPut, "k", maxStringLen+1), "the number 1073741825, expected at most 1073741824"},
 	} {
-		encoded := compose(t, tc.fields)
+		encoded := encodeFields(t, tc.fields)
 		s, err := Restore(bytes.NewReader(encoded))
 		if tc.want == "" {
 			if err != nil || !bytes.Equal(save(t, s), encoded) {
@@ -178,8 +178,8 @@ func TestImpossibleSnapshots(t *testing.T) {
 	}
 }
 
-// compose makes the stream of a snapshot with the given contents.
-func compose(t testing.TB, fields []any) []byte {
+// encodeFields makes the stream of a snapshot with the given contents.
+func encodeFields(t testing.TB, fields []any) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	w := blocks.NewWriter(&out, snapshotKind, snapshotVersion)
@@ -207,30 +207,30 @@ func TestSnapshotOfAnotherVersion(t *testing.T) {
 	}
 }
 
-func TestErrorsOfTheStream(t *testing.T) {
-	broken := errors.New("the disk is on fire")
-	if _, err := Restore(iotest.ErrReader(broken)); !errors.Is(err, broken) || errors.Is(err, ErrDamaged) {
+func TestIOErrors(t *testing.T) {
+	errIO := errors.New("the disk is on fire")
+	if _, err := Restore(iotest.ErrReader(errIO)); !errors.Is(err, errIO) || errors.Is(err, ErrDamaged) {
 		t.Errorf("Restore: %v", err)
 	}
-	if err := story(t).Save(failing{broken}); !errors.Is(err, broken) {
+	if err := sampleStore(t).Save(failingWriter{errIO}); !errors.Is(err, errIO) {
 		t.Errorf("Save: %v", err)
 	}
 }
 
-type failing struct{ err error }
+type failingWriter struct{ err error }
 
-func (w failing) Write([]byte) (int, error) { return 0, w.err }
+func (w failingWriter) Write([]byte) (int, error) { return 0, w.err }
 
-// Any bytes make an error or a store that is whole.
+// Arbitrary input yields an error or a valid store.
 func FuzzRestore(f *testing.F) {
 	f.Add(save(f, New()))
-	f.Add(save(f, story(f)))
+	f.Add(save(f, sampleStore(f)))
 	f.Fuzz(func(t *testing.T, encoded []byte) { restoreAny(t, encoded) })
 }
 
-// Any contents of whole blocks do, too.
+// Arbitrary contents with valid checksums yield an error or a valid store.
 func FuzzRestoreContents(f *testing.F) {
-	for _, s := range []*Store{New(), story(f)} {
+	for _, s := range []*Store{New(), sampleStore(f)} {
 		saved := save(f, s)
 		f.Add(saved[len(snapshotKind)+2+8 : len(saved)-8])
 	}
@@ -262,7 +262,7 @@ func restoreAny(t *testing.T, encoded []byte) {
 	}
 }
 
-// frame makes a stream of one block with any contents, by hand.
+// frame wraps arbitrary contents in a valid stream of one block.
 func frame(contents []byte) []byte {
 	castagnoli := crc32.MakeTable(crc32.Castagnoli)
 	stream := append([]byte(snapshotKind), '\n', snapshotVersion)

@@ -29,11 +29,11 @@ func limit(r kv.RangeRequest, n int64) kv.RangeRequest {
 
 func all() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix("")} }
 
-func value(key string, o kv.Operator, v string) kv.Compare {
+func compareValue(key string, o kv.Operator, v string) kv.Compare {
 	return kv.Compare{Key: key, Target: kv.TargetValue, Operator: o, Value: v}
 }
 
-func number(t kv.Target, key string, o kv.Operator, n int64) kv.Compare {
+func compareNumber(t kv.Target, key string, o kv.Operator, n int64) kv.Compare {
 	return kv.Compare{Key: key, Target: t, Operator: o, Number: n}
 }
 
@@ -63,15 +63,15 @@ func contents(s *Store) string {
 	return strings.Join(words, " ")
 }
 
-// The behaviour of compare-and-swap that the project promises, row by row.
+// The documented uses of compare-and-swap: a counter, an election and a configuration update.
 func TestCompareAndSwap(t *testing.T) {
 	s := New()
-	increment := cas(value("counter", kv.Equal, "5"), put("counter", "6"), put("status", "success"))
+	increment := cas(compareValue("counter", kv.Equal, "5"), put("counter", "6"), put("status", "success"))
 	campaign := func(node string) kv.Request {
-		return cas(number(kv.TargetCreate, "leader", kv.Equal, 0), put("leader", node))
+		return cas(compareNumber(kv.TargetCreate, "leader", kv.Equal, 0), put("leader", node))
 	}
 	configure := func(read kv.Revision, v string) kv.Request {
-		return cas(number(kv.TargetMod, "config", kv.Equal, int64(read)), put("config", v))
+		return cas(compareNumber(kv.TargetMod, "config", kv.Equal, int64(read)), put("config", v))
 	}
 	for _, step := range []struct {
 		r         kv.Request
@@ -119,7 +119,7 @@ func TestIncrementsAreNeverLost(t *testing.T) {
 			}
 			var n int
 			_, _ = fmt.Sscan(c.read.Value, &n)
-			swap := cas(number(kv.TargetMod, "counter", kv.Equal, int64(c.read.ModRevision)), put("counter", fmt.Sprint(n+1)))
+			swap := cas(compareNumber(kv.TargetMod, "counter", kv.Equal, int64(c.read.ModRevision)), put("counter", fmt.Sprint(n+1)))
 			if mustApply(t, s, swap).(kv.TxnResponse).Succeeded {
 				c.done++
 			}
@@ -261,7 +261,7 @@ func TestCompare(t *testing.T) {
 				kv.Equal: tc.actual == n, kv.NotEqual: tc.actual != n, kv.Greater: tc.actual > n, kv.Less: tc.actual < n,
 				9: true,
 			} {
-				c := number(tc.target, tc.key, operator, n)
+				c := compareNumber(tc.target, tc.key, operator, n)
 				if got := mustApply(t, s, cas(c)).(kv.TxnResponse).Succeeded; got != want {
 					t.Errorf("%v: %v", c, got)
 				}
@@ -272,21 +272,21 @@ func TestCompare(t *testing.T) {
 		c    kv.Compare
 		want bool
 	}{
-		{value("k", kv.Equal, "b"), true},
-		{value("k", kv.Equal, "c"), false},
-		{value("k", kv.NotEqual, "b"), false},
-		{value("k", kv.NotEqual, "c"), true},
-		{value("k", kv.Greater, "a"), true},
-		{value("k", kv.Greater, "b"), false},
-		{value("k", kv.Less, "bb"), true},
-		{value("k", kv.Less, "b"), false},
-		{value("none", kv.Equal, ""), false},
-		{value("none", kv.NotEqual, "x"), false},
-		{value("none", kv.Less, "x"), false},
-		{value("none", 9, "x"), false},
-		{number(9, "k", kv.Equal, 77), true},
-		{number(9, "none", kv.Equal, 77), true},
-		{number(9, "k", kv.NotEqual, 77), false},
+		{compareValue("k", kv.Equal, "b"), true},
+		{compareValue("k", kv.Equal, "c"), false},
+		{compareValue("k", kv.NotEqual, "b"), false},
+		{compareValue("k", kv.NotEqual, "c"), true},
+		{compareValue("k", kv.Greater, "a"), true},
+		{compareValue("k", kv.Greater, "b"), false},
+		{compareValue("k", kv.Less, "bb"), true},
+		{compareValue("k", kv.Less, "b"), false},
+		{compareValue("none", kv.Equal, ""), false},
+		{compareValue("none", kv.NotEqual, "x"), false},
+		{compareValue("none", kv.Less, "x"), false},
+		{compareValue("none", 9, "x"), false},
+		{compareNumber(9, "k", kv.Equal, 77), true},
+		{compareNumber(9, "none", kv.Equal, 77), true},
+		{compareNumber(9, "k", kv.NotEqual, 77), false},
 	} {
 		if got := mustApply(t, s, cas(tc.c)).(kv.TxnResponse).Succeeded; got != tc.want {
 			t.Errorf("%v: %v", tc.c, got)
@@ -294,11 +294,11 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// What one transaction sees of itself: a golden story.
+// Reads in a transaction see its earlier writes, but comparisons do not.
 func TestTransactionSeesItself(t *testing.T) {
 	s := New()
 	mustApply(t, s, put("k", "old"))
-	isOld := []kv.Compare{value("k", kv.Equal, "old")}
+	isOld := []kv.Compare{compareValue("k", kv.Equal, "old")}
 	response := mustApply(t, s, kv.TxnRequest{Compare: isOld, Success: []kv.Request{
 		get("k"),
 		del("none", ""),
@@ -309,12 +309,12 @@ func TestTransactionSeesItself(t *testing.T) {
 		del("none", ""),
 		// The comparison still holds: it looks at the state before.
 		kv.TxnRequest{Compare: isOld, Success: []kv.Request{put("l", "x"), all()}, Failure: []kv.Request{get("wrong")}},
-		kv.TxnRequest{Compare: []kv.Compare{number(kv.TargetCreate, "l", kv.Greater, 0)}, Failure: []kv.Request{limit(all(), 1)}},
+		kv.TxnRequest{Compare: []kv.Compare{compareNumber(kv.TargetCreate, "l", kv.Greater, 0)}, Failure: []kv.Request{limit(all(), 1)}},
 	}}).(kv.TxnResponse)
 
 	var lines []string
-	var tell func(string, kv.Response)
-	tell = func(indent string, r kv.Response) {
+	var describe func(string, kv.Response)
+	describe = func(indent string, r kv.Response) {
 		txn, ok := r.(kv.TxnResponse)
 		if !ok {
 			lines = append(lines, fmt.Sprintf("%s%d %v", indent, r.At(), r))
@@ -322,10 +322,10 @@ func TestTransactionSeesItself(t *testing.T) {
 		}
 		lines = append(lines, fmt.Sprintf("%s%d txn %v", indent, txn.At(), txn.Succeeded))
 		for _, inner := range txn.Responses {
-			tell(indent+". ", inner)
+			describe(indent+". ", inner)
 		}
 	}
-	tell("", response)
+	describe("", response)
 	want := strings.TrimSpace(`
 3 txn true
 . 2 k=old
@@ -383,13 +383,13 @@ func TestErrorsLeaveTheStateUnchanged(t *testing.T) {
 			t.Errorf("Range %v: %v, %v; want %v", r, response, err, want)
 		}
 	}
-	// A branch that isn't taken may ask for what it likes.
+	// Revisions in a branch that is not taken are not checked.
 	if _, err := s.Apply(kv.TxnRequest{Failure: []kv.Request{at(get("k"), 99)}}); err != nil {
 		t.Error(err)
 	}
 }
 
-// The digest is part of what members and recorded runs compare.
+// The hash must not change, because members and recorded runs compare it.
 func TestHash(t *testing.T) {
 	s := New()
 	hashes := map[uint64]string{}

@@ -45,7 +45,8 @@ func (s *Store) add(p slot, v *version) {
 func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	p := w.store.index.find(r.Key)
 	old := p.newest()
-	v := &version{key: r.Key, value: r.Value, create: w.nextRevision(), mod: w.nextRevision(), number: 1, lease: r.Lease, older: old}
+	revision := w.nextRevision()
+	v := &version{key: r.Key, value: r.Value, create: revision, mod: revision, number: 1, lease: r.Lease, older: old}
 	var response kv.PutResponse
 	if old != nil {
 		v.key = old.key // share the bytes

@@ -8,21 +8,20 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// fake is a history as naively as can be: all events ever, and a copy of the
-// state for each revision.
-type fake struct {
+// fakeHistory is a naive History that keeps all events and a copy of the state for each revision.
+type fakeHistory struct {
 	events    []kv.Event
 	states    []map[string]kv.KeyValue // the state at revision i+1
 	compacted kv.Revision
 }
 
-func newFake() *fake { return &fake{states: []map[string]kv.KeyValue{{}}} }
+func newFake() *fakeHistory { return &fakeHistory{states: []map[string]kv.KeyValue{{}}} }
 
-func (f *fake) Revision() kv.Revision { return kv.Revision(len(f.states)) }
+func (f *fakeHistory) Revision() kv.Revision { return kv.Revision(len(f.states)) }
 
-func (f *fake) Compacted() kv.Revision { return f.compacted }
+func (f *fakeHistory) Compacted() kv.Revision { return f.compacted }
 
-func (f *fake) Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error) {
+func (f *fakeHistory) Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error) {
 	if from < f.compacted {
 		return nil, kv.ErrCompacted
 	}
@@ -43,15 +42,15 @@ func (f *fake) Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], err
 }
 
 // before returns the pair before an event's revision, if that is still kept.
-func (f *fake) before(e kv.Event) *kv.KeyValue {
+func (f *fakeHistory) before(e kv.Event) *kv.KeyValue {
 	if pair, ok := f.states[e.KV.ModRevision-2][e.KV.Key]; ok && e.KV.ModRevision > f.compacted {
 		return &pair
 	}
 	return nil
 }
 
-func (f *fake) clone() *fake {
-	return &fake{slices.Clone(f.events), slices.Clone(f.states), f.compacted}
+func (f *fakeHistory) clone() *fakeHistory {
+	return &fakeHistory{slices.Clone(f.events), slices.Clone(f.states), f.compacted}
 }
 
 // change is a put, or a deletion if value is "-".
@@ -59,7 +58,7 @@ type change struct{ key, value string }
 
 // apply makes a revision of changes and returns its events; none if there is
 // nothing to change.
-func (f *fake) apply(changes ...change) (events []kv.Event) {
+func (f *fakeHistory) apply(changes ...change) (events []kv.Event) {
 	revision := f.Revision() + 1
 	state := maps.Clone(f.states[revision-2])
 	for _, c := range changes {
@@ -87,9 +86,9 @@ func (f *fake) apply(changes ...change) (events []kv.Event) {
 		f.events = append(f.events, events...)
 		f.states = append(f.states, state)
 	}
-	told := slices.Clone(events)
-	for i := range told {
-		told[i].Prev = f.before(told[i])
+	withPrev := slices.Clone(events)
+	for i := range withPrev {
+		withPrev[i].Prev = f.before(withPrev[i])
 	}
-	return told
+	return withPrev
 }

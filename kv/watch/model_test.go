@@ -10,25 +10,25 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// client follows what a stream says and judges it by the fake's record alone.
+// client checks the responses of a stream against the fake history.
 type client struct {
 	id       StreamID
 	watchers map[ID]*expectation
 }
 
-// expectation is what one watcher may hear.
+// expectation tracks which events one watcher must receive next.
 type expectation struct {
 	request CreateRequest
-	// from is the first revision not heard of yet.
+	// from is the first revision that the watcher has not received yet.
 	from kv.Revision
-	// gone is set when a compaction canceled the watcher.
-	gone bool
+	// compacted is set when a compaction canceled the watcher.
+	compacted bool
 }
 
 // world is a hub, its history and its clients.
 type world struct {
 	hub     *Hub
-	fake    *fake
+	fake    *fakeHistory
 	clients []*client
 }
 
@@ -148,7 +148,7 @@ func (w *world) refusal(c *client, r CreateRequest) error {
 	return nil
 }
 
-// restore puts a store in place that is some revisions on, and may be compacted.
+// restore replaces the history with a newer, possibly compacted one.
 func (w *world) restore(t *rapid.T) {
 	later := w.fake.clone()
 	for range rapid.IntRange(0, 5).Draw(t, "missed") {
@@ -161,19 +161,19 @@ func (w *world) restore(t *rapid.T) {
 	w.hub.Restore(later)
 }
 
-// drain reads all that a client's stream has to say.
+// drain reads and checks all pending responses of a client.
 func (w *world) drain(t *rapid.T, c *client) {
 	for w.read(t, c) {
 	}
 }
 
-// read takes one response and judges it.
+// read takes one response and checks it.
 func (w *world) read(t *rapid.T, c *client) bool {
 	r, ok := w.hub.Stream(c.id).Next()
 	if !ok {
 		for id, x := range c.watchers {
-			if missed := w.matching(x, x.from, w.fake.Revision()); !x.gone && len(missed) > 0 {
-				t.Fatalf("watcher %d is at rest and has not heard of %v", id, missed)
+			if missed := w.matching(x, x.from, w.fake.Revision()); !x.compacted && len(missed) > 0 {
+				t.Fatalf("watcher %d is idle and has missed %v", id, missed)
 			}
 		}
 		return false
@@ -181,49 +181,48 @@ func (w *world) read(t *rapid.T, c *client) bool {
 	x := c.watchers[r.ID]
 	switch {
 	case r.CompactRevision != 0:
-		if x.gone || !r.Canceled || r.Revision != 0 || r.CompactRevision > w.fake.compacted || x.from >= r.CompactRevision {
+		if x.compacted || !r.Canceled || r.Revision != 0 || r.CompactRevision > w.fake.compacted || x.from >= r.CompactRevision {
 			t.Fatalf("%v to a watcher at %d, compacted at %d", r, x.from, w.fake.compacted)
 		}
-		x.gone = true
+		x.compacted = true
 	case r.Canceled:
 		delete(c.watchers, r.ID)
 	case len(r.Events) > 0:
-		w.events(t, x, r)
+		w.checkEvents(t, x, r)
 	default:
-		w.progress(t, c, r)
+		w.checkProgress(t, c, r)
 	}
 	return true
 }
 
-// events checks that a response continues what the watcher heard, without a gap,
-// revision by revision.
-func (w *world) events(t *rapid.T, x *expectation, r Response) {
+// checkEvents checks that a response continues the watcher's events without a gap.
+func (w *world) checkEvents(t *rapid.T, x *expectation, r Response) {
 	last := r.Events[len(r.Events)-1].KV.ModRevision
 	want := w.matching(x, x.from, last)
 	r.Events = slices.Clone(r.Events) // a clone may share them
 	for i := range r.Events {
-		w.previous(t, x, r.Events[i])
+		w.checkPrev(t, x, r.Events[i])
 		r.Events[i].Prev = nil
 	}
-	if x.gone || r.Revision < last || !reflect.DeepEqual(r.Events, want) {
+	if x.compacted || r.Revision < last || !reflect.DeepEqual(r.Events, want) {
 		t.Fatalf("watcher %+v from %d\ngot  %v\nwant %v", x.request, x.from, r, want)
 	}
 	x.from = last + 1
 }
 
-// progress checks that nothing up to the revision is still to be said.
-func (w *world) progress(t *rapid.T, c *client, r Response) {
+// checkProgress checks that a progress notification overtakes no event.
+func (w *world) checkProgress(t *rapid.T, c *client, r Response) {
 	for id, x := range c.watchers {
 		if r.ID != NoID && id != r.ID {
 			continue
 		}
-		if missed := w.matching(x, x.from, r.Revision); x.gone || len(missed) > 0 || x.request.Start > r.Revision {
+		if missed := w.matching(x, x.from, r.Revision); x.compacted || len(missed) > 0 || x.request.Start > r.Revision {
 			t.Fatalf("%v overtakes %v of watcher %d", r, missed, id)
 		}
 		x.from = max(x.from, r.Revision+1)
 	}
 	if r.ID != NoID && !c.watchers[r.ID].request.ProgressNotify {
-		t.Fatalf("%v to a watcher that did not ask", r)
+		t.Fatalf("%v to a watcher that did not request it", r)
 	}
 }
 
@@ -238,8 +237,8 @@ func (w *world) matching(x *expectation, from, to kv.Revision) (events []kv.Even
 	return events
 }
 
-// previous checks an event's previous pair.
-func (w *world) previous(t *rapid.T, x *expectation, e kv.Event) {
+// checkPrev checks an event's previous pair.
+func (w *world) checkPrev(t *rapid.T, x *expectation, e kv.Event) {
 	before, ok := w.fake.states[e.KV.ModRevision-2][e.KV.Key]
 	created := e.Kind == kv.EventPut && e.KV.CreateRevision == e.KV.ModRevision
 	switch {
@@ -261,7 +260,7 @@ func (w *world) checkInvariants(t *rapid.T) {
 	for _, c := range w.clients {
 		s := w.hub.Stream(c.id)
 		if s.pending() && !slices.Contains(w.hub.ready, s) || s.inReadyList != slices.Contains(w.hub.ready, s) {
-			t.Fatalf("invariant 1: stream %d has something to say: %v, listed: %v", c.id, s.pending(), s.inReadyList)
+			t.Fatalf("invariant 1: stream %d is pending: %v, listed: %v", c.id, s.pending(), s.inReadyList)
 		}
 		behind := 0
 		for _, x := range s.watchers {
@@ -279,8 +278,8 @@ func (w *world) checkInvariants(t *rapid.T) {
 		for _, d := range s.queue.items[s.queue.head:] {
 			size += d.size
 		}
-		const answers, revision = 40 * overhead, 5 * 4 * (overhead + 2)
-		if size != s.queue.size || size > testBuffer+answers+5*revision {
+		const responses, revision = 40 * overhead, 5 * 4 * (overhead + 2)
+		if size != s.queue.size || size > testBuffer+responses+5*revision {
 			t.Fatalf("%d bytes buffered (%d by the count)", size, s.queue.size)
 		}
 	}
@@ -305,7 +304,7 @@ func run(t *rapid.T, rules Rules) {
 	}
 }
 
-// Whatever happens, every watcher hears of exactly what concerns it.
+// Under random operations, every watcher receives exactly its events.
 func TestHubAgainstRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { run(t, StandardRules()) })
 }

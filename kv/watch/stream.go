@@ -59,9 +59,6 @@ type watcher struct {
 // ID returns the stream's ID.
 func (s *Stream) ID() StreamID { return s.id }
 
-// Watchers returns the number of watchers.
-func (s *Stream) Watchers() int { return len(s.watchers) }
-
 // Buffered returns the size of the unread responses in bytes. Config.Buffer limits
 // notifications and events. To limit the responses to requests too, stop accepting requests
 // from a client while Buffered is larger than that.

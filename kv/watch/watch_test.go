@@ -10,20 +10,20 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-func newHub(buffer int) (*Hub, *fake) {
+func newHub(buffer int) (*Hub, *fakeHistory) {
 	f := newFake()
 	return New(Config{Buffer: buffer, Rules: StandardRules()}, f), f
 }
 
-// told reads all that a stream has to say.
-func told(s *Stream) (responses []Response) {
+// readAll returns all pending responses of a stream.
+func readAll(s *Stream) (responses []Response) {
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		responses = append(responses, r)
 	}
 	return responses
 }
 
-// The index finds what a look at every watcher finds, whatever came and went.
+// After random additions and removals, the index finds the same watchers as a linear scan.
 func TestIndexAgainstScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, all := newIndex(), []*watcher{}
@@ -61,7 +61,7 @@ func TestIndexAgainstScan(t *testing.T) {
 	})
 }
 
-// check checks that the tree is a search tree, a heap, and right about ends.
+// check verifies the search order, the heap order and maxEnd.
 func (n *intervalNode) check(t *rapid.T) {
 	if n == nil {
 		return
@@ -102,22 +102,21 @@ func (n *intervalNode) depth() int {
 	return 1 + max(n.left.depth(), n.right.depth())
 }
 
-// A large response is split where that is allowed: all but the last part say so,
-// and together they are the whole.
+// A large response is split if the watcher allows it. All parts but the last have Fragment set.
 func TestFragments(t *testing.T) {
 	const events, size = 10, 500_000
 	h, f := newHub(DefaultBuffer)
 	s := h.Open()
 	s.Create(CreateRequest{Span: kv.Prefix("k"), Fragment: true})
 	s.Create(CreateRequest{Span: kv.Prefix("k")})
-	told(s)
+	readAll(s)
 	var changes []change
 	for i := range events {
 		changes = append(changes, change{"k" + string(rune('a'+i)), strings.Repeat("v", size)})
 	}
 	h.Notify(f.apply(changes...))
 	var parts, whole []Response
-	for _, r := range told(s) {
+	for _, r := range readAll(s) {
 		if r.ID == 0 {
 			parts = append(parts, r)
 		} else {
@@ -149,43 +148,43 @@ func TestOneLargeEvent(t *testing.T) {
 	h, f := newHub(1000)
 	s := h.Open()
 	s.Create(CreateRequest{Span: kv.Span{Key: "k"}, Fragment: true})
-	told(s)
+	readAll(s)
 	for range 3 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 2*FragmentBytes)}))
 	}
 	if s.Buffered() > 3*FragmentBytes {
 		t.Errorf("%d bytes are buffered", s.Buffered())
 	}
-	got := told(s)
+	got := readAll(s)
 	if len(got) != 3 || got[2].Fragment || got[2].Events[0].KV.ModRevision != 4 {
 		t.Errorf("%d responses", len(got))
 	}
 }
 
-// What a slow reader costs does not grow with what it misses.
+// The memory for a slow reader is bounded, however far it lags.
 func TestSlowReaderIsBounded(t *testing.T) {
 	h, f := newHub(10_000)
 	s := h.Open()
 	for range 100 {
 		s.Create(CreateRequest{Span: kv.Prefix("k")})
 	}
-	told(s)
+	readAll(s)
 	for range 200 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 100)}))
 	}
 	if s.Buffered() > 10_000 {
 		t.Errorf("%d bytes are buffered", s.Buffered())
 	}
-	events, most := 0, 0
+	events, peak := 0, 0
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		events += len(r.Events)
-		most = max(most, s.Buffered())
+		peak = max(peak, s.Buffered())
 	}
 	if events != 100*200 {
 		t.Errorf("%d events", events)
 	}
-	if oneRevision := 100 * (3*overhead + 101); most > 10_000+oneRevision {
-		t.Errorf("while it catches up, %d bytes are buffered", most)
+	if oneRevision := 100 * (3*overhead + 101); peak > 10_000+oneRevision {
+		t.Errorf("while it catches up, %d bytes are buffered", peak)
 	}
 }
 
@@ -204,7 +203,7 @@ func TestReadyAndClose(t *testing.T) {
 	if got := ready(); !slices.Equal(got, []StreamID{1, 2}) {
 		t.Errorf("ready: %v", got)
 	}
-	told(a)
+	readAll(a)
 	if got := ready(); !slices.Equal(got, []StreamID{2}) {
 		t.Errorf("after one was read: %v", got)
 	}
@@ -214,7 +213,7 @@ func TestReadyAndClose(t *testing.T) {
 	}
 	h.Notify(f.apply(change{"k", "v"}))
 	for s := range h.Ready() {
-		if s != a || s.Watchers() != 1 || len(told(s)) != 1 {
+		if s != a || len(s.watchers) != 1 || len(readAll(s)) != 1 {
 			t.Errorf("stream %d", s.ID())
 		}
 	}

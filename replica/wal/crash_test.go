@@ -10,14 +10,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A power loss at every write boundary of the script: every subset of the
-// sectors that were not synced, and the tail cut and zeroed from every byte on.
-// What was synced is there, and what is written next goes on from it.
+// The power fails after every step of the script, keeping every subset of the unsynced sectors, or with the tail
+// truncated or zeroed at every byte. Synced records survive, and the log can be continued.
 func TestEveryCrash(t *testing.T) {
 	const sector = 64
 	images := 0
 	for n := range len(script) + 1 {
-		b := play(n)
+		b := runScript(n)
 		dirty := b.dirty(sector)
 		if len(dirty) > 12 {
 			t.Fatalf("%d sectors are too many for this test", len(dirty))
@@ -28,9 +27,9 @@ func TestEveryCrash(t *testing.T) {
 		}
 		last := len(b.segments) - 1
 		for at := b.syncedSize(last); last >= 0 && at < len(b.segments[last]); at++ {
-			cut := slices.Clone(b.segments)
-			cut[last] = cut[last][:at:at]
-			checkCrash(t, b, cut)
+			truncated := slices.Clone(b.segments)
+			truncated[last] = truncated[last][:at:at]
+			checkCrash(t, b, truncated)
 			zeroed := slices.Clone(b.segments)
 			zeroed[last] = bytes.Clone(zeroed[last])
 			clear(zeroed[last][at:])
@@ -46,9 +45,9 @@ func TestEveryCrash(t *testing.T) {
 // Random logs, large sectors.
 func TestCrashes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := begin()
+		b := newLog()
 		b.sync()
-		b.known()
+		b.reportSynced()
 		b.grow(t, 12)
 		sector := rapid.SampledFrom([]int{8, 64, 512}).Draw(t, "sector")
 		dirty := b.dirty(sector)
@@ -57,9 +56,9 @@ func TestCrashes(t *testing.T) {
 	})
 }
 
-// grow writes random records that fit together.
-func (b *book) grow(t *rapid.T, most int) {
-	for range rapid.IntRange(0, most).Draw(t, "records") {
+// grow writes a consistent sequence of random records.
+func (b *logModel) grow(t *rapid.T, maxRecords int) {
+	for range rapid.IntRange(0, maxRecords).Draw(t, "records") {
 		switch rapid.IntRange(0, 10).Draw(t, "record") {
 		case 0:
 			term := b.now.Term + raft.Term(rapid.IntRange(1, 300).Draw(t, "more"))
@@ -71,7 +70,7 @@ func (b *book) grow(t *rapid.T, most int) {
 		case 2:
 			b.sync()
 		case 3:
-			b.known()
+			b.reportSynced()
 		case 4:
 			b.write(raft.Base{TermVote: b.now.TermVote, Lost: b.now.lost, Snapshot: raft.Snapshot{Last: b.last(), Members: members}})
 		default:
@@ -81,7 +80,7 @@ func (b *book) grow(t *rapid.T, most int) {
 }
 
 // syncedSize is how many bytes of a segment are durable.
-func (b *book) syncedSize(segment int) int {
+func (b *logModel) syncedSize(segment int) int {
 	size := 0
 	for _, w := range b.written {
 		if w.segment == segment && w.number <= b.synced {
@@ -91,8 +90,8 @@ func (b *book) syncedSize(segment int) int {
 	return size
 }
 
-// dirty are the sectors, of all segments, that were written since the last sync.
-func (b *book) dirty(sector int) (list [][2]int) {
+// dirty returns the sectors, of all segments, that were written since the last sync.
+func (b *logModel) dirty(sector int) (list [][2]int) {
 	for s := range b.segments {
 		if from := b.syncedSize(s); from < len(b.segments[s]) {
 			for i := from / sector; i*sector < len(b.segments[s]); i++ {
@@ -104,7 +103,7 @@ func (b *book) dirty(sector int) (list [][2]int) {
 }
 
 // crash keeps what is synced and some of the dirty sectors.
-func (b *book) crash(sector int, dirty [][2]int, kept func(i int) bool) [][]byte {
+func (b *logModel) crash(sector int, dirty [][2]int, kept func(i int) bool) [][]byte {
 	image := make([][]byte, len(b.segments))
 	for s := range image {
 		image[s] = bytes.Clone(b.segments[s][:b.syncedSize(s)])
@@ -123,27 +122,27 @@ func (b *book) crash(sector int, dirty [][2]int, kept func(i int) bool) [][]byte
 	return image
 }
 
-// checkCrash checks what a crash has left: it must be whole up to what was synced at least.
-func checkCrash(t interface{ Fatalf(string, ...any) }, b *book, segments [][]byte) {
-	r, wrong := b.check(segments)
+// checkCrash checks that all synced records are recovered after a crash.
+func checkCrash(t interface{ Fatalf(string, ...any) }, b *logModel, segments [][]byte) {
+	r, mismatch := b.check(segments)
 	switch {
-	case wrong != "":
-		t.Fatalf("%s", wrong)
+	case mismatch != "":
+		t.Fatalf("%s", mismatch)
 	case r == nil || r.Loss != nil:
 		t.Fatalf("a crash is taken for loss")
 	case r.Writer.number < b.synced:
 		t.Fatalf("%d records are left, %d were synced", r.Writer.number, b.synced)
 	}
-	goOn(t, b, r, segments)
+	checkContinues(t, b, r, segments)
 }
 
-// goOn starts a new incarnation after a torn tail, and recovers again.
-func goOn(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments [][]byte) {
-	next := &book{writer: r.Writer, segments: cutAt(segments, r.End)}
+// checkContinues starts a new incarnation after a torn tail, and recovers again.
+func checkContinues(t interface{ Fatalf(string, ...any) }, b *logModel, r *Recovery, segments [][]byte) {
+	next := &logModel{writer: r.Writer, segments: truncateAt(segments, r.End)}
 	for _, w := range b.written {
 		if r.Base != nil && w.number <= r.Writer.number {
 			next.written = append(next.written, w)
-			next.now = w.facts
+			next.now = w.state
 		}
 	}
 	if r.Base == nil {
@@ -151,13 +150,13 @@ func goOn(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments 
 	}
 	next.start(r.Incarnation + 1)
 	next.write(raft.TermVote{Term: next.now.Term + 1, Vote: 2})
-	again, wrong := next.check(next.segments)
-	if wrong != "" || again.Torn || again.Incarnation != r.Incarnation+1 || again.Writer.number != next.writer.number {
-		t.Fatalf("after %d records, then more: %s %+v", r.Writer.number, wrong, again)
+	again, mismatch := next.check(next.segments)
+	if mismatch != "" || again.Torn || again.Incarnation != r.Incarnation+1 || again.Writer.number != next.writer.number {
+		t.Fatalf("after %d records, then more: %s %+v", r.Writer.number, mismatch, again)
 	}
 }
 
-func cutAt(segments [][]byte, c LogEnd) [][]byte {
+func truncateAt(segments [][]byte, c LogEnd) [][]byte {
 	if len(segments) == 0 {
 		return nil
 	}
@@ -171,18 +170,18 @@ func cutAt(segments [][]byte, c LogEnd) [][]byte {
 
 // Segments before the last Base don't matter: they may be gone, or damaged.
 func TestOldSegments(t *testing.T) {
-	b := small()
-	want, wrong := b.check(b.segments)
-	if wrong != "" || want.Base.Snapshot.Size == 0 {
-		t.Fatal(wrong)
+	b := sampleLog()
+	want, mismatch := b.check(b.segments)
+	if mismatch != "" || want.Base.Snapshot.Size == 0 {
+		t.Fatal(mismatch)
 	}
 	old := b.segments[0]
 	for name, segments := range map[string][][]byte{
-		"gone":    b.segments[1:],
-		"damaged": {bytes.Repeat([]byte("cast"), 99), b.segments[1]},
-		"cut":     {old[:300], b.segments[1]},
-		"a part":  {old[300:], b.segments[1]},
-		"in two":  {old[:b.written[3].end], old[b.written[3].end:], b.segments[1]},
+		"gone":      b.segments[1:],
+		"damaged":   {bytes.Repeat([]byte("cast"), 99), b.segments[1]},
+		"truncated": {old[:300], b.segments[1]},
+		"a part":    {old[300:], b.segments[1]},
+		"in two":    {old[:b.written[3].end], old[b.written[3].end:], b.segments[1]},
 	} {
 		r, err := Recover(segments, StandardRules())
 		if err != nil || r.Writer != want.Writer || r.Torn || r.End.Segment != len(segments)-1 {
@@ -191,18 +190,18 @@ func TestOldSegments(t *testing.T) {
 	}
 }
 
-// Both rules, replaced: this is what they are there for.
+// Replacing either rule changes the outcome of recovery.
 func TestRules(t *testing.T) {
-	b := small()
+	b := sampleLog()
 	torn := slices.Clone(b.segments)
 	torn[1] = torn[1][:len(torn[1])-1]
 	rules := StandardRules()
 	rules.MayTruncateTail = func() bool { return false }
 	if _, err := Recover(torn, rules); !errors.As(err, new(*TornTailError)) {
-		t.Errorf("a torn tail that may not be cut: %v", err)
+		t.Errorf("a torn tail that may not be truncated: %v", err)
 	}
 	if _, err := Recover([][]byte{b.segments[0][:50]}, rules); !errors.As(err, new(*TornTailError)) {
-		t.Errorf("a torn first record that may not be cut: %v", err)
+		t.Errorf("a torn first record that may not be truncated: %v", err)
 	}
 	if r, err := Recover(b.segments, rules); err != nil || r.Torn {
 		t.Errorf("a whole log: %+v, %v", r, err)

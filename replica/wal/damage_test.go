@@ -12,14 +12,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// tally counts what came of damage.
-type tally struct{ whole, lost, dead, unnoticed int }
+// outcomeCounts counts the outcomes of recovering damaged logs.
+type outcomeCounts struct{ intact, lost, noBase, unnoticed int }
 
-// Every bit of a log flipped. What it does to the record it hits, it is never
-// served: the log ends before it, or it is proven loss.
+// Every bit of a log is flipped. The damaged record is never returned: the log ends before it, or a loss is reported.
 func TestEveryBitFlip(t *testing.T) {
-	b := small()
-	var got tally
+	b := sampleLog()
+	var got outcomeCounts
 	for s := range b.segments {
 		for bit := range 8 * len(b.segments[s]) {
 			segments := slices.Clone(b.segments)
@@ -27,22 +26,22 @@ func TestEveryBitFlip(t *testing.T) {
 			segments[s][bit/8] ^= 1 << (bit % 8)
 			checkDamage(t, b, segments, &got)
 		}
-		// Without the newer segments the older ones are what the log is made of.
+		// Without the newer segment, recovery uses the older one.
 		for bit := range 8 * len(b.segments[0]) {
 			segments := [][]byte{bytes.Clone(b.segments[0])}
 			segments[0][bit/8] ^= 1 << (bit % 8)
 			checkDamage(t, b, segments, &got)
 		}
 	}
-	if got.whole == 0 || got.lost == 0 || got.dead == 0 || got.unnoticed == 0 {
+	if got.intact == 0 || got.lost == 0 || got.noBase == 0 || got.unnoticed == 0 {
 		t.Errorf("some outcome was not met: %+v", got)
 	}
 }
 
 // Every sequence of records zeroed.
 func TestEveryGap(t *testing.T) {
-	b := small()
-	var got tally
+	b := sampleLog()
+	var got outcomeCounts
 	for i := range b.written {
 		for j := i; j < len(b.written); j++ {
 			segments := slices.Clone(b.segments)
@@ -58,9 +57,9 @@ func TestEveryGap(t *testing.T) {
 // Damage of any size, anywhere, in any log.
 func TestDamage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := begin()
+		b := newLog()
 		b.sync()
-		b.known()
+		b.reportSynced()
 		b.grow(t, 12)
 		segments := slices.Clone(b.segments)
 		for range rapid.IntRange(1, 3).Draw(t, "places") {
@@ -72,40 +71,38 @@ func TestDamage(t *testing.T) {
 			}
 			segments[s] = data
 		}
-		checkDamage(t, b, segments, new(tally))
+		checkDamage(t, b, segments, new(outcomeCounts))
 	})
 }
 
-// checkDamage recovers a damaged log, and if synced records are gone without
-// notice, checks that it was not to be noticed: they are the last ones, and
-// nothing that is left knows that they were synced.
-func checkDamage(t interface{ Fatalf(string, ...any) }, b *book, segments [][]byte, got *tally) {
-	r, wrong := b.check(segments)
-	if wrong != "" {
-		t.Fatalf("%s", wrong)
+// checkDamage recovers a damaged log. If synced records were lost silently, it checks that no surviving record proves
+// that they were synced.
+func checkDamage(t interface{ Fatalf(string, ...any) }, b *logModel, segments [][]byte, got *outcomeCounts) {
+	r, mismatch := b.check(segments)
+	if mismatch != "" {
+		t.Fatalf("%s", mismatch)
 	}
 	switch {
 	case r == nil:
-		got.dead++
+		got.noBase++
 	case r.Loss != nil:
 		got.lost++
-		afterLoss(t, b, r, segments)
+		checkRestartAfterLoss(t, b, r, segments)
 	case r.Writer.number >= b.synced:
-		got.whole++
+		got.intact++
 	default:
 		got.unnoticed++
 		for i, w := range b.written {
-			if w.number > r.Writer.number+1 && w.synced > r.Writer.number && b.left(segments, i) {
+			if w.number > r.Writer.number+1 && w.synced > r.Writer.number && b.isIntact(segments, i) {
 				t.Fatalf("record %d is gone, record %d proves it, and nobody notices", r.Writer.number+1, w.number)
 			}
 		}
 	}
 }
 
-// afterLoss starts the member as a replica does: a Base with all that is left
-// and what is known to be lost, in a new segment. A crash at any byte of that
-// leaves the loss as it was, or noted; nothing is ever forgotten.
-func afterLoss(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments [][]byte) {
+// checkRestartAfterLoss writes a new Base after a loss, as a replica does. A crash at any point of that write must
+// not forget the loss.
+func checkRestartAfterLoss(t interface{ Fatalf(string, ...any) }, b *logModel, r *Recovery, segments [][]byte) {
 	config := raft.DefaultConfig(1)
 	config.MinElectionTimeout, config.HeartbeatInterval = 100, 10
 	config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return 100 }
@@ -113,7 +110,7 @@ func afterLoss(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segm
 	if err != nil {
 		t.Fatalf("can't restore: %v", err)
 	}
-	newest := b.written[b.find(segments).newest].facts
+	newest := b.written[b.expect(segments).newest].state
 	base := n.Base()
 	if base.TermVote != newest.TermVote || base.Lost != r.Lost {
 		t.Fatalf("%v and %v, want %v and %v", base.TermVote, base.Lost, newest.TermVote, r.Lost)
@@ -145,45 +142,44 @@ func afterLoss(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segm
 	}
 }
 
-// What the disk had before shows the way to what is lost now: a Base that noted
-// loss is itself lost, and the records before it are still there.
-func TestLossOfWhatNotedLoss(t *testing.T) {
-	b := begin()
+// If the Base that recorded a loss is itself damaged, the headers of later records preserve that loss.
+func TestLossRecordIsLost(t *testing.T) {
+	b := newLog()
 	b.write(raft.TermVote{Term: 2, Vote: 1})
 	b.append("a", "b", "c")
 	b.sync()
-	b.known()
+	b.reportSynced()
 	lost := raft.Position{Term: 2, Index: 9}
 	b.write(raft.Base{TermVote: raft.TermVote{Term: 2, Vote: 1}, Lost: lost, Snapshot: raft.Snapshot{Members: members}})
 	b.sync()
-	b.known()
+	b.reportSynced()
 	b.write(raft.TermVote{Term: 5, Vote: 2})
 	segments := slices.Clone(b.segments)
 	segments[1] = bytes.Clone(segments[1])
 	segments[1][100] ^= 1
-	r, wrong := b.check(segments)
-	if wrong != "" || r.Loss == nil || r.Lost != lost || r.Tail[len(r.Tail)-2] != (raft.TermVote{Term: 5, Vote: 2}) {
-		t.Errorf("%s %+v; want loss of %v in term 5", wrong, r, lost)
+	r, mismatch := b.check(segments)
+	if mismatch != "" || r.Loss == nil || r.Lost != lost || r.Tail[len(r.Tail)-2] != (raft.TermVote{Term: 5, Vote: 2}) {
+		t.Errorf("%s %+v; want loss of %v in term 5", mismatch, r, lost)
 	}
 }
 
 // A log does not contain parts of another one.
 func TestForeignRecords(t *testing.T) {
-	a, b := begin(), begin()
+	a, b := newLog(), newLog()
 	a.write(raft.TermVote{Term: 1, Vote: 1})
 	a.append("a")
 	b.write(raft.TermVote{Term: 1, Vote: 2})
 	b.append("b")
 	from := b.written[2].end
 	data := append(bytes.Clone(a.segments[0][:from]), b.segments[0][from:]...)
-	if r, wrong := a.check([][]byte{data}); wrong != "" || r.Writer.number != 3 {
-		t.Errorf("%+v: %s", r, wrong)
+	if r, mismatch := a.check([][]byte{data}); mismatch != "" || r.Writer.number != 3 {
+		t.Errorf("%+v: %s", r, mismatch)
 	}
 }
 
-// Nothing at all, or nothing that was ever promised: a first start.
+// A log without any synced record is recovered as a first start.
 func TestEmpty(t *testing.T) {
-	first := play(2).segments[0]
+	first := runScript(2).segments[0]
 	for name, segments := range map[string][][]byte{
 		"no files": nil, "an empty file": {nil}, "two": {nil, nil}, "zeros": {make([]byte, 999)},
 		"half a Base": {first[:50]}, "the second record of the first write": {append(make([]byte, 100), first[100:]...)},
@@ -195,7 +191,7 @@ func TestEmpty(t *testing.T) {
 	}
 }
 
-// Records that are whole but can't follow one another: no crash leaves such.
+// Intact records that contradict each other are an error, because no crash can cause them.
 func TestContradictions(t *testing.T) {
 	forge := func(w *Writer, kind uint16, payload ...byte) []byte {
 		return w.finish(kind, append(w.begin(kind, 0), payload...)).Data
@@ -244,7 +240,7 @@ func TestContradictions(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			b := begin()
+			b := newLog()
 			b.write(raft.TermVote{Term: 2})
 			r, err := Recover([][]byte{append(b.segments[0], test.make(&b.writer)...)}, StandardRules())
 			if err == nil || !strings.Contains(err.Error(), test.want) || !errors.As(err, new(*ContradictionError)) {
@@ -256,7 +252,7 @@ func TestContradictions(t *testing.T) {
 
 // Another version is not taken for damage.
 func TestVersion(t *testing.T) {
-	b := small()
+	b := sampleLog()
 	for _, w := range b.written {
 		data := bytes.Clone(b.segments[w.segment])
 		record := data[w.at:w.end]

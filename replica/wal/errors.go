@@ -70,5 +70,5 @@ var (
 	errIncarnation    = errors.New("its incarnation is not higher than the previous one")
 	errTerm           = errors.New("its term is lower than the previous one")
 	errSyncedTooEarly = errors.New("it says that it was synced before it was written")
-	errState          = errors.New("its incarnation, term, vote, last or lost position contradicts the records before it")
+	errState          = errors.New("its incarnation, term, vote, last or lost position contradicts earlier records")
 )

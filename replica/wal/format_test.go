@@ -15,16 +15,15 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden log in testdata")
 
-// What was written is what is read, and the writer goes on as if it had never
-// stopped, whatever a driver puts between the records.
+// Recovery returns the written records and restores the writer, even with padding between records.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := begin()
+		b := newLog()
 		b.grow(t, 12)
 		b.sync()
-		b.known()
-		if r, wrong := b.check(b.segments); wrong != "" || r.Writer != b.writer {
-			t.Fatalf("%s; the writer goes on from %+v, want %+v", wrong, r.Writer, b.writer)
+		b.reportSynced()
+		if r, mismatch := b.check(b.segments); mismatch != "" || r.Writer != b.writer {
+			t.Fatalf("%s; the writer continues from %+v, want %+v", mismatch, r.Writer, b.writer)
 		}
 		apart := make([][]byte, len(b.segments))
 		for _, w := range b.written {
@@ -42,7 +41,7 @@ func TestRoundTrip(t *testing.T) {
 func TestGoldenLog(t *testing.T) {
 	const file = "testdata/small.hex"
 	got := ""
-	for _, s := range small().segments {
+	for _, s := range sampleLog().segments {
 		got += hex.Dump(s)
 	}
 	if *update {
@@ -56,20 +55,20 @@ func TestGoldenLog(t *testing.T) {
 	}
 }
 
-// A client may store anything, records of a log too. In a torn tail they prove nothing.
+// A value that contains an encoded record is never mistaken for one.
 func TestRecordAsValue(t *testing.T) {
 	forged := Writer{number: 1000, synced: 1000, hasBase: true}
 	value := string(forged.Append(raft.TermVote{Term: 1}).Data)
 	for pad := range 9 {
-		b := begin()
+		b := newLog()
 		b.sync()
-		b.known()
+		b.reportSynced()
 		b.write(raft.TermVote{Term: 1, Vote: 1})
 		b.append(strings.Repeat(".", pad) + value)
 		data := bytes.Clone(b.segments[0])
 		clear(data[b.written[1].end:b.written[2].end])
-		if r, wrong := b.check([][]byte{data}); wrong != "" || r.Writer.number != 2 {
-			t.Fatalf("after %d bytes: %s %+v", pad, wrong, r)
+		if r, mismatch := b.check([][]byte{data}); mismatch != "" || r.Writer.number != 2 {
+			t.Fatalf("after %d bytes: %s %+v", pad, mismatch, r)
 		}
 	}
 }
@@ -83,13 +82,13 @@ func TestMask(t *testing.T) {
 		}
 		words = append(words, 'c') // the next ones stand at another offset
 	}
-	b := begin()
+	b := newLog()
 	for pad := range 4 {
 		b.append(strings.Repeat(".", pad) + string(words))
 	}
 	b.append(strings.Repeat("cast", 1000), strings.Repeat("cas", 1000))
-	if _, wrong := b.check(b.segments); wrong != "" {
-		t.Fatal(wrong)
+	if _, mismatch := b.check(b.segments); mismatch != "" {
+		t.Fatal(mismatch)
 	}
 	if found := bytes.Count(b.segments[0], magicBytes); found != len(b.written) {
 		t.Errorf("%d places look like the start of %d records", found, len(b.written))
@@ -98,7 +97,7 @@ func TestMask(t *testing.T) {
 
 func TestMaskAgainstSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		// Under many low masks, the magic stands somewhere in this.
+		// The payload contains the magic under many low masks.
 		var payload []byte
 		for _, m := range rapid.SliceOfN(rapid.Uint32Range(0, 12), 0, 40).Draw(t, "masks") {
 			payload = append(payload, "...."[:rapid.IntRange(0, 3).Draw(t, "pad")]...)
@@ -124,11 +123,10 @@ func TestMaskAgainstSearch(t *testing.T) {
 	})
 }
 
-// FuzzRecover: whatever stands on the disk, recovery ends, and what it took for
-// good it takes permanently again. Repaired, the records have the checksums of
-// what stands in them, so that it comes to that.
+// FuzzRecover checks that recovery of arbitrary bytes terminates and is idempotent. If repaired is set, checksums are
+// fixed first, so that the payloads get decoded.
 func FuzzRecover(f *testing.F) {
-	b := small()
+	b := sampleLog()
 	for _, repaired := range []bool{false, true} {
 		f.Add(b.segments[0], b.segments[1], repaired)
 		f.Add(b.segments[0], []byte(nil), repaired)
@@ -138,19 +136,19 @@ func FuzzRecover(f *testing.F) {
 	f.Fuzz(func(t *testing.T, first, second []byte, repaired bool) {
 		segments := [][]byte{bytes.Clone(first), bytes.Clone(second)}
 		if repaired {
-			repair(segments)
+			fixChecksums(segments)
 		}
 		r, err := Recover(segments, StandardRules())
 		if err != nil {
 			return
 		}
 		if r.End.Segment < 0 || r.End.Segment > 1 || r.End.Size < 0 || r.End.Size > int64(len(segments[r.End.Segment])) {
-			t.Fatalf("cut at %v", r.End)
+			t.Fatalf("truncated at %v", r.End)
 		}
 		if r.Base == nil || r.Incarnation+1 == 0 {
 			return
 		}
-		kept := cutAt(segments, r.End)
+		kept := truncateAt(segments, r.End)
 		again, err := Recover(kept, StandardRules())
 		if err != nil || again.Torn || again.Writer != r.Writer || len(again.Tail) != len(r.Tail) || again.Lost != r.Lost {
 			t.Fatalf("recovery of what was good: %+v, %v; want %+v", again, err, r)
@@ -168,8 +166,8 @@ func FuzzRecover(f *testing.F) {
 	})
 }
 
-// repair numbers the records of a log and chains them.
-func repair(segments [][]byte) {
+// fixChecksums numbers the records of a log and chains them.
+func fixChecksums(segments [][]byte) {
 	var number uint64
 	var crc uint32
 	for _, b := range segments {
@@ -190,8 +188,8 @@ func repair(segments [][]byte) {
 	}
 }
 
-// entries is a log of 10,000 entries of about 100 bytes, a record each.
-func entries() (w Writer, list []*raft.Append) {
+// benchEntries is a log of 10,000 entries of about 100 bytes, a record each.
+func benchEntries() (w Writer, list []*raft.Append) {
 	w.Append(raft.Base{Snapshot: raft.Snapshot{Members: members}})
 	for i := range 10000 {
 		list = append(list, &raft.Append{Entries: []raft.Entry{{
@@ -203,7 +201,7 @@ func entries() (w Writer, list []*raft.Append) {
 }
 
 func BenchmarkEncode(b *testing.B) {
-	w, list := entries()
+	w, list := benchEntries()
 	size := 0
 	b.ReportAllocs()
 	for b.Loop() {
@@ -218,7 +216,7 @@ func BenchmarkEncode(b *testing.B) {
 func BenchmarkRecover(b *testing.B) {
 	var w Writer
 	log := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: members}}).Data
-	_, list := entries()
+	_, list := benchEntries()
 	for _, r := range list {
 		log = append(log, w.Append(r).Data...)
 	}

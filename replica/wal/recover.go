@@ -195,7 +195,9 @@ func (c *chain) recoverIntact(segments [][]byte, rules Rules) (*Recovery, error)
 		return nil, err
 	}
 	r.Incarnation = c.newestIncarnation()
-	r.Writer = Writer{number: c.last.number, crc: c.last.crc, hasBase: true, synced: c.last.number, state: c.last.memberState}
+	r.Writer = Writer{
+		number: c.last.number, crc: c.last.crc, hasBase: true, synced: c.last.number, state: c.last.memberState,
+	}
 	return r, nil
 }
 

@@ -57,6 +57,8 @@ func (s *Salvage) add(entries []raft.Entry) {
 	if len(entries) == 0 {
 		return
 	}
-	from, _ := slices.BinarySearchFunc(s.Entries, entries[0].Index, func(e raft.Entry, i raft.Index) int { return cmp.Compare(e.Index, i) })
+	from, _ := slices.BinarySearchFunc(s.Entries, entries[0].Index, func(e raft.Entry, i raft.Index) int {
+		return cmp.Compare(e.Index, i)
+	})
 	s.Entries = append(s.Entries[:from], entries...)
 }

@@ -55,7 +55,8 @@ func scan(segments [][]byte) ([]record, error) {
 			if len(frame) < headerSize {
 				return nil, &ContradictionError{0, place, errHeader}
 			}
-			found = append(found, record{decodeHeader(frame), binary.LittleEndian.Uint32(frame[crcOffset:]), place, frame})
+			crc := binary.LittleEndian.Uint32(frame[crcOffset:])
+			found = append(found, record{decodeHeader(frame), crc, place, frame})
 			at += len(frame)
 		}
 	}

@@ -19,7 +19,8 @@ type authService struct {
 }
 
 // errNoAuth refuses users and roles, which would protect nothing.
-var errNoAuth = status.Error(codes.FailedPrecondition, "castaway: this server has no authentication: it serves every client")
+var errNoAuth = status.Error(codes.FailedPrecondition,
+	"castaway: this server has no authentication: it serves every client")
 
 func (s *authService) AuthStatus(context.Context, *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
 	return &pb.AuthStatusResponse{Header: s.newHeader(), AuthRevision: 1}, nil
@@ -53,15 +54,21 @@ func (*authService) UserDelete(context.Context, *pb.AuthUserDeleteRequest) (*pb.
 	return nil, rpctypes.ErrGRPCUserNotFound
 }
 
-func (*authService) UserChangePassword(context.Context, *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
+func (*authService) UserChangePassword(
+	context.Context, *pb.AuthUserChangePasswordRequest,
+) (*pb.AuthUserChangePasswordResponse, error) {
 	return nil, rpctypes.ErrGRPCUserNotFound
 }
 
-func (*authService) UserGrantRole(context.Context, *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
+func (*authService) UserGrantRole(
+	context.Context, *pb.AuthUserGrantRoleRequest,
+) (*pb.AuthUserGrantRoleResponse, error) {
 	return nil, rpctypes.ErrGRPCUserNotFound
 }
 
-func (*authService) UserRevokeRole(context.Context, *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
+func (*authService) UserRevokeRole(
+	context.Context, *pb.AuthUserRevokeRoleRequest,
+) (*pb.AuthUserRevokeRoleResponse, error) {
 	return nil, rpctypes.ErrGRPCUserNotFound
 }
 
@@ -81,10 +88,14 @@ func (*authService) RoleDelete(context.Context, *pb.AuthRoleDeleteRequest) (*pb.
 	return nil, rpctypes.ErrGRPCRoleNotFound
 }
 
-func (*authService) RoleGrantPermission(context.Context, *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error) {
+func (*authService) RoleGrantPermission(
+	context.Context, *pb.AuthRoleGrantPermissionRequest,
+) (*pb.AuthRoleGrantPermissionResponse, error) {
 	return nil, rpctypes.ErrGRPCRoleNotFound
 }
 
-func (*authService) RoleRevokePermission(context.Context, *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
+func (*authService) RoleRevokePermission(
+	context.Context, *pb.AuthRoleRevokePermissionRequest,
+) (*pb.AuthRoleRevokePermissionResponse, error) {
 	return nil, rpctypes.ErrGRPCRoleNotFound
 }

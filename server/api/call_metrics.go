@@ -64,7 +64,9 @@ func (c *callCounter) addAll(s *grpc.Server) {
 	c.add(rangeStreamMethod, false, true)
 }
 
-func (c *callCounter) unary(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+func (c *callCounter) unary(
+	ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler,
+) (any, error) {
 	m := c.methods[info.FullMethod]
 	m.started.Inc()
 	resp, err := next(ctx, r)
@@ -72,7 +74,9 @@ func (c *callCounter) unary(ctx context.Context, r any, info *grpc.UnaryServerIn
 	return resp, err
 }
 
-func (c *callCounter) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+func (c *callCounter) stream(
+	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler,
+) error {
 	m := c.methods[info.FullMethod]
 	if m == nil {
 		return next(srv, stream) // there is no such method

@@ -24,7 +24,7 @@ func (s *clusterService) MemberList(context.Context, *pb.MemberListRequest) (*pb
 		list = peer.Members()
 	}
 	resp := &pb.MemberListResponse{
-		Header: &pb.ResponseHeader{ClusterId: id.Cluster, MemberId: id.Member, RaftTerm: uint64(s.backend.Status().Term)},
+		Header: s.fillHeader(&pb.ResponseHeader{}),
 	}
 	for _, m := range list {
 		resp.Members = append(resp.Members, &pb.Member{

@@ -7,8 +7,9 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// codec encodes messages as protobuf, and counts their bytes. The types of etcd's API up to 3.6 have generated methods for
-// that. gRPC's own codec reaches them only by reflection, and encodes each message twice: once to learn its size.
+// codec encodes messages as protobuf, and counts their bytes. The types of etcd's API up to 3.6 have generated
+// methods for that. gRPC's own codec reaches them only by reflection, and encodes each message twice: once to learn
+// its size.
 type codec struct {
 	fallback       encoding.CodecV2
 	received, sent prometheus.Counter

@@ -33,7 +33,9 @@ func (s *coordinator) unlock(ctx context.Context, r *coordination.UnlockRequest)
 	return s.emptyResponse(), err
 }
 
-func (s *coordinator) campaign(ctx context.Context, r *coordination.CampaignRequest) (*coordination.CampaignResponse, error) {
+func (s *coordinator) campaign(
+	ctx context.Context, r *coordination.CampaignRequest,
+) (*coordination.CampaignResponse, error) {
 	c, err := s.enqueue(ctx, string(r.Name), string(r.Value), kv.LeaseID(r.Lease))
 	if err == nil {
 		err = s.acquire(ctx, string(r.Name), c)
@@ -46,12 +48,15 @@ func (s *coordinator) campaign(ctx context.Context, r *coordination.CampaignRequ
 	}}, nil
 }
 
-func (s *coordinator) proclaim(ctx context.Context, r *coordination.ProclaimRequest) (*coordination.DoneResponse, error) {
+func (s *coordinator) proclaim(
+	ctx context.Context, r *coordination.ProclaimRequest,
+) (*coordination.DoneResponse, error) {
 	if r.Leader == nil {
 		return nil, errNoLeaderKey
 	}
 	key := string(r.Leader.Key)
-	err := s.executeIfLeader(ctx, key, r.Leader.Rev, kv.PutRequest{Key: key, Value: string(r.Value), Lease: kv.LeaseID(r.Leader.Lease)})
+	put := kv.PutRequest{Key: key, Value: string(r.Value), Lease: kv.LeaseID(r.Leader.Lease)}
+	err := s.executeIfLeader(ctx, key, r.Leader.Rev, put)
 	return s.emptyResponse(), err
 }
 
@@ -67,7 +72,9 @@ func (s *coordinator) resign(ctx context.Context, r *coordination.ResignRequest)
 	return s.emptyResponse(), err
 }
 
-func (s *coordinator) findLeader(ctx context.Context, r *coordination.LeaderRequest) (*coordination.LeaderResponse, error) {
+func (s *coordinator) findLeader(
+	ctx context.Context, r *coordination.LeaderRequest,
+) (*coordination.LeaderResponse, error) {
 	found, _, err := s.leader(ctx, string(r.Name))
 	switch {
 	case err != nil:
@@ -79,7 +86,9 @@ func (s *coordinator) findLeader(ctx context.Context, r *coordination.LeaderRequ
 }
 
 // observe streams every change of the leader or of its proclaimed value.
-func (s *coordinator) observe(ctx context.Context, r *coordination.LeaderRequest, send func(*coordination.LeaderResponse) error) error {
+func (s *coordinator) observe(
+	ctx context.Context, r *coordination.LeaderRequest, send func(*coordination.LeaderResponse) error,
+) error {
 	last := kv.Revision(0)
 	for {
 		found, at, err := s.leader(ctx, string(r.Name))

@@ -54,7 +54,12 @@ type healthCheck struct {
 
 var (
 	liveChecks  = []healthCheck{{"serializable_read", checkRead}}
-	readyChecks = []healthCheck{{"data_corruption", checkNotCorrupt}, {"serializable_read", checkRead}, {"linearizable_read", checkRead}, {"non_learner", checkNotLearner}}
+	readyChecks = []healthCheck{
+		{"data_corruption", checkNotCorrupt},
+		{"serializable_read", checkRead},
+		{"linearizable_read", checkRead},
+		{"non_learner", checkNotLearner},
+	}
 )
 
 func checkRead(ctx context.Context, b server.Backend) error {
@@ -78,7 +83,9 @@ func checkNotLearner(context.Context, server.Backend) error { return nil }
 func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []healthCheck) {
 	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, checks) })
 	for _, c := range checks {
-		mux.HandleFunc("GET "+path+"/"+c.name, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, []healthCheck{c}) })
+		mux.HandleFunc("GET "+path+"/"+c.name, func(w http.ResponseWriter, r *http.Request) {
+			runChecks(w, r, b, []healthCheck{c})
+		})
 	}
 }
 

@@ -46,10 +46,13 @@ func newGateway(ctx context.Context, conn *grpc.ClientConn) (*runtime.ServeMux, 
 // serveCoordination adds locks and elections to the gateway.
 func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
 	for path, handler := range map[string]runtime.HandlerFunc{
-		"/v3/lock/lock": jsonMethod(gateway, c.lock), "/v3/lock/unlock": jsonMethod(gateway, c.unlock),
-		"/v3/election/campaign": jsonMethod(gateway, c.campaign), "/v3/election/proclaim": jsonMethod(gateway, c.proclaim),
-		"/v3/election/leader": jsonMethod(gateway, c.findLeader), "/v3/election/resign": jsonMethod(gateway, c.resign),
-		"/v3/election/observe": jsonStream(gateway, c.observe),
+		"/v3/lock/lock":         jsonMethod(gateway, c.lock),
+		"/v3/lock/unlock":       jsonMethod(gateway, c.unlock),
+		"/v3/election/campaign": jsonMethod(gateway, c.campaign),
+		"/v3/election/proclaim": jsonMethod(gateway, c.proclaim),
+		"/v3/election/leader":   jsonMethod(gateway, c.findLeader),
+		"/v3/election/resign":   jsonMethod(gateway, c.resign),
+		"/v3/election/observe":  jsonStream(gateway, c.observe),
 	} {
 		if err := gateway.HandlePath(http.MethodPost, path, handler); err != nil {
 			return err
@@ -76,7 +79,9 @@ func jsonMethod[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q
 }
 
 // jsonStream serves a server-streaming method to JSON clients, one response per line.
-func jsonStream[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q, func(*A) error) error) runtime.HandlerFunc {
+func jsonStream[Q, A any](
+	gateway *runtime.ServeMux, do func(context.Context, *Q, func(*A) error) error,
+) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
 		request, err := decodeJSON[Q](r)
 		if err == nil {
@@ -141,7 +146,8 @@ func newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	serveChecks(mux, "/readyz", b, readyChecks)
 	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(versionResponse{Version, storageVersion, storageVersion}) // fails only if the client has disconnected
+		versions := versionResponse{Version, storageVersion, storageVersion}
+		_ = json.NewEncoder(w).Encode(versions) // fails only if the client has disconnected
 	})
 	return mux
 }

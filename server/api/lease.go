@@ -21,7 +21,9 @@ func (s *leaseService) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest
 	return execute[*pb.LeaseRevokeResponse](ctx, &s.service, r)
 }
 
-func (s *leaseService) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+func (s *leaseService) LeaseTimeToLive(
+	ctx context.Context, r *pb.LeaseTimeToLiveRequest,
+) (*pb.LeaseTimeToLiveResponse, error) {
 	return execute[*pb.LeaseTimeToLiveResponse](ctx, &s.service, r)
 }
 

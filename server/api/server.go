@@ -56,7 +56,9 @@ func New(b server.Backend, c Config) (*Server, error) {
 	calls.addAll(s.grpc)
 	var err error
 	s.gateway, err = grpc.NewClient("passthrough:gateway", grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return s.loopback.DialContext(ctx) }),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return s.loopback.DialContext(ctx)
+		}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<31-1)),
 	)
 	if err != nil {
@@ -80,8 +82,10 @@ func New(b server.Backend, c Config) (*Server, error) {
 	}
 	s.http = &http.Server{Handler: allowOrigins(c.Origins, handler), ReadHeaderTimeout: time.Minute}
 	s.https = &http.Server{
-		Handler: http.HandlerFunc(s.serveGRPCOrHTTP), ReadHeaderTimeout: time.Minute, TLSConfig: withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),
-		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 1 << 20},
+		Handler:           http.HandlerFunc(s.serveGRPCOrHTTP),
+		ReadHeaderTimeout: time.Minute,
+		TLSConfig:         withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),
+		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 1 << 20},
 	}
 	s.status = &http.Server{Handler: newStatusHandler(b, metrics), ReadHeaderTimeout: time.Minute}
 	go func() { _ = s.grpc.Serve(s.loopback) }() // it ends with Stop
@@ -123,7 +127,8 @@ func (s *Server) ServeStatus(l net.Listener) error { return ignoreClosed(s.statu
 
 // ignoreClosed returns nil if err only reports that the server was stopped.
 func ignoreClosed(err error) error {
-	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) || errors.Is(err, cmux.ErrServerClosed) || errors.Is(err, cmux.ErrListenerClosed) {
+	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) ||
+		errors.Is(err, cmux.ErrServerClosed) || errors.Is(err, cmux.ErrListenerClosed) {
 		return nil
 	}
 	return err

@@ -43,7 +43,11 @@ func RequestFromWire(request any) kv.Request {
 	case *pb.LeaseLeasesRequest:
 		return kv.LeaseListRequest{}
 	case *pb.AlarmRequest:
-		return kv.AlarmRequest{Action: kv.AlarmAction(enumFromWire(int32(r.Action))), Member: r.MemberID, Alarm: kv.Alarm(enumFromWire(int32(r.Alarm)))}
+		return kv.AlarmRequest{
+			Action: kv.AlarmAction(enumFromWire(int32(r.Action))),
+			Member: r.MemberID,
+			Alarm:  kv.Alarm(enumFromWire(int32(r.Alarm))),
+		}
 	default:
 		panic(fmt.Sprintf("api: unknown request %T", request))
 	}
@@ -152,7 +156,9 @@ func ResponseToWire(response kv.Response) any {
 	case kv.LeaseKeepAliveResponse:
 		return &pb.LeaseKeepAliveResponse{Header: header, ID: int64(r.ID), TTL: int64(r.TTL)}
 	case kv.LeaseTimeToLiveResponse:
-		out := &pb.LeaseTimeToLiveResponse{Header: header, ID: int64(r.ID), TTL: int64(r.TTL), GrantedTTL: int64(r.Granted)}
+		out := &pb.LeaseTimeToLiveResponse{
+			Header: header, ID: int64(r.ID), TTL: int64(r.TTL), GrantedTTL: int64(r.Granted),
+		}
 		for _, k := range r.Keys {
 			out.Keys = append(out.Keys, []byte(k))
 		}
@@ -256,7 +262,10 @@ var errorCodes = []struct {
 	}},
 	{codes.OutOfRange, []error{kv.ErrCompacted, kv.ErrFutureRevision, kv.ErrTTLTooLarge}},
 	{codes.NotFound, []error{kv.ErrLeaseNotFound, kv.ErrMemberNotFound}},
-	{codes.FailedPrecondition, []error{kv.ErrLeaseExists, kv.ErrAuthNotEnabled, kv.ErrRootUserNotExist, kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner}},
+	{codes.FailedPrecondition, []error{
+		kv.ErrLeaseExists, kv.ErrAuthNotEnabled, kv.ErrRootUserNotExist,
+		kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner,
+	}},
 	{codes.ResourceExhausted, []error{kv.ErrNoSpace}},
 	{codes.DataLoss, []error{kv.ErrCorrupt}},
 	{codes.Unavailable, []error{server.ErrStopped, kv.ErrNoLeader, kv.ErrLeaderChanged, kv.ErrTimeout}},

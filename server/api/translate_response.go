@@ -35,7 +35,9 @@ func ResponseFromWire(response any) kv.Response {
 	case *pb.LeaseKeepAliveResponse:
 		return kv.LeaseKeepAliveResponse{Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL)}
 	case *pb.LeaseTimeToLiveResponse:
-		out := kv.LeaseTimeToLiveResponse{Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL), Granted: kv.TTL(r.GrantedTTL)}
+		out := kv.LeaseTimeToLiveResponse{
+			Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL), Granted: kv.TTL(r.GrantedTTL),
+		}
 		for _, k := range r.Keys {
 			out.Keys = append(out.Keys, string(k))
 		}

@@ -70,7 +70,8 @@ func (s *service) acquire(ctx context.Context, name string, c waiter) error {
 func (s *service) awaitPredecessors(ctx context.Context, name string, c waiter) error {
 	for {
 		resp, err := s.backend.Do(ctx, kv.RangeRequest{
-			Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1, MaxCreateRevision: c.created - 1,
+			Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1,
+			MaxCreateRevision: c.created - 1,
 		})
 		if err != nil {
 			return err
@@ -120,7 +121,9 @@ func (s *service) awaitChange(ctx context.Context, span kv.Span, from kv.Revisio
 
 // leader returns the oldest key of an election, or nil, and the revision of the read.
 func (s *service) leader(ctx context.Context, name string) (*kv.KeyValue, kv.Revision, error) {
-	resp, err := s.backend.Do(ctx, kv.RangeRequest{Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1})
+	resp, err := s.backend.Do(ctx, kv.RangeRequest{
+		Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
+	})
 	if err != nil {
 		return nil, 0, err
 	}

@@ -17,7 +17,8 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// The module compat compares this package with etcd. Here is what etcd can't show: time, restarts, races, and v3.
+// tools/compat compares this package with etcd. These tests cover the rest: time, restarts, races and interaction
+// with v3.
 
 type client struct {
 	t *testing.T
@@ -48,8 +49,8 @@ func inVirtualTime(t *testing.T, test func(c client)) {
 	synctest.Test(t, func(t *testing.T) { test(start(t, server.Config{})) })
 }
 
-// ask sends a request such as "PUT /a?value=1", and returns a line for each event or error. It gives up after an hour.
-func (c client) ask(request string) string {
+// send sends a request such as "PUT /a?value=1", and returns a line for each event or error. It gives up after an hour.
+func (c client) send(request string) string {
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Hour)
 	defer cancel()
 	method, target, _ := strings.Cut(request, " ")
@@ -91,7 +92,7 @@ func (n *node) String() string {
 
 func (c client) expect(request, want string) {
 	c.t.Helper()
-	if got := c.ask(request); got != want {
+	if got := c.send(request); got != want {
 		c.t.Errorf("%.100s\ngot  %.300s\nwant %s", request, got, want)
 	}
 }
@@ -167,14 +168,14 @@ func TestKeysOfV3(t *testing.T) {
 // The leases of deleted keys are revoked, unless v3 uses them.
 func TestLeasesOfDeletedKeys(t *testing.T) {
 	inVirtualTime(t, func(c client) {
-		c.ask("PUT /a?ttl=100")
+		c.send("PUT /a?ttl=100")
 		c.v3(kv.PutRequest{Key: "shares", Lease: c.leases()[0]})
 		c.v3(kv.LeaseGrantRequest{ID: 7, TTL: 100})
 		c.v3(kv.PutRequest{Key: "/b", Lease: 7})
 		c.expect("DELETE /a", "delete /a@5")
 		c.expect("DELETE /b", "delete /b@6")
 		for range 100 {
-			c.ask("POST /d?ttl=100")
+			c.send("POST /d?ttl=100")
 		}
 		c.expect("DELETE /d?recursive=true", "delete /d@107[]")
 		if len(c.leases()) != 2 {
@@ -193,7 +194,7 @@ func TestWatch(t *testing.T) {
 		synctest.Wait()
 		waiting := c.stats[statWatchers].Load()
 		for _, key := range []string{"/d-", "/d/_h/a", "/d/a", "/d/a"} {
-			c.ask("PUT " + key)
+			c.send("PUT " + key)
 		}
 		if watching.Wait(); waiting != 4 || c.stats[statWatchers].Load() != 0 {
 			t.Errorf("%d watchers, and then %d", waiting, c.stats[statWatchers].Load())
@@ -223,13 +224,13 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// interrupted is a backend on which something happens just before the first write.
-type interrupted struct {
+// hookedBackend calls a function before each write.
+type hookedBackend struct {
 	server.Backend
 	before func()
 }
 
-func (b interrupted) Do(ctx context.Context, r kv.Request) (kv.Response, error) {
+func (b hookedBackend) Do(ctx context.Context, r kv.Request) (kv.Response, error) {
 	if !kv.ReadOnly(r) {
 		b.before()
 	}
@@ -245,12 +246,12 @@ func TestEveryRace(t *testing.T) {
 	play := func(setup, first, second string, race bool) (result string, raced bool) {
 		c := start(t, server.Config{})
 		defer c.stop()
-		c.ask(setup)
-		askFirst := sync.OnceFunc(func() { result, raced = c.ask(first), race })
+		c.send(setup)
+		sendFirst := sync.OnceFunc(func() { result, raced = c.send(first), race })
 		if !race {
-			askFirst()
+			sendFirst()
 		}
-		resp := client{t: t, Handler: New(interrupted{c.backend, askFirst}, "", nil)}.ask(second)
+		resp := client{t: t, Handler: New(hookedBackend{c.backend, sendFirst}, "", nil)}.send(second)
 		return fmt.Sprintln(result, resp, c.v3(kv.RangeRequest{Span: kv.Prefix("/")})), raced
 	}
 	races := 0
@@ -279,8 +280,8 @@ func TestKeysInOrder(t *testing.T) {
 	for i := range 8 {
 		all.Go(func() {
 			for range 50 {
-				c.ask(fmt.Sprint("PUT /other/", i))
-				c.ask("POST /queue")
+				c.send(fmt.Sprint("PUT /other/", i))
+				c.send("POST /queue")
 			}
 		})
 	}

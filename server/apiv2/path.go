@@ -17,7 +17,8 @@ func markerKey(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }
 // pathOf returns the path that a key or a marker stands for.
 func pathOf(key string) string { return strings.TrimSuffix(key, "/") }
 
-// pathsBetween iterates over the paths from below a directory down to a path: "/a/b" and "/a/b/c" for "/a" and "/a/b/c".
+// pathsBetween iterates over the paths from below a directory down to a path: "/a/b" and "/a/b/c" for "/a" and
+// "/a/b/c".
 func pathsBetween(dir, to string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := len(markerKey(dir)); i <= len(to); i++ {
@@ -28,18 +29,20 @@ func pathsBetween(dir, to string) iter.Seq[string] {
 	}
 }
 
-// visible reports whether lists and watches of a directory show a path. Names that begin with _ are hidden, and so are keys of
-// v3 that no request can name.
+// visible reports whether lists and watches of a directory show a path. Names that begin with _ are hidden, and so
+// are keys of v3 that no request can name.
 func visible(dir, p string) bool {
 	below, inside := strings.CutPrefix(p, markerKey(dir))
-	return inside && below != "" && below[0] != '_' && !strings.Contains(below, "/_") && path.Clean(p) == p && strings.Count(p, "/") <= maxDepth
+	return inside && below != "" && below[0] != '_' && !strings.Contains(below, "/_") &&
+		path.Clean(p) == p && strings.Count(p, "/") <= maxDepth
 }
 
 // entry is the file or directory at a path, which need not exist.
 type entry struct {
 	path string
-	// pair is the key with this path, or else empty. For a directory it is the first key in it, which is the marker unless v3 has
-	// made the directory. Only v3 can make both a key and a directory; the directory then hides the key.
+	// pair is the key with this path, or else empty. For a directory it is the first key in it, which is the marker
+	// unless v3 has made the directory. Only v3 can make both a key and a directory; the directory then hides the
+	// key.
 	pair kv.KeyValue
 }
 

@@ -58,7 +58,8 @@ func parseRequest(r *http.Request) (*request, error) {
 	f := form{Values: r.Form}
 	q := &request{
 		path: path.Join("/", strings.TrimPrefix(r.URL.Path, keysPath)), inOrder: r.Method == http.MethodPost,
-		value: f.Get("value"), prevValue: f.Get("prevValue"), prevIndex: f.index("prevIndex"), waitIndex: f.index("waitIndex"),
+		value: f.Get("value"), prevValue: f.Get("prevValue"),
+		prevIndex: f.index("prevIndex"), waitIndex: f.index("waitIndex"),
 		recursive: f.flag("recursive"), wait: f.flag("wait"), dir: f.flag("dir"), stream: f.flag("stream"),
 		noValue: f.flag("noValueOnSuccess"), ttl: f.ttl(), refresh: f.flag("refresh"),
 	}
@@ -70,7 +71,8 @@ func parseRequest(r *http.Request) (*request, error) {
 	f.rejectIf(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
 	f.rejectIf(q.refresh && q.ttl == 0, refreshNoTTL, "No TTL value set")
 	depth := strings.Count(q.path, "/")
-	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField, "a key can have at most "+strconv.Itoa(maxDepth)+" levels")
+	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField,
+		"a key can have at most "+strconv.Itoa(maxDepth)+" levels")
 	q.refresh = q.refresh && q.action.puts() && q.action != actionCreate
 	return q, f.err
 }

@@ -36,11 +36,15 @@ func (h *Handler) routeStatus() {
 	}
 	route("GET /v2/members/leader", http.StatusOK, func() any { return h.self })
 	route("GET /v2/stats/store", http.StatusOK, h.stats.values)
-	route("GET /v2/stats/leader", http.StatusOK, func() any { return object{"leader": h.self.ID, "followers": object{}} })
+	route("GET /v2/stats/leader", http.StatusOK, func() any {
+		return object{"leader": h.self.ID, "followers": object{}}
+	})
 	route("GET /v2/stats/self", http.StatusOK, func() any {
 		return object{
 			"name": h.self.Name, "id": h.self.ID, "state": "StateLeader", "startTime": h.startTime,
-			"leaderInfo":           object{"leader": h.self.ID, "uptime": time.Since(h.startTime).String(), "startTime": h.startTime},
+			"leaderInfo": object{
+				"leader": h.self.ID, "uptime": time.Since(h.startTime).String(), "startTime": h.startTime,
+			},
 			"recvAppendRequestCnt": 0, "sendAppendRequestCnt": 0, // there are no peers
 		}
 	})

@@ -79,8 +79,8 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 	}
 }
 
-// watchRevisions iterates over the changes in a span, one revision at a time. It ends with the context, or if it falls behind a
-// compaction.
+// watchRevisions iterates over the changes in a span, one revision at a time. It ends with the context, or if it
+// falls behind a compaction.
 func (h *Handler) watchRevisions(ctx context.Context, span kv.Span, from kv.Revision) iter.Seq[[]kv.Event] {
 	return func(yield func([]kv.Event) bool) {
 		w := h.backend.Watch(ctx)
@@ -120,7 +120,9 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 	if !slices.ContainsFunc(changes, relevant) {
 		return nil, nil
 	}
-	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at})
+	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{
+		Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -139,10 +141,14 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 
 // eventsFromV2 returns the event for a v2 write, if it concerns the watcher. That includes the deletion of a
 // directory that contains the watched path.
-func (h *Handler) eventsFromV2(ctx context.Context, q *request, a action, path string, changes []kv.Event) ([]*event, error) {
+func (h *Handler) eventsFromV2(
+	ctx context.Context, q *request, a action, path string, changes []kv.Event,
+) ([]*event, error) {
 	at := changes[0].KV.ModRevision
 	parentDeleted := a.deletes() && strings.HasPrefix(q.path, markerKey(path)) &&
-		slices.ContainsFunc(changes, func(c kv.Event) bool { return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path)) })
+		slices.ContainsFunc(changes, func(c kv.Event) bool {
+			return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path))
+		})
 	if a == actionRefresh || !q.watchesPath(path) && !parentDeleted {
 		return nil, nil
 	}

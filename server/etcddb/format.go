@@ -83,10 +83,11 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 		return c, nil
 	}
 	if pair.Version < 1 || pair.ModRevision != int64(c.ModRevision) {
-		return c, fmt.Errorf("the put of the key %q at revision %d has version %d and mod revision %d", c.Key, c.ModRevision, pair.Version, pair.ModRevision)
+		return c, fmt.Errorf("the put of the key %q at revision %d has version %d and mod revision %d",
+			c.Key, c.ModRevision, pair.Version, pair.ModRevision)
 	}
 	c.Value, c.Version = string(pair.Value), pair.Version
-c.Lease, c.CreateRevision = kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
+	c.Lease, c.CreateRevision = kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
 	return c, nil
 }
 

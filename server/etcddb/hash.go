@@ -7,14 +7,15 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
-// Hash returns what etcd's HashKV returns for the same history: the CRC-32C of the records up to a revision. The errors are
-// kv.ErrCompacted and kv.ErrFutureRevision.
+// Hash returns what etcd's HashKV returns for the same history: the CRC-32C of the records up to a revision. The
+// errors are kv.ErrCompacted and kv.ErrFutureRevision.
 func Hash(store *mvcc.Store, at kv.Revision) (uint32, error) {
 	all, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: at, CountOnly: true})
 	if err != nil {
 		return 0, err
 	}
-	// Of the puts up to the compacted revision, etcd hashes those that are still current. If no key exists, it hashes all.
+	// Of the puts up to the compacted revision, etcd hashes those that are still current. If no key exists, it hashes
+	// all.
 	counts := func(c *mvcc.Change) bool {
 		found, _ := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: at}) // the revision can be read
 		return !c.Deletion() && (all.Count == 0 || len(found.KVs) > 0 && found.KVs[0].ModRevision == c.ModRevision)

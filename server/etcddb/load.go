@@ -115,7 +115,8 @@ func (o Options) checkSupported(tx *bbolt.Tx) error {
 		return ErrNotSnapshot
 	}
 	if v := tx.Bucket(metaBucket).Get(versionKey); !slices.Contains(knownVersions, string(v)) {
-		return fmt.Errorf("it has the storage version %.20q, and the newest known one is %s", v, slices.Max(knownVersions))
+		return fmt.Errorf("it has the storage version %.20q, and the newest known one is %s",
+			v, slices.Max(knownVersions))
 	}
 	if auth := tx.Bucket(authBucket); auth != nil && bytes.Equal(auth.Get(authKey), []byte{1}) && !o.DropAuth {
 		return ErrAuth

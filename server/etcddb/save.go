@@ -45,7 +45,8 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 }
 
 func tempFileError(err error) error {
-	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory", os.TempDir(), err)
+	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory",
+		os.TempDir(), err)
 }
 
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
@@ -58,13 +59,15 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 			return err
 		}
 	}
-	// etcdutl takes the revision from the last record, and a bumped one has none. A deletion there does not change the hash.
+	// etcdutl takes the revision from the last record, and a bumped one has none. A deletion there does not change
+	// the hash.
 	if store.Revision() > 1 && len(store.LatestEvents()) == 0 {
 		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
 	}
 	leases := batch{db: db, bucket: leaseBucket}
 	for id, ttl := range state.Leases().All() {
-		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(&leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}))
+		record := &leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}
+		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(record))
 	}
 	meta := batch{db: db, bucket: metaBucket}
 	meta.put(versionKey, []byte(storageVersion))

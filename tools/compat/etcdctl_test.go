@@ -150,9 +150,9 @@ func TestEtcdctlRefused(t *testing.T) {
 		"etcdctl member promote $(member)":                                   "this server is a cluster of one member, which can't change",
 		"etcdctl user add me:secret":                                         "this server has no authentication: it serves every client",
 		"etcdctl role add reader":                                            "this server has no authentication: it serves every client",
-		"etcdctl downgrade validate 3.6":                                     "this server can't become one of an older etcd",
-		"etcdctl downgrade enable 3.6":                                       "this server can't become one of an older etcd",
-		"etcdctl downgrade cancel":                                           "this server can't become one of an older etcd",
+		"etcdctl downgrade validate 3.6":                                     "this server does not support downgrades",
+		"etcdctl downgrade enable 3.6":                                       "this server does not support downgrades",
+		"etcdctl downgrade cancel":                                           "this server does not support downgrades",
 	} {
 		got := castaway.run(t, line)
 		if !strings.HasSuffix(got, "castaway: "+want+"\nexit status 1") {

@@ -13,7 +13,7 @@ import (
 )
 
 // The offsets and numbers that slim uses are those in the source of the installed Go. If this test
-// fails after an update of Go, see docs/internals/decisions/0008-a-slim-engine.md.
+// fails after an update of Go, see docs/internals/decisions/0008-slim-wasm-engine.md.
 func TestLayout(t *testing.T) {
 	native := build.Default
 	t.Cleanup(func() { build.Default = native })

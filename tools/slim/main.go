@@ -2,7 +2,7 @@
 // runtime needs only to print stack traces, merges the data segments, and shortens the code.
 //
 // It relies on tables inside Go's linker output. If a new version of Go writes them differently,
-// slim copies the file unchanged and says so. docs/internals/decisions/0008-a-slim-engine.md explains why it
+// slim copies the file unchanged and says so. docs/internals/decisions/0008-slim-wasm-engine.md explains why it
 // exists and how to update it.
 package main
 
@@ -34,7 +34,7 @@ func run(in, out string, log io.Writer) error {
 	slim, err := shrink(module)
 	if err != nil {
 		slim = module
-		_, _ = fmt.Fprintf(log, "slim: the engine stays as it is, %.1f MB to download: %v (see docs/internals/decisions/0008-a-slim-engine.md)\n",
+		_, _ = fmt.Fprintf(log, "slim: the engine stays as it is, %.1f MB to download: %v (see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
 			float64(compressed(module))/1e6, err)
 	}
 	return os.WriteFile(out, slim, 0o644)

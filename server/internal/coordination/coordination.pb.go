@@ -352,7 +352,7 @@ func (x *CampaignResponse) GetLeader() *LeaderKey {
 	return nil
 }
 
-// LeaderKey is what a leader shows to proclaim and to resign.
+// LeaderKey identifies a leader in Proclaim and Resign.
 type LeaderKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`

@@ -120,7 +120,8 @@ func (d *Dir) Close() error {
 func (d *Dir) WriteFile(name string, data []byte) error {
 	return d.mutate("writing "+name, func() error {
 		path := filepath.Join(d.path, name)
-		if err := d.step("write file", func() error { return os.WriteFile(path+partSuffix, data, fileMode) }); err != nil {
+		write := func() error { return os.WriteFile(path+partSuffix, data, fileMode) }
+		if err := d.step("write file", write); err != nil {
 			return err
 		}
 		return d.publish(path+partSuffix, path)

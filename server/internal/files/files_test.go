@@ -18,26 +18,25 @@ import (
 
 var members = raft.Configuration{Voters: []raft.ID{1, 2, 3}}
 
-// member writes a log as a replica does, to a directory and, as the simulator
-// keeps it, to memory.
+// member writes a log like a replica, both to a directory and to in-memory segments like the simulator's.
 type member struct {
-	dir    *Dir
-	writer wal.Writer
-	life   raft.Incarnation
-	last   raft.Position
-	lost   raft.Position
-	// records are all that were written, known the number of the last that is durable.
-	records map[uint64]wal.Encoded
-	known   uint64
-	// packed are the segments of the simulator.
-	packed [][]byte
+	dir         *Dir
+	writer      wal.Writer
+	incarnation raft.Incarnation
+	last        raft.Position
+	lost        raft.Position
+	// records holds all written records. lastSynced is the number of the last durable one.
+	records    map[uint64]wal.Encoded
+	lastSynced uint64
+	// segments is the in-memory copy of the log.
+	segments [][]byte
 }
 
-// start opens a directory and begins a life.
+// start opens a directory and begins an incarnation.
 func start(path string, kill func(string) error) (*member, *wal.Recovery, error) {
 	m := &member{records: map[uint64]wal.Encoded{}}
 	var err error
-	if m.dir, err = OpenWithHook(path, before(kill)); err != nil {
+	if m.dir, err = OpenWithHook(path, beforeEachStep(kill)); err != nil {
 		return nil, nil, err
 	}
 	log, err := m.dir.Load()
@@ -53,7 +52,7 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 			return m, r, err
 		}
 	}
-	m.writer, m.life = r.Writer, r.Incarnation+1
+	m.writer, m.incarnation = r.Writer, r.Incarnation+1
 	m.last = lastOf(r)
 	if r.Base != nil {
 		m.lost = r.Base.Lost
@@ -71,11 +70,11 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 		}
 		first = append(first, m.writer.Append(base))
 	}
-	return m, r, m.append(append(first, m.writer.AppendStart(m.life))...)
+	return m, r, m.append(append(first, m.writer.AppendStart(m.incarnation))...)
 }
 
-// before returns steps that call kill first, unless it is nil.
-func before(kill func(step string) error) StepHook {
+// beforeEachStep returns a hook that calls kill, if it is not nil, before each step.
+func beforeEachStep(kill func(step string) error) StepHook {
 	return func(name string, do func() error) error {
 		if kill != nil {
 			if err := kill(name); err != nil {
@@ -107,11 +106,11 @@ func lastOf(r *wal.Recovery) (last raft.Position) {
 func (m *member) append(list ...wal.Encoded) error {
 	for _, e := range list {
 		m.records[e.Number] = e
-		if e.Base || len(m.packed) == 0 {
-			m.packed = append(m.packed, nil)
+		if e.Base || len(m.segments) == 0 {
+			m.segments = append(m.segments, nil)
 		}
-		last := len(m.packed) - 1
-		m.packed[last] = append(m.packed[last], e.Data...)
+		last := len(m.segments) - 1
+		m.segments[last] = append(m.segments[last], e.Data...)
 	}
 	return m.dir.Append(list)
 }
@@ -134,13 +133,13 @@ func (m *member) sync() error {
 	if err := m.dir.Sync(); err != nil {
 		return err
 	}
-	m.known = m.writer.Number()
-	m.writer.Synced(m.known)
+	m.lastSynced = m.writer.Number()
+	m.writer.Synced(m.lastSynced)
 	return nil
 }
 
-// history writes a log of two Bases to a new directory.
-func history(t *testing.T, path string) *member {
+// writeSampleLog writes a log of two Bases to a new directory.
+func writeSampleLog(t *testing.T, path string) *member {
 	t.Helper()
 	m, _, err := start(path, nil)
 	if err := errors.Join(
@@ -173,11 +172,10 @@ func logFiles(t *testing.T, path string) []string {
 	return found
 }
 
-// What the real driver writes is what the simulator recovers from, and the records
-// stand where the library says.
+// Real files and in-memory segments recover to the same log, and tidwall/wal can read every record.
 func TestSameRecords(t *testing.T) {
 	path := t.TempDir()
-	m := history(t, path)
+	m := writeSampleLog(t, path)
 	d, err := Open(path)
 	if err != nil {
 		t.Fatal(err)
@@ -191,7 +189,7 @@ func TestSameRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	simulated, err := wal.Recover(m.packed, wal.StandardRules())
+	simulated, err := wal.Recover(m.segments, wal.StandardRules())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +201,7 @@ func TestSameRecords(t *testing.T) {
 		t.Errorf("the real log recovers to\n%+v, the simulated one to\n%+v", real, simulated)
 	}
 	if real.Writer != m.writer {
-		t.Errorf("the writer goes on from %+v, want %+v", real.Writer, m.writer)
+		t.Errorf("the writer continues from %+v, want %+v", real.Writer, m.writer)
 	}
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
@@ -238,9 +236,8 @@ func checkLibrary(t *testing.T, volume string, records map[uint64]wal.Encoded) (
 	return n
 }
 
-// checkServed checks that all that a recovery serves is what was written, and
-// that only damage, not a cut, is loss.
-func checkServed(t *testing.T, m *member, r *wal.Recovery) {
+// checkRecovered checks that recovery returns only records that were written.
+func checkRecovered(t *testing.T, m *member, r *wal.Recovery) {
 	t.Helper()
 	if r.Base == nil {
 		return
@@ -265,9 +262,8 @@ func checkServed(t *testing.T, m *member, r *wal.Recovery) {
 	}
 }
 
-// again starts behind what is left, writes, and checks that it is there at the
-// next start.
-func again(t *testing.T, path string) {
+// checkContinues restarts on a log, appends to it, and checks that the next start finds the new records.
+func checkContinues(t *testing.T, path string) {
 	t.Helper()
 	m, r, err := start(path, nil)
 	if err != nil {
@@ -285,14 +281,14 @@ func again(t *testing.T, path string) {
 	}
 }
 
-// Every file of a log cut at every byte, and every bit of it flipped: it opens,
-// nothing damaged is served, and the log goes on.
+// Every log file is truncated at every byte, and every bit is flipped. Recovery never returns damaged data, and the
+// log can be continued.
 func TestEveryDamage(t *testing.T) {
 	withoutSync(t)
 	outcomes := map[string]int{}
 	for _, trimmed := range []bool{false, true} {
 		path := t.TempDir()
-		m := history(t, path)
+		m := writeSampleLog(t, path)
 		if trimmed {
 			if err := os.RemoveAll(filepath.Join(path, "log", volumeName(1))); err != nil {
 				t.Fatal(err)
@@ -327,8 +323,8 @@ func damageAll(t *testing.T, m *member, path string, outcomes map[string]int) {
 	}
 }
 
-// tryDamage says what comes of other contents of a file.
-func tryDamage(t *testing.T, m *member, path, file string, contents []byte, goOn bool) string {
+// tryDamage replaces the contents of a file and classifies the outcome of recovery.
+func tryDamage(t *testing.T, m *member, path, file string, contents []byte, continueLog bool) string {
 	t.Helper()
 	if err := os.WriteFile(file, contents, fileMode); err != nil {
 		t.Fatal(err)
@@ -345,13 +341,13 @@ func tryDamage(t *testing.T, m *member, path, file string, contents []byte, goOn
 		}
 		return "dead"
 	}
-	checkServed(t, m, r)
-	if goOn {
+	checkRecovered(t, m, r)
+	if continueLog {
 		copied := t.TempDir()
 		if err := os.CopyFS(copied, os.DirFS(path)); err != nil {
 			t.Fatal(err)
 		}
-		again(t, copied)
+		checkContinues(t, copied)
 	}
 	switch {
 	case r.Loss != nil:
@@ -362,11 +358,10 @@ func tryDamage(t *testing.T, m *member, path, file string, contents []byte, goOn
 	return "served"
 }
 
-// After loss numbers go on behind the highest that was seen, though the library
-// knows no gaps.
+// After a loss, numbering continues after the highest record seen, although tidwall/wal does not support gaps.
 func TestAfterLoss(t *testing.T) {
 	path := t.TempDir()
-	m := history(t, path)
+	m := writeSampleLog(t, path)
 	files := logFiles(t, path)
 	damage(t, files[len(files)-1], m.records[7]) // the first entry behind the last Base
 	n, r, err := start(path, nil)
@@ -383,7 +378,7 @@ func TestAfterLoss(t *testing.T) {
 	if files := logFiles(t, path); len(files) != 1 || filepath.Base(files[0]) != volumeName(base) {
 		t.Errorf("the log is in %v", files)
 	}
-	again(t, path)
+	checkContinues(t, path)
 }
 
 // The names of new files are made durable, wherever records fill the one before.
@@ -465,7 +460,7 @@ func TestTrim(t *testing.T) {
 	if err := m.dir.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again(t, path)
+	checkContinues(t, path)
 }
 
 func TestLock(t *testing.T) {
@@ -497,12 +492,12 @@ func TestLock(t *testing.T) {
 
 // An error of the disk is final.
 func TestErrorIsFinal(t *testing.T) {
-	broken := errors.New("input/output error")
+	errIO := errors.New("input/output error")
 	for _, step := range []string{"write", "sync"} {
 		fail := false
 		m, _, err := start(t.TempDir(), func(s string) error {
 			if fail && s == step {
-				return broken
+				return errIO
 			}
 			return nil
 		})
@@ -510,15 +505,15 @@ func TestErrorIsFinal(t *testing.T) {
 			t.Fatal(err)
 		}
 		fail = true
-		if err := errors.Join(m.entries("b"), m.sync()); !errors.Is(err, broken) {
+		if err := errors.Join(m.entries("b"), m.sync()); !errors.Is(err, errIO) {
 			t.Fatalf("%s: %v", step, err)
 		}
 		fail = false
 		for name, err := range map[string]error{
-			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "cut": m.dir.Truncate(wal.LogEnd{}),
-			"snapshot": m.dir.SaveSnapshot(nil), "piece": m.dir.ReceiveSnapshot("x", 0, nil),
+			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "truncate": m.dir.Truncate(wal.LogEnd{}),
+			"snapshot": m.dir.SaveSnapshot(nil), "chunk": m.dir.ReceiveSnapshot("x", 0, nil),
 		} {
-			if !errors.Is(err, broken) {
+			if !errors.Is(err, errIO) {
 				t.Errorf("%s after a failed %s: %v", name, step, err)
 			}
 		}

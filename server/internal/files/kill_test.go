@@ -19,12 +19,12 @@ import (
 
 var errKilled = errors.New("killed")
 
-// durable is what of a log a power loss keeps at least: the sizes of its files.
-type durable map[string]int64
+// durableSizes holds the size of each log file that is guaranteed to survive a power loss.
+type durableSizes map[string]int64
 
-func measure(t *testing.T, path string) durable {
+func measureSizes(t *testing.T, path string) durableSizes {
 	t.Helper()
-	d := durable{}
+	d := durableSizes{}
 	for _, file := range logFiles(t, path) {
 		info, err := os.Stat(file)
 		if err != nil {
@@ -36,7 +36,7 @@ func measure(t *testing.T, path string) durable {
 }
 
 // powerLoss takes from a log all that was not durable.
-func (d durable) powerLoss(t *testing.T, path string) {
+func (d durableSizes) powerLoss(t *testing.T, path string) {
 	t.Helper()
 	for _, file := range logFiles(t, path) {
 		var err error
@@ -51,8 +51,8 @@ func (d durable) powerLoss(t *testing.T, path string) {
 	}
 }
 
-// life is one life of a member: it writes, makes Bases, trims, and stops somewhere.
-func (m *member) lifetime(synced func()) error {
+// runIncarnation appends entries, writes a Base and trims the log, until a step fails.
+func (m *member) runIncarnation(synced func()) error {
 	sync := func() error {
 		err := m.sync()
 		if err == nil {
@@ -78,11 +78,11 @@ func (m *member) lifetime(synced func()) error {
 	return nil
 }
 
-// A member killed at every step of making, cutting, changing and trimming its
-// log, with and without a power loss: what was synced is there, and it goes on.
+// A member is killed at every step of creating, truncating, appending to and trimming its log, with and without a
+// power loss. Synced records survive, and the log can be continued.
 func TestKilledAtEveryStep(t *testing.T) {
 	withoutSync(t)
-	for _, before := range []string{lossy(t), torn(t)} {
+	for _, before := range []string{logWithLoss(t), logWithTornTail(t)} {
 		for _, power := range []bool{false, true} {
 			n := 0
 			for done := false; !done; n++ {
@@ -99,20 +99,20 @@ func TestKilledAtEveryStep(t *testing.T) {
 	}
 }
 
-// lossy returns a log that has lost a record.
-func lossy(t *testing.T) (path string) {
+// logWithLoss returns a log that has lost a record.
+func logWithLoss(t *testing.T) (path string) {
 	t.Helper()
 	path = t.TempDir()
-	first := history(t, path)
+	first := writeSampleLog(t, path)
 	files := logFiles(t, path)
 	damage(t, files[len(files)-1], first.records[7])
 	return path
 }
 
-// torn returns a log whose first life ended with loss, and the second with a torn tail.
-func torn(t *testing.T) (path string) {
+// logWithTornTail returns a log whose first incarnation ended with loss, and the second with a torn tail.
+func logWithTornTail(t *testing.T) (path string) {
 	t.Helper()
-	path = lossy(t)
+	path = logWithLoss(t)
 	second, _, err := start(path, nil)
 	if err := errors.Join(err, second.sync(), second.entries("x"), second.dir.Close()); err != nil {
 		t.Fatal(err)
@@ -128,11 +128,10 @@ func torn(t *testing.T) (path string) {
 	return path
 }
 
-// killAt kills a member at its nth step of a new life; it reports whether it
-// did not get that far.
+// killAt kills a new incarnation at its nth step. It returns true if the incarnation finished first.
 func killAt(t *testing.T, path string, n int, power bool) (done bool) {
 	t.Helper()
-	kept := measure(t, path)
+	kept := measureSizes(t, path)
 	steps := 0
 	m, r, err := start(path, func(string) error {
 		if steps++; steps > n {
@@ -141,13 +140,13 @@ func killAt(t *testing.T, path string, n int, power bool) (done bool) {
 		return nil
 	})
 	var known uint64
-	var life raft.Incarnation
+	var incarnation raft.Incarnation
 	var lost raft.Position
 	if r != nil {
-		known, life, lost = r.Writer.Number(), r.Incarnation, r.Lost
+		known, incarnation, lost = r.Writer.Number(), r.Incarnation, r.Lost
 	}
 	if err == nil {
-		err = m.lifetime(func() { kept, known, life = measure(t, path), m.known, m.life })
+		err = m.runIncarnation(func() { kept, known, incarnation = measureSizes(t, path), m.lastSynced, m.incarnation })
 	}
 	if m != nil {
 		_ = m.dir.lock.Close() // the process is gone
@@ -159,13 +158,13 @@ func killAt(t *testing.T, path string, n int, power bool) (done bool) {
 		kept.powerLoss(t, path)
 	}
 	next, r, openErr := start(path, nil)
-	if openErr != nil || r.Writer.Number() < known || r.Incarnation < life || lost != (raft.Position{}) && r.Lost != lost && r.Base.Lost != lost {
-		t.Fatalf("killed at step %d, power loss: %v; of %d records in life %d, lost %v, are left %+v, %v", n, power, known, life, lost, r, openErr)
+	if openErr != nil || r.Writer.Number() < known || r.Incarnation < incarnation || lost != (raft.Position{}) && r.Lost != lost && r.Base.Lost != lost {
+		t.Fatalf("killed at step %d, power loss: %v; of %d records in incarnation %d, lost %v, are left %+v, %v", n, power, known, incarnation, lost, r, openErr)
 	}
 	if err := next.dir.Close(); err != nil {
 		t.Fatal(err)
 	}
-	again(t, path)
+	checkContinues(t, path)
 	return err == nil
 }
 
@@ -192,14 +191,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// writeForever returns a member that says, after each sync, how far it has come.
+// writeForever appends to a log, and prints the record number and incarnation after each sync.
 func writeForever(path string) {
 	m, r, err := start(path, nil)
 	for i := 0; err == nil; i++ {
 		if err = errors.Join(m.entries("x", "y"), m.sync()); err != nil {
 			break
 		}
-		fmt.Println(m.known, r.Incarnation+1)
+		fmt.Println(m.lastSynced, r.Incarnation+1)
 		if i%20 == 19 {
 			base := m.writer.Number() + 1
 			err = errors.Join(m.base(), m.sync(), m.dir.Trim(base))
@@ -225,7 +224,7 @@ func TestKill9(t *testing.T) {
 			t.Fatal(err)
 		}
 		timer := time.AfterFunc(time.Duration(30+17*round)*time.Millisecond, func() { _ = cmd.Process.Kill() })
-		known, life := uint64(0), uint64(0)
+		known, incarnation := uint64(0), uint64(0)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			words := strings.Fields(lines.Text())
 			number, err := strconv.ParseUint(words[0], 10, 64)
@@ -233,7 +232,7 @@ func TestKill9(t *testing.T) {
 				t.Fatal(lines.Text())
 			}
 			known = number
-			life, _ = strconv.ParseUint(words[1], 10, 64)
+			incarnation, _ = strconv.ParseUint(words[1], 10, 64)
 		}
 		timer.Stop()
 		_ = cmd.Wait() // it was killed
@@ -242,8 +241,8 @@ func TestKill9(t *testing.T) {
 			t.Fatalf("the process wrote to its standard error:\n%s", &stderr)
 		}
 		m, r, err := start(path, nil)
-		if err != nil || r.Loss != nil || r.Writer.Number() < known || uint64(r.Incarnation) < life {
-			t.Fatalf("of %d records in life %d are left %+v, %v", known, life, r, err)
+		if err != nil || r.Loss != nil || r.Writer.Number() < known || uint64(r.Incarnation) < incarnation {
+			t.Fatalf("of %d records in incarnation %d are left %+v, %v", known, incarnation, r, err)
 		}
 		if err := m.dir.Close(); err != nil {
 			t.Fatal(err)
@@ -251,7 +250,7 @@ func TestKill9(t *testing.T) {
 	}
 }
 
-// Group commit: so many entries of 100 bytes share a sync.
+// Group commit: each sync covers a group of 100-byte entries.
 func BenchmarkAppend(b *testing.B) {
 	for _, group := range []int{1, 100} {
 		b.Run(fmt.Sprint(group), func(b *testing.B) {
@@ -268,7 +267,7 @@ func BenchmarkAppend(b *testing.B) {
 					b.Fatal(err)
 				}
 				clear(m.records)
-				m.packed = nil
+				m.segments = nil
 			}
 			_ = m.dir.Close()
 		})

@@ -23,29 +23,29 @@ import (
 
 const millisecond = 1_000_000
 
-// site is one member twice: on a directory, and on segments and files in memory as
-// the simulator keeps them. Both get the same inputs, and must do the same.
-type site struct {
+// mirroredMember runs one member twice: on a directory, and in memory as in the simulator. Both get the same inputs
+// and must produce the same effects.
+type mirroredMember struct {
 	t    *testing.T
 	id   raft.ID
 	path string
 	// real runs on dir, simulated on memory; both are nil while the member is down.
 	real, simulated *replica.Replica
 	dir             *Dir
-	memory          memory
-	// kept is what of the directory is durable.
-	kept    durable
+	memory          memoryDisk
+	// kept holds the durable sizes of the log files.
+	kept    durableSizes
 	started bool
 	wake    time.Duration
 	// todo are inputs that follow from effects.
 	todo []func() [2]replica.Input
 	sent []replica.Envelope
-	// trims counts them.
+	// trims counts how often the log was trimmed.
 	trims int
 }
 
-// memory is a simulated disk.
-type memory struct {
+// memoryDisk is a simulated disk.
+type memoryDisk struct {
 	segments  []segment
 	snapshots map[string][]byte
 }
@@ -56,14 +56,14 @@ type segment struct {
 	synced int
 }
 
-func (m *memory) log() (list [][]byte) {
+func (m *memoryDisk) log() (list [][]byte) {
 	for _, s := range m.segments {
 		list = append(list, s.data)
 	}
 	return list
 }
 
-func (m *memory) append(records []wal.Encoded) {
+func (m *memoryDisk) append(records []wal.Encoded) {
 	for _, r := range records {
 		if r.Base || len(m.segments) == 0 {
 			m.segments = append(m.segments, segment{number: r.Number})
@@ -73,20 +73,20 @@ func (m *memory) append(records []wal.Encoded) {
 	}
 }
 
-func (m *memory) sync() {
+func (m *memoryDisk) sync() {
 	for i := range m.segments {
 		m.segments[i].synced = len(m.segments[i].data)
 	}
 }
 
-func (m *memory) cut(c wal.LogEnd) {
+func (m *memoryDisk) truncate(c wal.LogEnd) {
 	m.segments = m.segments[:min(len(m.segments), c.Segment+1)]
 	if c.Segment < len(m.segments) {
 		m.segments[c.Segment].data = m.segments[c.Segment].data[:c.Size:c.Size]
 	}
 }
 
-func (m *memory) powerLoss() {
+func (m *memoryDisk) powerLoss() {
 	for i := range m.segments {
 		s := &m.segments[i]
 		s.data = s.data[:s.synced:s.synced]
@@ -98,7 +98,7 @@ func snapshotName(s *raft.Snapshot) string {
 	return fmt.Sprintf("%x-%x-%x", s.Last.Index, s.Last.Term, s.Checksum)
 }
 
-func (s *site) config() replica.Config {
+func (s *mirroredMember) config() replica.Config {
 	core := raft.DefaultConfig(s.id)
 	core.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return time.Duration(100+50*int(id)+10*attempt) * millisecond
@@ -113,7 +113,7 @@ func (s *site) config() replica.Config {
 }
 
 // start opens both, and compares what they have found.
-func (s *site) start(now time.Duration) {
+func (s *mirroredMember) start(now time.Duration) {
 	t := s.t
 	t.Helper()
 	var err error
@@ -152,18 +152,18 @@ func (s *site) start(now time.Duration) {
 		}
 	}
 	if opening2.Torn {
-		s.memory.cut(opening2.End)
+		s.memory.truncate(opening2.End)
 	}
 	s.memory.sync()
-	s.kept = measure(t, s.path)
+	s.kept = measureSizes(t, s.path)
 	s.real, s.simulated, s.started = real, simulated, true
 	s.step(now, replica.Wake{})
 }
 
-func (s *site) step(now time.Duration, in replica.Input) { s.stepBoth(now, in, in) }
+func (s *mirroredMember) step(now time.Duration, in replica.Input) { s.stepBoth(now, in, in) }
 
-// stepBoth drives both, compares what they ask for, and does it.
-func (s *site) stepBoth(now time.Duration, in, in2 replica.Input) {
+// stepBoth steps both replicas, compares their effects and executes them.
+func (s *mirroredMember) stepBoth(now time.Duration, in, in2 replica.Input) {
 	t := s.t
 	t.Helper()
 	a, b := s.real.Step(now, in), s.simulated.Step(now, in2)
@@ -197,18 +197,18 @@ func (s *site) stepBoth(now time.Duration, in, in2 replica.Input) {
 	}
 }
 
-func (s *site) later(f func() [2]replica.Input) { s.todo = append(s.todo, f) }
+func (s *mirroredMember) later(f func() [2]replica.Input) { s.todo = append(s.todo, f) }
 
-func (s *site) sync() [2]replica.Input {
+func (s *mirroredMember) sync() [2]replica.Input {
 	if err := s.dir.Sync(); err != nil {
 		s.t.Fatal(err)
 	}
 	s.memory.sync()
-	s.kept = measure(s.t, s.path)
+	s.kept = measureSizes(s.t, s.path)
 	return [2]replica.Input{replica.Synced{}, replica.Synced{}}
 }
 
-func (s *site) trim(number uint64) {
+func (s *mirroredMember) trim(number uint64) {
 	s.trims++
 	if err := s.dir.Trim(number); err != nil {
 		s.t.Fatal(err)
@@ -216,7 +216,7 @@ func (s *site) trim(number uint64) {
 	s.memory.segments = slices.DeleteFunc(s.memory.segments, func(x segment) bool { return x.number < number })
 }
 
-func (s *site) save(x, y *replica.SnapshotJob) [2]replica.Input {
+func (s *mirroredMember) save(x, y *replica.SnapshotJob) [2]replica.Input {
 	var done replica.SnapshotSaved
 	err := s.dir.SaveSnapshot(func(w io.Writer) (string, error) {
 		size, sum, err := x.Encode(w)
@@ -232,7 +232,7 @@ func (s *site) save(x, y *replica.SnapshotJob) [2]replica.Input {
 	return [2]replica.Input{done, done}
 }
 
-func (s *site) receive(c *raft.Chunk) {
+func (s *mirroredMember) receive(c *raft.Chunk) {
 	name, snapshot := snapshotName(&c.Snapshot), c.Snapshot
 	if err := s.dir.ReceiveSnapshot(name, int64(c.Offset), []byte(c.Data)); err != nil {
 		s.t.Fatal(err)
@@ -254,8 +254,8 @@ func (s *site) receive(c *raft.Chunk) {
 	})
 }
 
-// withData puts a piece of a file into a message that carries one.
-func (s *site) withData(e replica.Envelope) replica.Envelope {
+// withData fills in the data of an InstallSnapshot message.
+func (s *mirroredMember) withData(e replica.Envelope) replica.Envelope {
 	m, ok := e.Message.(*raft.InstallSnapshot)
 	if !ok {
 		return e
@@ -272,9 +272,8 @@ func (s *site) withData(e replica.Envelope) replica.Envelope {
 	return replica.Envelope{To: e.To, Message: e.Message}
 }
 
-// crash kills the process, or takes the power too; lose damages a record that was
-// synced, if there is one with others behind it.
-func (s *site) crash(power, lose bool) (lost bool) {
+// crash kills the process, with a power loss if power is set. If lose is set, it also damages a synced record.
+func (s *mirroredMember) crash(power, lose bool) (lost bool) {
 	s.real, s.simulated, s.todo, s.sent = nil, nil, nil, nil
 	_ = s.dir.lock.Close() // as the end of the process does
 	if power {
@@ -290,7 +289,7 @@ func (s *site) crash(power, lose bool) (lost bool) {
 }
 
 // lose flips a bit of the third last record, on both disks, and reports whether it did.
-func (s *site) lose() bool {
+func (s *mirroredMember) lose() bool {
 	if len(s.memory.segments) == 0 {
 		return false
 	}
@@ -326,7 +325,7 @@ func (s *site) lose() bool {
 // same, and so is what each recovers.
 func TestReplicaOnFiles(t *testing.T) {
 	withoutSync(t)
-	var all happened
+	var all runStats
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runOnFiles(t, rand.New(rand.NewPCG(seed, 1)), &all) })
 	}
@@ -336,13 +335,13 @@ func TestReplicaOnFiles(t *testing.T) {
 	}
 }
 
-// happened counts what a run was about.
-type happened struct{ commits, crashes, losses, installs, trims int }
+// runStats counts the events of a run, to check its coverage.
+type runStats struct{ commits, crashes, losses, installs, trims int }
 
-func runOnFiles(t *testing.T, chance *rand.Rand, all *happened) {
-	var sites []*site
+func runOnFiles(t *testing.T, rng *rand.Rand, all *runStats) {
+	var sites []*mirroredMember
 	for _, id := range members.Voters {
-		s := &site{t: t, id: id, path: t.TempDir(), memory: memory{snapshots: map[string][]byte{}}}
+		s := &mirroredMember{t: t, id: id, path: t.TempDir(), memory: memoryDisk{snapshots: map[string][]byte{}}}
 		s.start(0)
 		sites = append(sites, s)
 	}
@@ -354,15 +353,15 @@ func runOnFiles(t *testing.T, chance *rand.Rand, all *happened) {
 	var flight []packet
 	ticket := uint64(0)
 	for i := 0; i < 4000 || i < 5000 && len(flight) > 0; i++ {
-		s := sites[chance.IntN(len(sites))]
-		switch x := chance.IntN(100); {
+		s := sites[rng.IntN(len(sites))]
+		switch x := rng.IntN(100); {
 		case s.real == nil:
 			if x < 30 || i >= 3600 {
 				s.start(now)
 			}
-		case x == 0 && chance.IntN(5) == 0 && i < 3500 && sites[0].real != nil && sites[1].real != nil && sites[2].real != nil:
+		case x == 0 && rng.IntN(5) == 0 && i < 3500 && sites[0].real != nil && sites[1].real != nil && sites[2].real != nil:
 			all.crashes++
-			if s.crash(chance.IntN(2) == 0, chance.IntN(3) == 0) {
+			if s.crash(rng.IntN(2) == 0, rng.IntN(3) == 0) {
 				all.losses++
 			}
 		case x < 40 && len(s.todo) > 0:

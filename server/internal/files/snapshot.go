@@ -63,7 +63,8 @@ func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error))
 
 // snapshotFile returns the path of a snapshot.
 func (d *Dir) snapshotFile(name string) (string, error) {
-	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
+	if name == "" || name != filepath.Base(name) ||
+		strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
 		return "", fmt.Errorf("%q can't be the name of a snapshot: it must be letters and digits", name)
 	}
 	return filepath.Join(d.snapshotPath(), name), nil
@@ -143,7 +144,8 @@ func (d *Dir) removeWhere(which func(name string) bool) error {
 	}
 	for _, e := range entries {
 		if which(e.Name()) {
-			if err := d.step("remove", func() error { return os.Remove(filepath.Join(d.snapshotPath(), e.Name())) }); err != nil {
+			path := filepath.Join(d.snapshotPath(), e.Name())
+			if err := d.step("remove", func() error { return os.Remove(path) }); err != nil {
 				return err
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func saves(name, contents string) func(io.Writer) (string, error) {
+func saveFunc(name, contents string) func(io.Writer) (string, error) {
 	return func(w io.Writer) (string, error) {
 		_, err := io.WriteString(w, contents)
 		return name, err
@@ -22,7 +22,7 @@ func TestSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := errors.Join(
-		d.SaveSnapshot(saves("1", "one")), d.SaveSnapshot(saves("2", "two")), d.SaveSnapshot(saves("2", "TWO")),
+		d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.SaveSnapshot(saveFunc("2", "TWO")),
 		d.ReceiveSnapshot("3", 0, []byte("old, and longer")),
 		d.ReceiveSnapshot("3", 0, []byte("th")), d.ReceiveSnapshot("3", 2, []byte("ree")), d.SnapshotReceived("3"),
 		d.ReceiveSnapshot("4", 0, []byte("fo")),
@@ -31,7 +31,7 @@ func TestSnapshots(t *testing.T) {
 	}
 	for _, offset := range []int64{1, 3} {
 		if err := d.ReceiveSnapshot("4", offset, []byte("?")); !errors.Is(err, ErrGap) {
-			t.Errorf("a piece at %d behind two bytes: %v", offset, err)
+			t.Errorf("a chunk at %d behind two bytes: %v", offset, err)
 		}
 	}
 	if got, want := snapshots(t, d), "1=one 2=TWO 3=three 4.part=fo"; got != want {
@@ -66,26 +66,26 @@ func TestSnapshots(t *testing.T) {
 	if got, want := snapshots(t, d), "2=TWO 3=three"; got != want {
 		t.Errorf("opened again: %s, want %s", got, want)
 	}
-	if err := d.SaveSnapshot(saves("../up", "")); err == nil {
+	if err := d.SaveSnapshot(saveFunc("../up", "")); err == nil {
 		t.Error("a snapshot is saved outside its directory")
 	}
 	_ = d.Close()
 }
 
-// A snapshot is whole or not there, wherever its making ends.
+// A snapshot is either complete or absent, at whichever step the process is killed.
 func TestSnapshotKilled(t *testing.T) {
 	killed := errors.New("killed")
 	for n := 0; ; n++ {
 		path := t.TempDir()
 		steps := 0
-		d, err := OpenWithHook(path, before(func(string) error {
+		d, err := OpenWithHook(path, beforeEachStep(func(string) error {
 			if steps++; steps > n {
 				return killed
 			}
 			return nil
 		}))
 		if err == nil {
-			err = errors.Join(d.SaveSnapshot(saves("1", "one")), d.ReceiveSnapshot("2", 0, []byte("two")), d.SnapshotReceived("2"), d.RemoveSnapshots("2"))
+			err = errors.Join(d.SaveSnapshot(saveFunc("1", "one")), d.ReceiveSnapshot("2", 0, []byte("two")), d.SnapshotReceived("2"), d.RemoveSnapshots("2"))
 			_ = d.lock.Close()
 		}
 		after, openErr := Open(path)

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// A write of several sectors: whatever subset of them a crash leaves, and wherever the file ends, the rest is torn. If all
-// of it is there and a bit has flipped, it is not.
+// A write of several sectors: whatever subset of them a crash leaves, and wherever the file ends, the rest is torn.
+// If all of it is there and a bit has flipped, it is not.
 func TestIsTorn(t *testing.T) {
 	path := t.TempDir()
 	m, _, err := start(path, nil)
@@ -39,7 +39,7 @@ func TestIsTorn(t *testing.T) {
 		}
 	}
 	for at := durable; at < len(whole); at++ {
-		check("cut at", at, whole[:at], true)
+		check("truncated at", at, whole[:at], true)
 		for bit := range 8 {
 			flipped := bytes.Clone(whole)
 			flipped[at] ^= 1 << bit

@@ -292,7 +292,8 @@ func (d *Dir) Trim(number uint64) error {
 			next++
 		}
 		for i := range max(0, next-1) {
-			if err := d.step("remove", func() error { return os.RemoveAll(filepath.Join(d.logPath(), names[i])) }); err != nil {
+			volume := filepath.Join(d.logPath(), names[i])
+			if err := d.step("remove", func() error { return os.RemoveAll(volume) }); err != nil {
 				return err
 			}
 		}

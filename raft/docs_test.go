@@ -11,22 +11,21 @@ import (
 	"testing"
 )
 
-// TestMapIsCurrent: everything that docs/internals/raft.md sets in code font exists, and
-// every story is told of there.
-func TestMapIsCurrent(t *testing.T) {
+// Every name in code font in docs/internals/raft.md exists, and every transcript is mentioned there.
+func TestDocumentationIsCurrent(t *testing.T) {
 	text, err := os.ReadFile("../docs/internals/raft.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	known := declared(t)
-	stories, err := filepath.Glob("testdata/*.txt")
+	known := declaredNames(t)
+	transcripts, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, story := range stories {
-		known[filepath.Base(story)] = true
-		if !strings.Contains(string(text), "`"+filepath.Base(story)+"`") {
-			t.Errorf("docs/internals/raft.md does not mention %s", story)
+	for _, transcript := range transcripts {
+		known[filepath.Base(transcript)] = true
+		if !strings.Contains(string(text), "`"+filepath.Base(transcript)+"`") {
+			t.Errorf("docs/internals/raft.md does not mention %s", transcript)
 		}
 	}
 	named := regexp.MustCompile("`[^`]+`").FindAllString(string(text), -1)
@@ -40,9 +39,9 @@ func TestMapIsCurrent(t *testing.T) {
 	}
 }
 
-// declared are this package's files, and its declarations: functions and types
+// declaredNames returns this package's files, and its declarations: functions and types
 // by name, methods and fields as Type.Name. Rules are known by their own names, too.
-func declared(t *testing.T) map[string]bool {
+func declaredNames(t *testing.T) map[string]bool {
 	known := map[string]bool{"raft": true, "raft/testdata": true}
 	files, err := filepath.Glob("*.go")
 	if err != nil {
