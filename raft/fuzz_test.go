@@ -134,8 +134,8 @@ func (b *fuzzBytes) id() raft.ID {
 	return raft.ID(b.number())
 }
 
-func (b *fuzzBytes) flag() bool        { return b.next()%2 == 1 }
-func (b *fuzzBytes) index() raft.Index { return raft.Index(b.number()) }
+func (b *fuzzBytes) flag() bool              { return b.next()%2 == 1 }
+func (b *fuzzBytes) index() raft.Index       { return raft.Index(b.number()) }
 func (b *fuzzBytes) position() raft.Position { return raft.Position{Term: b.term(), Index: b.index()} }
 
 func (b *fuzzBytes) request() (r raft.RequestID) {

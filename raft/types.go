@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/wire"
 )
 
@@ -131,4 +132,21 @@ const (
 
 func (r Role) String() string {
 	return [...]string{"follower", "pre-candidate", "candidate", "leader"}[r]
+}
+
+// Hash adds the entry to h.
+func (e *Entry) Hash(h *mix.Hash) {
+	hashUints(h, uint64(e.Term), uint64(e.Index), uint64(e.Kind))
+	e.Request.hash(h)
+	h.String(e.Data)
+}
+
+func (id RequestID) hash(h *mix.Hash) {
+	hashUints(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
+}
+
+func hashUints(h *mix.Hash, words ...uint64) {
+	for _, w := range words {
+		h.Word(w)
+	}
 }

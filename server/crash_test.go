@@ -19,24 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
-import (
-	"context"
-	"errors"
-	"flag"
-	"fmt"
-	"math/rand/v2"
-	"strings"
-	"sync"
-	"sync/atomic"
-	"testing"
-	"time"
-
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica"
-)
 
 var crashes = flag.Int("crashes", 20, "number of failures in TestPowerLoss and TestFailingDisk")
 

@@ -59,11 +59,6 @@ type watcher struct {
 // ID returns the stream's ID.
 func (s *Stream) ID() StreamID { return s.id }
 
-// Buffered returns the size of the unread responses in bytes. Config.Buffer limits
-// notifications and events. To limit the responses to requests too, stop accepting requests
-// from a client while Buffered is larger than that.
-func (s *Stream) Buffered() int { return s.queue.size }
-
 // Create adds a watcher. Next returns the response, which has Created set, before any event.
 // If the request is refused, the response also has Canceled set, the ID NoID and a Reason:
 // kv.ErrCompacted for a negative start, ErrEmptyRange or ErrDuplicateID. A watcher whose

@@ -138,8 +138,8 @@ func TestFragments(t *testing.T) {
 	if len(parts) < 3 || len(keys) != events || !slices.IsSorted(keys) {
 		t.Errorf("%d parts with %q", len(parts), keys)
 	}
-	if s.Buffered() != 0 {
-		t.Errorf("%d bytes are still buffered", s.Buffered())
+	if s.queue.size != 0 {
+		t.Errorf("%d bytes are still buffered", s.queue.size)
 	}
 }
 
@@ -152,8 +152,8 @@ func TestOneLargeEvent(t *testing.T) {
 	for range 3 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 2*FragmentBytes)}))
 	}
-	if s.Buffered() > 3*FragmentBytes {
-		t.Errorf("%d bytes are buffered", s.Buffered())
+	if s.queue.size > 3*FragmentBytes {
+		t.Errorf("%d bytes are buffered", s.queue.size)
 	}
 	got := readAll(s)
 	if len(got) != 3 || got[2].Fragment || got[2].Events[0].KV.ModRevision != 4 {
@@ -172,13 +172,13 @@ func TestSlowReaderIsBounded(t *testing.T) {
 	for range 200 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 100)}))
 	}
-	if s.Buffered() > 10_000 {
-		t.Errorf("%d bytes are buffered", s.Buffered())
+	if s.queue.size > 10_000 {
+		t.Errorf("%d bytes are buffered", s.queue.size)
 	}
 	events, peak := 0, 0
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		events += len(r.Events)
-		peak = max(peak, s.Buffered())
+		peak = max(peak, s.queue.size)
 	}
 	if events != 100*200 {
 		t.Errorf("%d events", events)

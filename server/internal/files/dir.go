@@ -10,13 +10,6 @@ import (
 
 	"github.com/gofrs/flock"
 )
-import (
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
-	"sync"
-)
 
 // ErrLocked: another process has opened the directory.
 var ErrLocked = errors.New("the directory is in use by another process: stop that one first")
@@ -34,7 +27,7 @@ type Dir struct {
 	mu   sync.Mutex
 	path string
 	lock *flock.Flock
-	log volumeLog
+	log  volumeLog
 	// err is the first error of a write or a sync. It is permanent.
 	err error
 	// hook, if not nil, wraps every step of a write.

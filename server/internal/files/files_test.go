@@ -511,7 +511,7 @@ func TestErrorIsFinal(t *testing.T) {
 		fail = false
 		for name, err := range map[string]error{
 			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "truncate": m.dir.Truncate(wal.LogEnd{}),
-			"snapshot": m.dir.SaveSnapshot(nil), "chunk": m.dir.ReceiveSnapshot("x", 0, nil),
+			"snapshot": m.dir.SaveSnapshot(nil),
 		} {
 			if !errors.Is(err, errIO) {
 				t.Errorf("%s after a failed %s: %v", name, step, err)

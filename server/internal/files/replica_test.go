@@ -234,21 +234,18 @@ func (s *mirroredMember) save(x, y *replica.SnapshotJob) [2]replica.Input {
 
 func (s *mirroredMember) receive(c *raft.Chunk) {
 	name, snapshot := snapshotName(&c.Snapshot), c.Snapshot
-	if err := s.dir.ReceiveSnapshot(name, int64(c.Offset), []byte(c.Data)); err != nil {
-		s.t.Fatal(err)
-	}
 	part := s.memory.snapshots[name+partSuffix]
 	s.memory.snapshots[name+".part"] = append(part[:c.Offset:c.Offset], c.Data...)
 	if c.Offset+uint64(len(c.Data)) < snapshot.Size {
 		return
 	}
 	s.later(func() [2]replica.Input {
-		err := s.dir.SnapshotReceived(name)
+		whole := s.memory.snapshots[name+partSuffix]
+		err := s.dir.SaveSnapshot(saveFunc(name, string(whole)))
 		f, err2 := s.dir.OpenSnapshot(name)
 		if err := errors.Join(err, err2); err != nil {
 			s.t.Fatal(err)
 		}
-		whole := s.memory.snapshots[name+".part"]
 		s.memory.snapshots[name] = whole
 		return [2]replica.Input{replica.SnapshotReceived{Snapshot: snapshot, File: f}, replica.SnapshotReceived{Snapshot: snapshot, File: bytes.NewReader(whole)}}
 	})

@@ -14,9 +14,6 @@ import (
 // partSuffix is the file name extension of a snapshot that is being written.
 const partSuffix = ".part"
 
-// ErrGap: a chunk of a snapshot does not follow the previous one.
-var ErrGap = errors.New("files: a chunk of the snapshot is missing before this one")
-
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes
 // the contents and returns the snapshot's name, which may depend on them. An existing
 // snapshot with the same name is replaced. SaveSnapshot can run at the same time as all
@@ -68,48 +65,6 @@ func (d *Dir) snapshotFile(name string) (string, error) {
 		return "", fmt.Errorf("%q can't be the name of a snapshot: it must be letters and digits", name)
 	}
 	return filepath.Join(d.snapshotPath(), name), nil
-}
-
-// ReceiveSnapshot writes a chunk of a snapshot from another member, at an offset in bytes.
-// Offset 0 begins the snapshot again. If an earlier chunk is missing, ReceiveSnapshot
-// returns ErrGap, which is not permanent.
-func (d *Dir) ReceiveSnapshot(name string, offset int64, data []byte) error {
-	gap := false
-	err := d.mutate("receiving a snapshot", func() error {
-		path, err := d.snapshotFile(name)
-		if err != nil {
-			return err
-		}
-		flags := os.O_CREATE | os.O_WRONLY
-		if offset == 0 {
-			flags |= os.O_TRUNC
-		}
-		f, err := os.OpenFile(path+partSuffix, flags, fileMode)
-		if err != nil {
-			return err
-		}
-		if info, statErr := f.Stat(); statErr != nil || info.Size() != offset {
-			gap = statErr == nil
-			return errors.Join(statErr, f.Close())
-		}
-		_, err = f.WriteAt(data, offset)
-		return errors.Join(err, f.Close())
-	})
-	if err == nil && gap {
-		return ErrGap
-	}
-	return err
-}
-
-// SnapshotReceived makes a received snapshot durable. Call it after the last chunk.
-func (d *Dir) SnapshotReceived(name string) error {
-	return d.mutate("keeping a snapshot", func() error {
-		path, err := d.snapshotFile(name)
-		if err != nil {
-			return err
-		}
-		return d.publish(path+partSuffix, path)
-	})
 }
 
 // OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -23,16 +24,10 @@ func TestSnapshots(t *testing.T) {
 	}
 	if err := errors.Join(
 		d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.SaveSnapshot(saveFunc("2", "TWO")),
-		d.ReceiveSnapshot("3", 0, []byte("old, and longer")),
-		d.ReceiveSnapshot("3", 0, []byte("th")), d.ReceiveSnapshot("3", 2, []byte("ree")), d.SnapshotReceived("3"),
-		d.ReceiveSnapshot("4", 0, []byte("fo")),
+		d.SaveSnapshot(saveFunc("3", "three")),
+		os.WriteFile(filepath.Join(d.snapshotPath(), "4"+partSuffix), []byte("fo"), fileMode),
 	); err != nil {
 		t.Fatal(err)
-	}
-	for _, offset := range []int64{1, 3} {
-		if err := d.ReceiveSnapshot("4", offset, []byte("?")); !errors.Is(err, ErrGap) {
-			t.Errorf("a chunk at %d behind two bytes: %v", offset, err)
-		}
 	}
 	if got, want := snapshots(t, d), "1=one 2=TWO 3=three 4.part=fo"; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -85,7 +80,7 @@ func TestSnapshotKilled(t *testing.T) {
 			return nil
 		}))
 		if err == nil {
-			err = errors.Join(d.SaveSnapshot(saveFunc("1", "one")), d.ReceiveSnapshot("2", 0, []byte("two")), d.SnapshotReceived("2"), d.RemoveSnapshots("2"))
+			err = errors.Join(d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.RemoveSnapshots("2"))
 			_ = d.lock.Close()
 		}
 		after, openErr := Open(path)
