@@ -44,7 +44,7 @@ type Outcome struct {
 	// Settled reports whether the cluster settled after its faults.
 	Settled bool
 	// QuorumLost reports that the cluster could not settle because too many members had lost
-	// data: see raftsim.QuorumLost.
+	// data: see trace.QuorumLost.
 	QuorumLost bool
 	// Undecided reports that the checker gave up on the history. Detail says why.
 	Undecided bool

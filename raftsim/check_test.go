@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -117,14 +117,14 @@ func TestSyncedIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Run(2 * unit.Second)
-	storage := w.Storage(1)
-	files := storage.List(disk.LogDir)
+	s := w.Storage(1)
+	files := s.List(storage.LogDir)
 	if len(files) == 0 {
 		t.Fatal("there is no log")
 	}
-	storage.Remove(files[len(files)-1]) // as a bug in Trim would
-	storage.BeginSync("")
-	storage.EndSync("")
+	s.Remove(files[len(files)-1]) // as a bug in Trim would
+	s.BeginSync("")
+	s.EndSync("")
 	for _, a := range []action.Action{action.Crash{Member: 1}, action.Restart{Member: 1}} {
 		if err := w.Do(a); err != nil {
 			t.Fatal(err)

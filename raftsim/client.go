@@ -201,7 +201,7 @@ func (w *World) handleClientEvent(x scheduledEvent) {
 	case doReply:
 		w.receiveReply(x)
 	case doConnectionLost:
-		w.connectionBroken(x)
+		w.onConnectionLost(x)
 	case doTimeout:
 		c.timer = stoppedTimer
 		w.endWithoutResponse(c.op, trace.CauseTimeout)
@@ -310,8 +310,8 @@ func (w *World) queueFollowUps(c *client, op record.Op) {
 	}
 }
 
-// connectionBroken handles the loss of the connection on which a client waits.
-func (w *World) connectionBroken(x scheduledEvent) {
+// onConnectionLost handles the loss of the connection on which a client waits.
+func (w *World) onConnectionLost(x scheduledEvent) {
 	if w.isAwaiting(x.client, attempt(x.number)) {
 		w.endWithoutResponse(attempt(x.number).op(), trace.CauseConnection)
 	}

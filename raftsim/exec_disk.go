@@ -3,6 +3,7 @@ package raftsim
 import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -83,9 +84,9 @@ func (w *World) damageByte(
 	if h == nil {
 		return missingTargetCause(t)
 	}
-	prefix := disk.LogDir
+	prefix := storage.LogDir
 	if part == action.SnapshotPart {
-		prefix = disk.SnapshotDir
+		prefix = storage.SnapshotDir
 	}
 	name, size := h.storage.NewestFile(prefix)
 	if size == 0 {

@@ -2,8 +2,8 @@ package raftsim
 
 import (
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -18,7 +18,7 @@ var Backoff = backoff
 
 func (w *World) Safety() *safety.Checker { return &w.safety }
 
-func (w *World) Storage(id raft.ID) *disk.Storage { return &w.host(id).storage }
+func (w *World) Storage(id raft.ID) *storage.Storage { return &w.host(id).storage }
 
 func (w *World) Workload(client int) Workload { return w.clients[client].workload }
 

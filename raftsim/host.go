@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -37,7 +37,7 @@ type host struct {
 	absent bool
 	// replica is nil while the member is down.
 	replica *replica.Replica
-	storage disk.Storage
+	storage storage.Storage
 	clock   clock
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool

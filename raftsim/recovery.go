@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -157,7 +157,7 @@ func (w *World) replaceDisk(h *host, name *raft.Snapshot, file string, log wal.E
 	if h.replica != nil {
 		w.stopMember(h)
 	}
-	h.storage, h.diskSlowdown = disk.FromBackup(name, file, log), 1
+	h.storage, h.diskSlowdown = storage.FromBackup(name, file, log), 1
 	h.offlineCore = w.readOfflineCore(h)
 }
 

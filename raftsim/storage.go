@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -24,7 +25,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 		w.emit(trace.Event{Kind: trace.DiskWritten, Member: h.id, N: uint64(n)})
 	}
 	if e.Sync {
-		s.BeginSync(disk.LogDir)
+		s.BeginSync(storage.LogDir)
 		h.logSyncs++
 		w.stall(h, w.scheduleSyncEnd(h, h.logSyncs, scheduledEvent{kind: doLogSynced}))
 	}
@@ -85,14 +86,14 @@ func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 }
 
 func (w *World) syncSnapshot(h *host, name *raft.Snapshot, then scheduledKind) {
-	h.storage.BeginSync(disk.SnapshotName(name))
+	h.storage.BeginSync(storage.SnapshotName(name))
 	w.scheduleSyncEnd(h, snapshotOrdinalBase+uint64(name.Last.Index), scheduledEvent{kind: then, snapshot: name})
 }
 
 // onLogSynced handles the end of a log sync.
 func (w *World) onLogSynced(x scheduledEvent) {
 	h := w.host(x.member)
-	if !w.endSync(h, &x, disk.LogDir) || w.endStall(h, x) || h.postponeIfSuspended(x) {
+	if !w.endSync(h, &x, storage.LogDir) || w.endStall(h, x) || h.postponeIfSuspended(x) {
 		return
 	}
 	w.safety.Synced(h.id, h.replica.Node().State().Incarnation)
@@ -102,7 +103,7 @@ func (w *World) onLogSynced(x scheduledEvent) {
 // onSnapshotSaved handles the end of the sync of a member's own snapshot.
 func (w *World) onSnapshotSaved(x scheduledEvent) {
 	h := w.host(x.member)
-	name := disk.SnapshotName(x.snapshot)
+	name := storage.SnapshotName(x.snapshot)
 	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
@@ -118,7 +119,7 @@ func (w *World) onSnapshotSaved(x scheduledEvent) {
 // onSnapshotReceived handles the end of the sync of a snapshot from the leader.
 func (w *World) onSnapshotReceived(x scheduledEvent) {
 	h := w.host(x.member)
-	name := disk.SnapshotName(x.snapshot)
+	name := storage.SnapshotName(x.snapshot)
 	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
@@ -142,7 +143,7 @@ func (w *World) endSync(h *host, x *scheduledEvent, files string) bool {
 	if h.storage.SyncFails() {
 		h.storage.EndFailedSync(files, w.sectorLoss(h))
 		if w.config.Rules.Host.TrustsDisk(errSync) {
-			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != disk.LogDir)})
+			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != storage.LogDir)})
 			return true
 		}
 		w.diskFailed(h, errSync)
@@ -151,7 +152,7 @@ func (w *World) endSync(h *host, x *scheduledEvent, files string) bool {
 		return false
 	}
 	h.storage.EndSync(files)
-	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != disk.LogDir)})
+	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != storage.LogDir)})
 	return true
 }
 

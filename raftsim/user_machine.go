@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -121,7 +121,7 @@ func (w *World) checkUserState(id, other raft.ID) {
 // snapshot and in another member's snapshot of the same index. It returns "" if there is none,
 // or if it is unknown.
 func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
-	mine, ok := w.userStateInSnapshot(h, disk.SnapshotName(s))
+	mine, ok := w.userStateInSnapshot(h, storage.SnapshotName(s))
 	for i := 0; ok && i < len(w.hosts); i++ {
 		x := &w.hosts[i]
 		for _, name := range x.storage.SnapshotsAt(s.Last.Index) {

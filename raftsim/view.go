@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -280,7 +281,7 @@ const (
 func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.Files() }
 
 // IsLogFile reports whether a file with that name is a log segment.
-func IsLogFile(name string) bool { return strings.HasPrefix(name, disk.LogDir) }
+func IsLogFile(name string) bool { return strings.HasPrefix(name, storage.LogDir) }
 
 // FileTail returns about the last n bytes of a member's file, in whole sectors, as the process
 // sees them.

@@ -5,7 +5,7 @@
 //
 //	func TestCounter(t *testing.T) {
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
-//			config := raftsim.Default(3)
+//			config := raftsim.DefaultConfig(3)
 //			config.Seed = seed
 //			config.Clients = []raftsim.Client{{Workload: &workload.CASCounter{Key: "n"}}}
 //			return config

@@ -3,7 +3,7 @@
 // correct rules survive. The Raft core contains no code for them.
 //
 //	bug, _ := bugs.Find("commit-old-term")
-//	config := raftsim.Default(5)
+//	config := raftsim.DefaultConfig(5)
 //	bug.Apply(&config)
 //
 // The catalogue serves to study the bugs, and to measure the checks: a check that finds no

@@ -134,7 +134,7 @@ func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b
 // BankKeepsMoney is the invariant that every read of all accounts finds all of them, with the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
-// Invariant implements raftsim.Checked.
+// Invariant implements raftsim.CheckedWorkload.
 func (b *Bank) Invariant() raftsim.Invariant {
 	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.checkTotal}
 }

@@ -224,7 +224,7 @@ func (l *Lock) String() string {
 // the lock.
 const Fencing linearize.PropertyName = "Fencing"
 
-// Invariant implements raftsim.Checked. Without Fenced, nothing is guaranteed.
+// Invariant implements raftsim.CheckedWorkload. Without Fenced, nothing is guaranteed.
 func (l *Lock) Invariant() raftsim.Invariant {
 	if !l.Fenced {
 		return raftsim.Invariant{}

@@ -9,6 +9,4 @@
 //
 // Faults violate these rules: lost syncs, flipped bits, unreadable sectors. The disk remembers what the medium should
 // hold, so a fault can be undone with [Disk.Repair], or made permanent with [Disk.Accept].
-//
-// [Storage] lays out a member's log segments and snapshots on a disk.
 package disk

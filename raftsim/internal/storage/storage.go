@@ -1,4 +1,4 @@
-package disk
+package storage
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -14,13 +15,13 @@ import (
 // Storage is a Disk with the files of a member: log segments, each of which starts with a Base record, and snapshots.
 // The zero value is empty.
 type Storage struct {
-	Disk
+	disk.Disk
 	// segment is the name of the log segment that is being written.
 	segment  string
 	hadFault bool
 	// savedCopy is the result of SaveCopy. beforeRevert is the disk before RevertToCopy, until the member has started
 	// from the copy. Both are immutable.
-	savedCopy, beforeRevert *Disk
+	savedCopy, beforeRevert *disk.Disk
 }
 
 // MarkFault records that the disk has had a fault that can lose data.
@@ -173,7 +174,7 @@ func (s *Storage) LimitFreeSpace(bytes int64) {
 
 // SaveCopy saves a copy of all files for RevertToCopy. Unreadable sectors are copied as zeros.
 func (s *Storage) SaveCopy() {
-	var c Disk
+	var c disk.Disk
 	for _, name := range s.List("") {
 		data, _ := s.Read(name)
 		_ = c.Append(name, data) // it has no limit
