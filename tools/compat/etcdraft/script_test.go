@@ -73,8 +73,7 @@ func TestSnapshotsCrossCores(t *testing.T) {
 	for _, kinds := range []string{"ccc", "eee", "cec", "ece"} {
 		c := newScriptedCluster(t, kinds)
 		c.perform(laggingFollowerScene, 1, 5)
-		// A snapshot of its own would have a later index.
-		if last := c.cores[1].Snapshot().Last; last.Index == 0 || last != c.cores[0].Snapshot().Last {
+		if c.installs != 1 {
 			t.Errorf("%s: S2 did not install the leader's snapshot:\n%s", kinds, c.state())
 		}
 	}
@@ -86,6 +85,30 @@ type scriptedCluster struct {
 	world *raftsim.World
 	cores []replica.Core
 	puts  int
+	// log holds the committed entries. The simulator checks that all members apply the same ones.
+	log []string
+	// installs counts the snapshots that members have received.
+	installs int
+}
+
+// recordingCore records a core's output in its cluster. The cores batch differently, and so compact their logs at
+// different indexes.
+type recordingCore struct {
+	replica.Core
+	cluster *scriptedCluster
+}
+
+func (r recordingCore) Step(now time.Duration, in raft.Input) *raft.Output {
+	out, c := r.Core.Step(now, in), r.cluster
+	for _, e := range out.Committed {
+		if int(e.Index) > len(c.log) {
+			c.log = append(c.log, fmt.Sprintf("%v%q", e.Position(), e.Data))
+		}
+	}
+	if out.Installed != nil {
+		c.installs++
+	}
+	return out
 }
 
 const scriptElectionTimeout = 300 * time.Millisecond
@@ -112,7 +135,7 @@ func newScriptedCluster(t rapid.TB, kinds string) *scriptedCluster {
 		config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return 2*scriptElectionTimeout - tick }
 		core, err := o.Restore(config, base, tail, i)
 		c.cores[config.ID-1] = core
-		return core, err
+		return recordingCore{core, c}, err
 	}
 	if c.world, err = raftsim.New(config); err != nil {
 		t.Fatal(err)
@@ -165,17 +188,12 @@ func (c *scriptedCluster) do(text string) {
 	}
 }
 
-// state formats everything that must be equal in all clusters. The state machine's hash stands for compacted entries.
+// state formats everything that must be equal in all clusters.
 func (c *scriptedCluster) state() string {
 	var b strings.Builder
 	for i, core := range c.cores {
-		fmt.Fprintf(&b, "S%d: %v in term %d, commit %d, last %v, state %x, log", i+1, core.Role(), core.Term(),
+		fmt.Fprintf(&b, "S%d: %v in term %d, commit %d, last %v, state %x\n", i+1, core.Role(), core.Term(),
 			core.Commit(), core.Last(), c.world.Replica(raft.ID(i+1)).Machine().Hash())
-		for index := core.Snapshot().Last.Index + 1; index <= core.Last().Index; index++ {
-			e, _ := core.Entry(index)
-			fmt.Fprintf(&b, " %v%q", e.Position(), e.Data)
-		}
-		b.WriteByte('\n')
 	}
-	return b.String()
+	return b.String() + strings.Join(c.log, " ")
 }
