@@ -129,6 +129,9 @@ test-% bench-% soak-% generate-%:
 	@$(call parts,$(@:-$*=))
 	@[ "$*" = help ]
 
+web/src/lessons/texts.ts: web/lessons/en $(wildcard web/lessons/en/*.md)
+	$(Q)go generate ./tools/lessonsgen
+
 $(PAGE): $(WASM) $(NODE_MODULES) $(PAGE_SOURCES)
 	@echo "build web/dist"
 	$(Q)$(NPM) run --silent build -- --logLevel warn

@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	collectRarely()
+	startGCPacer()
 	s := session.New()
 	var delta protocol.DeltaEncoder
 	js.Global().Set("castaway", js.FuncOf(func(_ js.Value, args []js.Value) any {

@@ -21,30 +21,30 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
-// engine carries out commands, one after the other.
+// engine executes commands sequentially.
 type engine interface {
 	do(t *testing.T, c protocol.Command) protocol.Frame
 }
 
-// native is the engine in this process.
-type native struct{ *session.Session }
+// nativeEngine is the engine in this process.
+type nativeEngine struct{ *session.Session }
 
-func (n native) do(_ *testing.T, c protocol.Command) protocol.Frame { return n.Do(c) }
+func (n nativeEngine) do(_ *testing.T, c protocol.Command) protocol.Frame { return n.Do(c) }
 
-// node is the engine in wasm, under Node, as the page's worker runs it.
-type node struct {
+// nodeEngine is the engine in wasm, under Node, as the playground's worker runs it.
+type nodeEngine struct {
 	in  io.Writer
 	out *bufio.Scanner
 }
 
-func (n node) do(t *testing.T, c protocol.Command) protocol.Frame {
+func (n nodeEngine) do(t *testing.T, c protocol.Command) protocol.Frame {
 	t.Helper()
 	line, err := json.Marshal(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := fmt.Fprintf(n.in, "%s\n", line); err != nil {
-		t.Fatalf("the engine under Node is gone: %v", err)
+		t.Fatalf("the engine under Node has exited: %v", err)
 	}
 	if !n.out.Scan() {
 		t.Fatalf("the engine under Node gave no frame: %v", n.out.Err())
@@ -57,7 +57,7 @@ func (n node) do(t *testing.T, c protocol.Command) protocol.Frame {
 }
 
 // startNode builds the engine and starts it.
-func startNode(t *testing.T) node {
+func startNode(t *testing.T) nodeEngine {
 	t.Helper()
 	path, err := exec.LookPath("node")
 	if err != nil {
@@ -99,16 +99,15 @@ func startNode(t *testing.T) node {
 	})
 	frames := bufio.NewScanner(out)
 	frames.Buffer(nil, 64<<20)
-	return node{in, frames}
+	return nodeEngine{in, frames}
 }
 
-// thorough are the examples that are played in every way, and twice; the others once.
-var thorough = []string{"calm", "cas-counter", "split-minority"}
+// thoroughExamples are played twice in every playback mode. All others are played once, with a single seek.
+var thoroughExamples = []string{"calm", "cas-counter", "split-minority"}
 
-// The same scenario has the same hash: run natively, played natively and played
-// in wasm, and whichever way the playhead went.
+// A scenario has the same hash in scenario.Run, in a native session and in wasm, whatever path the playhead takes.
 func TestSameHashEverywhere(t *testing.T) {
-	engines := map[string]engine{runtime.GOARCH: native{session.New()}, "wasm": startNode(t)}
+	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t)}
 	for name, text := range examples.All() {
 		if testing.Short() && name != "cas-counter" {
 			continue
@@ -122,13 +121,13 @@ func TestSameHashEverywhere(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			end := int64(result.World.Now()) // of a run that breaks, the moment when it does
+			end := int64(result.World.Now()) // a violation ends the run early
 			for arch, e := range engines {
-				for way, play := range ways {
+				for mode, play := range playbackModes {
 					times := 2
-					if !slices.Contains(thorough, name) {
+					if !slices.Contains(thoroughExamples, name) {
 						times = 1
-						if way != atOnce {
+						if mode != atOnce {
 							continue
 						}
 					}
@@ -140,7 +139,7 @@ func TestSameHashEverywhere(t *testing.T) {
 						f := play(t, e, end)
 						if f.Time != end || f.Hash != result.Hash() {
 							t.Errorf("%s, %s: hash %s at %d; run natively it is %s at %d",
-								arch, way, f.Hash, f.Time, result.Hash(), end)
+								arch, mode, f.Hash, f.Time, result.Hash(), end)
 						}
 					}
 				}
@@ -151,8 +150,8 @@ func TestSameHashEverywhere(t *testing.T) {
 
 const atOnce = "at once"
 
-// ways to the end of a run.
-var ways = map[string]func(t *testing.T, e engine, end int64) protocol.Frame{
+// playbackModes are different ways of moving the playhead to the end of a run.
+var playbackModes = map[string]func(t *testing.T, e engine, end int64) protocol.Frame{
 	atOnce: seekTo,
 	"in small steps": func(t *testing.T, e engine, end int64) protocol.Frame {
 		f := e.do(t, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}})
@@ -171,7 +170,7 @@ var ways = map[string]func(t *testing.T, e engine, end int64) protocol.Frame{
 	},
 }
 
-// seekTo repeats a seek until it is there: one command does a bounded amount of work.
+// seekTo repeats a seek until it has arrived, because one command does a bounded amount of work.
 func seekTo(t *testing.T, e engine, to int64) protocol.Frame {
 	for {
 		f := e.do(t, protocol.Command{Kind: protocol.CmdSeek, Time: to})
@@ -181,8 +180,8 @@ func seekTo(t *testing.T, e engine, to int64) protocol.Frame {
 	}
 }
 
-// What is no command is answered too, and does no harm.
-func TestNonsense(t *testing.T) {
+// Malformed commands yield a problem, and leave the engine usable.
+func TestMalformedCommands(t *testing.T) {
 	n := startNode(t)
 	for _, line := range []string{"", "{", "[]", `"open"`, `{"kind":7}`, `{"kind":"open","text":"\ud800"}`} {
 		if _, err := fmt.Fprintln(n.in, line); err != nil {
@@ -190,10 +189,10 @@ func TestNonsense(t *testing.T) {
 		}
 		var f protocol.Frame
 		if !n.out.Scan() || json.Unmarshal(n.out.Bytes(), &f) != nil || f.Problem == nil {
-			t.Errorf("%q is answered %s", line, n.out.Text())
+			t.Errorf("%q yields %s, want a problem", line, n.out.Text())
 		}
 	}
 	if f := n.do(t, protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 1s\n"}); f.Problem != nil {
-		t.Errorf("a scenario after all that: %+v", f.Problem)
+		t.Errorf("opening a scenario afterwards: %+v", f.Problem)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// The committed texts of the page are those of the Go source.
+// The committed TypeScript files match the Go source.
 func TestTextsAreCurrent(t *testing.T) {
-	for name, want := range map[string][]byte{"bugs.ts": catalogue(), "properties.ts": properties()} {
+	for name, want := range map[string][]byte{"bugs.ts": generateCatalogue(), "properties.ts": generateProperties()} {
 		got, err := os.ReadFile("../../web/src/engine/" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -15,13 +15,13 @@ import (
 
 const module = "github.com/castaway-kv/castaway/"
 
-// source reads rules from the project's Go source.
-type source struct {
+// ruleReader extracts the expressions of rules from the project's Go source.
+type ruleReader struct {
 	root     fs.FS
 	packages map[string]*sourcePackage
 }
 
-// sourcePackage is what a rule in a package can refer to.
+// sourcePackage holds the declarations of a package that a rule can refer to.
 type sourcePackage struct {
 	files     *token.FileSet
 	functions map[string]*ast.FuncDecl
@@ -30,7 +30,7 @@ type sourcePackage struct {
 	imports map[string]string
 }
 
-func (s *source) load(dir string) (*sourcePackage, error) {
+func (s *ruleReader) load(dir string) (*sourcePackage, error) {
 	if p := s.packages[dir]; p != nil {
 		return p, nil
 	}
@@ -78,30 +78,31 @@ func (p *sourcePackage) add(file *ast.File) {
 	})
 }
 
-// right returns what a rule of raftsim.StandardRules returns. The rule is named like "Raft.SendAfter".
-func (s *source) right(rule string) (string, error) {
+// standardExpr returns the source of the expression that a standard rule returns. Rules are named like
+// "Raft.SendAfter".
+func (s *ruleReader) standardExpr(rule string) (string, error) {
 	p, err := s.load("raftsim")
 	if err != nil {
 		return "", err
 	}
-	rules := returned(p.functions["StandardRules"].Body)
+	rules := soleReturnExpr(p.functions["StandardRules"].Body)
 	for field := range strings.SplitSeq(rule, ".") {
 		if call, ok := rules.(*ast.CallExpr); ok { // the rules of another package
 			function := call.Fun.(*ast.SelectorExpr)
 			if p, err = s.load(p.imports[function.X.(*ast.Ident).Name]); err != nil {
 				return "", err
 			}
-			rules = returned(p.functions[function.Sel.Name].Body)
+			rules = soleReturnExpr(p.functions[function.Sel.Name].Body)
 		}
 		if rules = p.field(rules, field); rules == nil {
 			return "", fmt.Errorf("there is no rule %s in StandardRules", rule)
 		}
 	}
-	return p.result(rules)
+	return p.returnedExpr(rules)
 }
 
-// wrong returns what the bug's rule returns instead.
-func (s *source) wrong(bug, rule string) (string, error) {
+// buggyExpr returns the source of the expression that a bug's replacement for a rule returns.
+func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 	p, err := s.load("raftsim/bugs")
 	if err != nil {
 		return "", err
@@ -110,11 +111,11 @@ func (s *source) wrong(bug, rule string) (string, error) {
 	for _, function := range p.functions {
 		ast.Inspect(function, func(n ast.Node) bool {
 			literal, ok := n.(*ast.CompositeLit)
-			if !ok || p.text(p.field(literal, "Name")) != strconv.Quote(bug) {
+			if !ok || p.format(p.field(literal, "Name")) != strconv.Quote(bug) {
 				return true
 			}
 			ast.Inspect(p.field(literal, "apply"), func(n ast.Node) bool {
-				if a, ok := n.(*ast.AssignStmt); ok && p.text(a.Lhs[0]) == "c.Rules."+rule {
+				if a, ok := n.(*ast.AssignStmt); ok && p.format(a.Lhs[0]) == "c.Rules."+rule {
 					planted = a.Rhs[0]
 				}
 				return true
@@ -125,7 +126,7 @@ func (s *source) wrong(bug, rule string) (string, error) {
 	if planted == nil {
 		return "", fmt.Errorf("the bug %s does not replace %s", bug, rule)
 	}
-	return p.result(planted)
+	return p.returnedExpr(planted)
 }
 
 // field returns the value of a field in a composite literal, nil if it is not there.
@@ -134,10 +135,10 @@ func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
 	if !ok {
 		return nil
 	}
-	fields := p.structs[p.text(literal.Type)]
+	fields := p.structs[p.format(literal.Type)]
 	for i, element := range literal.Elts {
 		if pair, ok := element.(*ast.KeyValueExpr); ok {
-			if p.text(pair.Key) == name {
+			if p.format(pair.Key) == name {
 				return pair.Value
 			}
 		} else if fields != nil && len(fields.Fields.List[i].Names) == 1 && fields.Fields.List[i].Names[0].Name == name {
@@ -147,8 +148,8 @@ func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
 	return nil
 }
 
-// result returns the expression that a function returns.
-func (p *sourcePackage) result(function ast.Expr) (string, error) {
+// returnedExpr returns the expression that a function returns.
+func (p *sourcePackage) returnedExpr(function ast.Expr) (string, error) {
 	var body *ast.BlockStmt
 	switch f := function.(type) {
 	case *ast.FuncLit:
@@ -158,14 +159,14 @@ func (p *sourcePackage) result(function ast.Expr) (string, error) {
 			body = declared.Body
 		}
 	}
-	if result := returned(body); result != nil {
-		return p.text(result), nil
+	if result := soleReturnExpr(body); result != nil {
+		return p.format(result), nil
 	}
-	return "", fmt.Errorf("%s does more than return an expression", p.text(function))
+	return "", fmt.Errorf("%s does more than return an expression", p.format(function))
 }
 
-// returned returns the result of a function that does nothing else, otherwise nil.
-func returned(body *ast.BlockStmt) ast.Expr {
+// soleReturnExpr returns x if the body is just "return x", and otherwise nil.
+func soleReturnExpr(body *ast.BlockStmt) ast.Expr {
 	if body == nil || len(body.List) != 1 {
 		return nil
 	}
@@ -175,8 +176,8 @@ func returned(body *ast.BlockStmt) ast.Expr {
 	return nil
 }
 
-// text returns the source of an expression, "" for nil.
-func (p *sourcePackage) text(e ast.Expr) string {
+// format returns the source of an expression, "" for nil.
+func (p *sourcePackage) format(e ast.Expr) string {
 	if e == nil {
 		return ""
 	}

@@ -14,14 +14,15 @@ import (
 // encoding at each call. Equal bytes compress better.
 const returnOne = "\x04\x40\x41\x01\x0f\x0b" // if; i32.const 1; return; end
 
-// firstFunction is the number of the first function in code addresses. The addresses of functions are 65536 apart.
+// firstFunction is the number that Go gives the first function. A program counter is a function's number << 16, plus
+// a resume point.
 const firstFunction = 0x1000
 
-// The locals of functions. Go uses place, the resume point, and stack, a copy of the stack pointer. This package adds address.
+// Indexes of locals. Go defines the resume point and a copy of the stack pointer. slim adds the function's address.
 const (
-	place   = 0
-	stack   = 1
-	address = 2
+	localResumePoint = 0
+	localSP          = 1
+	localFuncAddr    = 2
 )
 
 // shrinkCode returns a shorter version of a code section.
@@ -38,8 +39,8 @@ func shrinkCode(section []byte) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("function %d: %w", k, err)
 		}
-		f.nameAddress(int64(firstFunction+k) << 16)
-		body = f.write()
+		f.hoistFuncAddr(int64(firstFunction+k) << 16)
+		body = f.encode()
 		out = binary.AppendUvarint(out, uint64(len(body)))
 		out = append(out, body...)
 	}
@@ -50,16 +51,16 @@ func shrinkCode(section []byte) ([]byte, error) {
 type function struct {
 	locals []byte
 	code   []instruction
-	// ofGo says that it has Go's calling convention, and therefore the locals above.
-	ofGo bool
-	// unwinds says that it returns 1 after its outermost block.
+	// usesGoABI is set if the function has Go's calling convention, and therefore the locals above.
+	usesGoABI bool
+	// unwinds is set if the function returns 1 after its outermost block, which is how Go unwinds the stack.
 	unwinds bool
 	// depth is the number of open blocks. It also identifies the innermost one.
 	depth int
-	// ends has, for each resume point, the block after whose end it is. loop is the block around the jump table. Of
-	// the blocks that were open at the table, those up to depth open still are.
-	ends       []int
-	loop, open int
+	// Blocks are identified by depth. Resume point i follows the end of block resumeBlocks[i]. loopDepth is the loop
+	// around the jump table. Of the blocks around the table, those up to openDepth have not ended yet.
+	resumeBlocks         []int
+	loopDepth, openDepth int
 }
 
 func readFunction(body []byte) (*function, error) {
@@ -76,8 +77,8 @@ func readFunction(body []byte) (*function, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	f.ofGo = len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32 &&
-		len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, stack)
+	f.usesGoABI = len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32 &&
+		len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, localSP)
 	f.unwinds = unwinds(code)
 	for _, i := range code {
 		f.add(i)
@@ -109,42 +110,42 @@ func (f *function) add(i instruction) {
 		f.depth++
 	case opEnd:
 		f.depth--
-		f.open = min(f.open, f.depth)
-		if t := f.last(opIf, opBr); t != nil && t[1].n > 0 {
-			f.replace(t, number(opBrIf, t[1].n-1))
+		f.openDepth = min(f.openDepth, f.depth)
+		if t := f.matchTail(opIf, opBr); t != nil && t[1].n > 0 {
+			f.replaceTail(t, opWith(opBrIf, t[1].n-1))
 			return
 		}
 	case opBrTable:
-		f.readTable(i)
+		f.readJumpTable(i)
 	case opBr:
-		if t := f.last(opI32Const, opLocalSet); t != nil && t[1].n == place && f.depth-int(i.n) == f.loop {
-			if n := t[0].n; n < int64(len(f.ends)) && f.ends[n] <= f.open {
-				f.replace(t, number(opBr, int64(f.depth-f.ends[n])))
+		if t := f.matchTail(opI32Const, opLocalSet); t != nil && t[1].n == localResumePoint && f.depth-int(i.n) == f.loopDepth {
+			if n := t[0].n; n < int64(len(f.resumeBlocks)) && f.resumeBlocks[n] <= f.openDepth {
+				f.replaceTail(t, opWith(opBr, int64(f.depth-f.resumeBlocks[n])))
 				return
 			}
 		}
 	case opBrIf:
 		if f.unwinds && int(i.n) == f.depth-1 {
-			i.text = []byte(returnOne)
+			i.encoding = []byte(returnOne)
 		}
 	case opI32WrapI64:
-		if t := f.last(opI64ExtendI32U, opI64Const, opI64Add); t != nil {
-			f.replace(t, number(opI32Const, int64(int32(t[1].n))), plain(opI32Add))
+		if t := f.matchTail(opI64ExtendI32U, opI64Const, opI64Add); t != nil {
+			f.replaceTail(t, opWith(opI32Const, int64(int32(t[1].n))), bareOp(opI32Add))
 			return
 		}
 	}
 	// The address can't overflow, because a stack frame does not cross the end of the memory.
-	if t := f.last(opLocalGet, opI32Const, opI32Add); t != nil && i.loads() && f.ofGo && t[0].n == stack && t[1].n >= 0 {
-		f.replace(t, t[0], i.at(i.n+t[1].n))
+	if t := f.matchTail(opLocalGet, opI32Const, opI32Add); t != nil && i.isLoad() && f.usesGoABI && t[0].n == localSP && t[1].n >= 0 {
+		f.replaceTail(t, t[0], i.withOffset(i.n+t[1].n))
 		return
 	}
 	f.code = append(f.code, i)
 }
 
-// readTable stores the resume points of a jump table, if it is the one at the beginning of the function.
-func (f *function) readTable(table instruction) {
+// readJumpTable stores the resume points of a jump table, if it is the one at the beginning of the function.
+func (f *function) readJumpTable(table instruction) {
 	before := len(f.code) - 1
-	if f.ends != nil || before < 0 || !f.code[before].is(opLocalGet, place) {
+	if f.resumeBlocks != nil || before < 0 || !f.code[before].is(opLocalGet, localResumePoint) {
 		return
 	}
 	blocks := 0
@@ -154,14 +155,14 @@ func (f *function) readTable(table instruction) {
 	if blocks == before || f.code[before-1-blocks].op != opLoop {
 		return
 	}
-	f.loop, f.open = f.depth-blocks, f.depth
+	f.loopDepth, f.openDepth = f.depth-blocks, f.depth
 	for _, label := range table.labels {
-		f.ends = append(f.ends, f.depth-label)
+		f.resumeBlocks = append(f.resumeBlocks, f.depth-label)
 	}
 }
 
-// last returns the last instructions if they have the given opcodes, and otherwise nil.
-func (f *function) last(ops ...byte) []instruction {
+// matchTail returns the last instructions if they have the given opcodes, and otherwise nil.
+func (f *function) matchTail(ops ...byte) []instruction {
 	if len(f.code) < len(ops) {
 		return nil
 	}
@@ -174,41 +175,41 @@ func (f *function) last(ops ...byte) []instruction {
 	return t
 }
 
-// replace replaces the last instructions.
-func (f *function) replace(last []instruction, by ...instruction) {
+// replaceTail replaces the last instructions.
+func (f *function) replaceTail(last []instruction, by ...instruction) {
 	f.code = append(f.code[:len(f.code)-len(last)], by...)
 }
 
-// nameAddress stores the function's address in a local. Each call needs a return address, which consists of that address and
+// hoistFuncAddr stores the function's address in a local. Each call needs a return address, which consists of that address and
 // the number of a resume point. With the local, this code is the same in all functions and compresses better.
-func (f *function) nameAddress(own int64) {
+func (f *function) hoistFuncAddr(own int64) {
 	within := func(i instruction) bool { return i.op == opI64Const && i.n&^0xffff == own }
-	if !f.ofGo || !slices.ContainsFunc(f.code, within) {
+	if !f.usesGoABI || !slices.ContainsFunc(f.code, within) {
 		return
 	}
 	f.locals = slices.Concat([]byte{f.locals[0] + 1}, f.locals[1:3], []byte{1, typeI64}, f.locals[3:])
-	code := []instruction{number(opI64Const, own), number(opLocalSet, address)}
+	code := []instruction{opWith(opI64Const, own), opWith(opLocalSet, localFuncAddr)}
 	for _, i := range f.code {
 		switch {
 		case within(i):
-			code = append(code, number(opLocalGet, address))
+			code = append(code, opWith(opLocalGet, localFuncAddr))
 			if i.n == own {
 				continue
 			}
-			code = append(code, number(opI64Const, i.n-own))
-			i = plain(opI64Or)
-		case i.op >= opLocalGet && i.op <= opLocalTee && i.n >= address:
-			i = number(i.op, i.n+1)
+			code = append(code, opWith(opI64Const, i.n-own))
+			i = bareOp(opI64Or)
+		case i.op >= opLocalGet && i.op <= opLocalTee && i.n >= localFuncAddr:
+			i = opWith(i.op, i.n+1)
 		}
 		code = append(code, i)
 	}
 	f.code = code
 }
 
-func (f *function) write() []byte {
+func (f *function) encode() []byte {
 	b := slices.Clone(f.locals)
 	for _, i := range f.code {
-		b = append(b, i.text...)
+		b = append(b, i.encoding...)
 	}
 	return b
 }

@@ -5,37 +5,37 @@ import (
 	"testing"
 )
 
-// All replacements, on functions as Go compiles them.
-func TestFunctions(t *testing.T) {
-	get, set, other := number(opLocalGet, stack), number(opLocalSet, place), number(opLocalGet, 2)
-	constant := func(n int64) instruction { return number(opI32Const, n) }
-	end, block, loop, branch := plain(opEnd), nested(opBlock), nested(opLoop), nested(opIf)
-	load := instruction{op: opI32Load, text: []byte{opI32Load, 2, 8}, n: 8}
-	table := instruction{op: opBrTable, text: []byte{opBrTable, 2, 0, 1, 1}}
+// Each peephole optimization applies where it is valid, and only there.
+func TestPeepholeOptimizations(t *testing.T) {
+	get, set, other := opWith(opLocalGet, localSP), opWith(opLocalSet, localResumePoint), opWith(opLocalGet, 2)
+	constant := func(n int64) instruction { return opWith(opI32Const, n) }
+	end, block, loop, branch := bareOp(opEnd), blockOp(opBlock), blockOp(opLoop), blockOp(opIf)
+	load := instruction{op: opI32Load, encoding: []byte{opI32Load, 2, 8}, n: 8}
+	table := instruction{op: opBrTable, encoding: []byte{opBrTable, 2, 0, 1, 1}}
 	// begin is the jump table of a function. The first resume point is after one end, the second after two.
-	begin := []instruction{block, loop, block, block, number(opLocalGet, place), table, end}
-	finish := []instruction{end, plain(0), end, constant(1), end}
+	begin := []instruction{block, loop, block, block, opWith(opLocalGet, localResumePoint), table, end}
+	finish := []instruction{end, bareOp(0), end, constant(1), end}
 	for name, test := range map[string]struct{ in, out []instruction }{
-		"a jump ahead":            {[]instruction{constant(1), set, number(opBr, 1), end}, []instruction{number(opBr, 0), end}},
-		"a jump ahead, if":        {[]instruction{branch, constant(1), set, number(opBr, 2), end, end}, []instruction{number(opBrIf, 0), end}},
-		"a jump back stays":       {[]instruction{constant(0), set, number(opBr, 1), end}, nil},
-		"to an outer block stays": {[]instruction{end, constant(1), set, number(opBr, 0)}, nil},
-		"unwinding":               {[]instruction{constant(7), number(opBrIf, 2), end}, []instruction{constant(7), {text: []byte(returnOne)}, end}},
-		"another branch stays":    {[]instruction{constant(7), number(opBrIf, 0), end}, nil},
+		"a jump ahead":            {[]instruction{constant(1), set, opWith(opBr, 1), end}, []instruction{opWith(opBr, 0), end}},
+		"a jump ahead, if":        {[]instruction{branch, constant(1), set, opWith(opBr, 2), end, end}, []instruction{opWith(opBrIf, 0), end}},
+		"a jump back stays":       {[]instruction{constant(0), set, opWith(opBr, 1), end}, nil},
+		"to an outer block stays": {[]instruction{end, constant(1), set, opWith(opBr, 0)}, nil},
+		"unwinding":               {[]instruction{constant(7), opWith(opBrIf, 2), end}, []instruction{constant(7), {encoding: []byte(returnOne)}, end}},
+		"another branch stays":    {[]instruction{constant(7), opWith(opBrIf, 0), end}, nil},
 		"an address in the frame": {
-			[]instruction{get, plain(opI64ExtendI32U), number(opI64Const, 40), plain(opI64Add), plain(opI32WrapI64), end},
-			[]instruction{get, constant(40), plain(opI32Add), end},
+			[]instruction{get, bareOp(opI64ExtendI32U), opWith(opI64Const, 40), bareOp(opI64Add), bareOp(opI32WrapI64), end},
+			[]instruction{get, constant(40), bareOp(opI32Add), end},
 		},
-		"a load from the frame":              {[]instruction{get, constant(40), plain(opI32Add), load, end}, []instruction{get, load.at(48), end}},
-		"a load from before the frame stays": {[]instruction{get, constant(-40), plain(opI32Add), load, end}, nil},
-		"any other load stays":               {[]instruction{other, constant(40), plain(opI32Add), load, end}, nil},
+		"a load from the frame":              {[]instruction{get, constant(40), bareOp(opI32Add), load, end}, []instruction{get, load.withOffset(48), end}},
+		"a load from before the frame stays": {[]instruction{get, constant(-40), bareOp(opI32Add), load, end}, nil},
+		"any other load stays":               {[]instruction{other, constant(40), bareOp(opI32Add), load, end}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if test.out == nil {
 				test.out = test.in
 			}
-			got := rewritten(t, begin, test.in, finish)
-			if want := text([]byte{1, 1, typeI32}, cached, begin, test.out, finish); !bytes.Equal(got, want) {
+			got := rewriteFunction(t, begin, test.in, finish)
+			if want := encodeBody([]byte{1, 1, typeI32}, prologue, begin, test.out, finish); !bytes.Equal(got, want) {
 				t.Errorf("got  %x\nwant %x", got, want)
 			}
 		})
@@ -45,20 +45,20 @@ func TestFunctions(t *testing.T) {
 // A function contains its address only once, in a local before its other ones.
 func TestOwnAddress(t *testing.T) {
 	const own = firstFunction << 16
-	other := number(opI64Const, own+1<<16)
-	got := rewritten(t, []instruction{number(opI64Const, own+7), number(opI64Const, own), other, number(opLocalGet, 2), plain(opEnd)})
-	want := text([]byte{2, 1, typeI32, 1, typeI64}, []instruction{number(opI64Const, own), number(opLocalSet, address)}, cached, []instruction{
-		number(opLocalGet, address), number(opI64Const, 7), plain(opI64Or), number(opLocalGet, address), other, number(opLocalGet, 3), plain(opEnd),
+	other := opWith(opI64Const, own+1<<16)
+	got := rewriteFunction(t, []instruction{opWith(opI64Const, own+7), opWith(opI64Const, own), other, opWith(opLocalGet, 2), bareOp(opEnd)})
+	want := encodeBody([]byte{2, 1, typeI32, 1, typeI64}, []instruction{opWith(opI64Const, own), opWith(opLocalSet, localFuncAddr)}, prologue, []instruction{
+		opWith(opLocalGet, localFuncAddr), opWith(opI64Const, 7), bareOp(opI64Or), opWith(opLocalGet, localFuncAddr), other, opWith(opLocalGet, 3), bareOp(opEnd),
 	})
 	if !bytes.Equal(got, want) {
 		t.Errorf("got  %x\nwant %x", got, want)
 	}
 }
 
-// rewritten returns the shorter version of a function.
-func rewritten(t *testing.T, parts ...[]instruction) []byte {
+// rewriteFunction returns the shorter version of a function.
+func rewriteFunction(t *testing.T, parts ...[]instruction) []byte {
 	t.Helper()
-	body := text([]byte{1, 1, typeI32}, append([][]instruction{cached}, parts...)...)
+	body := encodeBody([]byte{1, 1, typeI32}, append([][]instruction{prologue}, parts...)...)
 	section, err := shrinkCode(append([]byte{1, byte(len(body))}, body...))
 	if err != nil {
 		t.Fatal(err)
@@ -66,16 +66,16 @@ func rewritten(t *testing.T, parts ...[]instruction) []byte {
 	return section[2:]
 }
 
-// cached is the beginning of every function: it copies the stack pointer.
-var cached = []instruction{number(opGlobalGet, 0), number(opLocalSet, stack)}
+// prologue is the beginning of every function: it copies the stack pointer.
+var prologue = []instruction{opWith(opGlobalGet, 0), opWith(opLocalSet, localSP)}
 
-func nested(op byte) instruction { return instruction{op: op, text: []byte{op, 0x40}} }
+func blockOp(op byte) instruction { return instruction{op: op, encoding: []byte{op, 0x40}} }
 
-func text(locals []byte, parts ...[]instruction) []byte {
+func encodeBody(locals []byte, parts ...[]instruction) []byte {
 	b := bytes.Clone(locals)
 	for _, part := range parts {
 		for _, i := range part {
-			b = append(b, i.text...)
+			b = append(b, i.encoding...)
 		}
 	}
 	return b

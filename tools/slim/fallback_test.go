@@ -12,14 +12,14 @@ import (
 
 // A module that slim does not recognise is copied unchanged, with one line that says so, and it
 // still runs.
-func TestUnknownModulesStayWhole(t *testing.T) {
-	module := built(t)
+func TestUnknownModulesAreCopied(t *testing.T) {
+	module := buildTestProgram(t)
 	for name, test := range map[string]struct {
 		module []byte
 		runs   bool
 	}{
 		// With another magic number, the runtime refuses to start.
-		"another function table": {replaced(t, module, tableMagic, "\xf2"+tableMagic[1:]), false},
+		"another function table": {replaceOnce(t, module, tableMagic, "\xf2"+tableMagic[1:]), false},
 		"other data segments":    {withExplicitMemory(t, module), true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -33,39 +33,39 @@ func TestUnknownModulesStayWhole(t *testing.T) {
 				t.Fatal(err)
 			}
 			if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, " MB to download: this version of Go writes ") {
-				t.Errorf("it says %q", text)
+				t.Errorf("the log is %q", text)
 			}
 			if got, err := os.ReadFile(out); err != nil || !bytes.Equal(got, test.module) {
 				t.Errorf("the module has changed (%v)", err)
 			}
 			if test.runs {
-				runs(t, out)
+				checkRuns(t, out)
 			}
 		})
 	}
 }
 
 // The modules of the installed Go are recognised, and the smaller ones run.
-func TestModulesOfThisGo(t *testing.T) {
-	module := built(t)
+func TestInstalledGoIsSupported(t *testing.T) {
+	module := buildTestProgram(t)
 	slim, err := shrink(module)
 	if err != nil {
-		t.Fatalf("slim must learn the format of this version of Go: %v", err)
+		t.Fatalf("slim does not support the format of this version of Go: %v", err)
 	}
-	if before, after := compressed(module), compressed(slim); after >= before {
-		t.Errorf("%d bytes to download have become %d", before, after)
+	if before, after := gzipSize(module), gzipSize(slim); after >= before {
+		t.Errorf("the download grew from %d to %d bytes", before, after)
 	}
 	out := filepath.Join(t.TempDir(), "slim.wasm")
 	if err := os.WriteFile(out, slim, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	runs(t, out)
+	checkRuns(t, out)
 }
 
 // Damaged tables give an error or a smaller table, and never a panic.
 func TestDamagedTables(t *testing.T) {
 	var section []byte
-	for rest := built(t)[len(preamble):]; len(rest) > 0; {
+	for rest := buildTestProgram(t)[len(preamble):]; len(rest) > 0; {
 		id := rest[0]
 		r := reader{b: rest[1:]}
 		if body := r.bytes(r.uint()); id == dataSection {
@@ -85,16 +85,16 @@ func TestDamagedTables(t *testing.T) {
 	for _, place := range []int{at + 8, first} { // the words of the header, and those of the functions
 		for offset := 0; offset < 64; offset += 4 {
 			for _, value := range []uint32{0, 1 << 20, 1<<32 - 1} {
-				damaged := &memory{whole.first, bytes.Clone(whole.bytes)}
+				damaged := &memory{whole.base, bytes.Clone(whole.bytes)}
 				binary.LittleEndian.PutUint32(damaged.bytes[place+offset:], value)
-				_ = forgetTraces(damaged)
+				_ = stripTraceData(damaged)
 			}
 		}
 	}
 }
 
-// built compiles the test program to WebAssembly.
-func built(t *testing.T) []byte {
+// buildTestProgram compiles the test program to WebAssembly.
+func buildTestProgram(t *testing.T) []byte {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "whole.wasm")
 	build := exec.Command("../scripts/go-wasm", "build", "-o", out, "./testdata/program")
@@ -108,8 +108,8 @@ func built(t *testing.T) []byte {
 	return module
 }
 
-// runs runs the compiled test program under Node.
-func runs(t *testing.T, module string) {
+// checkRuns runs the compiled test program under Node.
+func checkRuns(t *testing.T, module string) {
 	t.Helper()
 	out, err := exec.Command("../scripts/in-node", module).CombinedOutput()
 	if string(out) != "recovered: true 2000\n" {
@@ -117,7 +117,7 @@ func runs(t *testing.T, module string) {
 	}
 }
 
-func replaced(t *testing.T, module []byte, old, by string) []byte {
+func replaceOnce(t *testing.T, module []byte, old, by string) []byte {
 	t.Helper()
 	if bytes.Count(module, []byte(old)) != 1 {
 		t.Fatalf("%q occurs %d times", old, bytes.Count(module, []byte(old)))
@@ -135,7 +135,7 @@ func withExplicitMemory(t *testing.T, module []byte) []byte {
 		r := reader{b: rest[1:]}
 		body := r.bytes(r.uint())
 		if id == dataSection {
-			body = renumbered(body)
+			body = addMemoryIndexes(body)
 		}
 		out = binary.AppendUvarint(append(out, id), uint64(len(body)))
 		out = append(out, body...)
@@ -146,8 +146,8 @@ func withExplicitMemory(t *testing.T, module []byte) []byte {
 	return out
 }
 
-// renumbered adds the number of the memory to each segment of a data section.
-func renumbered(section []byte) []byte {
+// addMemoryIndexes adds the number of the memory to each segment of a data section.
+func addMemoryIndexes(section []byte) []byte {
 	r := reader{b: section}
 	n := r.uint()
 	out := binary.AppendUvarint(nil, uint64(n))

@@ -40,10 +40,10 @@ const (
 	opI32WrapI64    = 0xa7
 	opI64ExtendI32U = 0xad
 	opI64Extend32S  = 0xc4
-	opMore          = 0xfc
-	moreMemoryCopy  = 10
-	moreMemoryFill  = 11
-	moreTruncSat    = 7 // the last of a group that starts at 0
+	opPrefixFC      = 0xfc
+	fcMemoryCopy    = 10
+	fcMemoryFill    = 11
+	fcTruncSat      = 7 // the last of a group that starts at 0
 
 	typeI32 = 0x7f
 	typeI64 = 0x7e
@@ -53,31 +53,31 @@ const (
 type instruction struct {
 	op byte
 	// n is its operand: a constant, the index of a local, a label, or a memory offset.
-	n      int64
-	labels []int // of a jump table
-	text   []byte
+	n        int64
+	labels   []int // the targets of a br_table
+	encoding []byte
 }
 
 func (i instruction) is(op byte, n int64) bool { return i.op == op && i.n == n }
 
-func (i instruction) loads() bool { return i.op >= opI32Load && i.op <= opI64Load32U }
+func (i instruction) isLoad() bool { return i.op >= opI32Load && i.op <= opI64Load32U }
 
-// at returns the same load with another offset.
-func (i instruction) at(offset int64) instruction {
+// withOffset returns the same load with another offset.
+func (i instruction) withOffset(offset int64) instruction {
 	i.n = offset
-	i.text = binary.AppendUvarint([]byte{i.op, i.text[1]}, uint64(offset))
+	i.encoding = binary.AppendUvarint([]byte{i.op, i.encoding[1]}, uint64(offset))
 	return i
 }
 
-func plain(op byte) instruction { return instruction{op: op, text: []byte{op}} }
+func bareOp(op byte) instruction { return instruction{op: op, encoding: []byte{op}} }
 
-// number returns an instruction with an operand.
-func number(op byte, n int64) instruction {
+// opWith returns an instruction with an operand.
+func opWith(op byte, n int64) instruction {
 	i := instruction{op: op, n: n}
 	if op == opI32Const || op == opI64Const {
-		i.text = appendInt([]byte{op}, n)
+		i.encoding = appendInt([]byte{op}, n)
 	} else {
-		i.text = binary.AppendUvarint([]byte{op}, uint64(n))
+		i.encoding = binary.AppendUvarint([]byte{op}, uint64(n))
 	}
 	return i
 }
@@ -104,23 +104,23 @@ func (r *reader) instruction() instruction {
 	case op == opF64Const:
 		r.bytes(8)
 	case op <= opReturn, op == opDrop, op == opSelect, opI32Eqz <= op && op <= opI64Extend32S:
-	case op == opMore:
-		r.more()
+	case op == opPrefixFC:
+		r.skipPrefixedOp()
 	default:
 		r.fail(fmt.Errorf("this version of Go uses an unknown instruction, %#x", op))
 	}
-	i.text = text[:len(text)-len(r.b)]
+	i.encoding = text[:len(text)-len(r.b)]
 	return i
 }
 
-// more reads the rest of an instruction with a two-byte opcode.
-func (r *reader) more() {
+// skipPrefixedOp reads the rest of an instruction with a two-byte opcode.
+func (r *reader) skipPrefixedOp() {
 	switch op := r.byte(); {
-	case op == moreMemoryCopy:
+	case op == fcMemoryCopy:
 		r.bytes(2)
-	case op == moreMemoryFill:
+	case op == fcMemoryFill:
 		r.byte()
-	case op > moreTruncSat:
-		r.fail(fmt.Errorf("this version of Go uses an unknown instruction, %#x %d", opMore, op))
+	case op > fcTruncSat:
+		r.fail(fmt.Errorf("this version of Go uses an unknown instruction, %#x %d", opPrefixFC, op))
 	}
 }

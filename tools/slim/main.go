@@ -34,14 +34,15 @@ func run(in, out string, log io.Writer) error {
 	slim, err := shrink(module)
 	if err != nil {
 		slim = module
-		_, _ = fmt.Fprintf(log, "slim: the engine stays as it is, %.1f MB to download: %v (see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
-			float64(compressed(module))/1e6, err)
+		_, _ = fmt.Fprintf(log, "slim: leaving the engine unchanged, %.1f MB to download: %v "+
+			"(see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
+			float64(gzipSize(module))/1e6, err)
 	}
 	return os.WriteFile(out, slim, 0o644)
 }
 
-// compressed returns the size of a module with gzip.
-func compressed(module []byte) int {
+// gzipSize returns the size of a module with gzip.
+func gzipSize(module []byte) int {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	_, _ = w.Write(module) // a bytes.Buffer never fails

@@ -18,10 +18,9 @@ const (
 	maxMemory = 1 << 30
 )
 
-var errTruncated = errors.New("the module ends too early")
+var errTruncated = errors.New("the module is truncated")
 
-// shrink returns a smaller module that does the same. It returns an error if it does not recognise
-// the module.
+// shrink returns a smaller, equivalent module, or an error if it does not recognise the module's layout.
 func shrink(module []byte) ([]byte, error) {
 	if len(module) < len(preamble) || string(module[:len(preamble)]) != preamble {
 		return nil, errors.New("this is not a WebAssembly module of version 1")
@@ -57,9 +56,9 @@ func shrink(module []byte) ([]byte, error) {
 	return out, nil
 }
 
-// memory is the initial content of the linear memory, starting at an address.
+// memory is the initial content of the linear memory, from the address base on.
 type memory struct {
-	first int
+	base  int
 	bytes []byte
 }
 
@@ -69,10 +68,10 @@ func shrinkData(section []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := forgetTraces(m); err != nil {
+	if err := stripTraceData(m); err != nil {
 		return nil, err
 	}
-	return m.write(), nil
+	return m.encode(), nil
 }
 
 // readData reads the segments of a data section.
@@ -93,7 +92,7 @@ func readData(section []byte) (*memory, error) {
 		case r.err != nil:
 			return nil, r.err
 		case mode != 0 || op != constI32 || last != endOfExpr || at < 0 || at > maxMemory:
-			return nil, fmt.Errorf("this version of Go writes data in another way: segment %d has no constant address", len(list))
+			return nil, fmt.Errorf("this version of Go writes data segment %d without a constant address", len(list))
 		}
 		list = append(list, s)
 		first, end = min(first, at), max(end, at+len(s.bytes))
@@ -108,11 +107,11 @@ func readData(section []byte) (*memory, error) {
 	return m, nil
 }
 
-// zeros is the minimum number of consecutive zeros that separates two segments.
-const zeros = 4096
+// minZeroGap is the minimum number of consecutive zeros that separates two segments.
+const minZeroGap = 4096
 
-// write returns the memory as a data section, without long sequences of zeros.
-func (m *memory) write() []byte {
+// encode returns the memory as a data section, without long sequences of zeros.
+func (m *memory) encode() []byte {
 	var body []byte
 	count := 0
 	for at := 0; at < len(m.bytes); {
@@ -124,14 +123,14 @@ func (m *memory) write() []byte {
 				continue
 			}
 			n := zeroRun(m.bytes[end:])
-			if n >= zeros || end+n == len(m.bytes) {
+			if n >= minZeroGap || end+n == len(m.bytes) {
 				break
 			}
 			end += n
 		}
 		if begin < end {
 			body = append(body, 0, constI32)
-			body = appendInt(body, int64(m.first+begin))
+			body = appendInt(body, int64(m.base+begin))
 			body = append(body, endOfExpr)
 			body = binary.AppendUvarint(body, uint64(end-begin))
 			body = append(body, m.bytes[begin:end]...)

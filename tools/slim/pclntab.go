@@ -14,14 +14,14 @@ const (
 	tableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08" // smallest instruction 1, pointers of 8 bytes
 	headerSize = 72
 	// Size and offsets of runtime._func.
-	funcSize    = 44
-	nameAt      = 4
-	pcspAt      = 16
-	pcfileAt    = 20
-	pclnAt      = 24
-	npcdataAt   = 28
-	cuAt        = 32
-	startLineAt = 36
+	funcSize        = 44
+	nameOffset      = 4
+	pcspOffset      = 16
+	pcfileOffset    = 20
+	pclnOffset      = 24
+	npcdataOffset   = 28
+	cuOffset        = 32
+	startLineOffset = 36
 	// stackMapIndex is abi.PCDATA_StackMapIndex. The other tables are for stack traces, or for
 	// preemption by signals, which WebAssembly does not have.
 	stackMapIndex = 1
@@ -30,37 +30,37 @@ const (
 	noTable       = 0
 )
 
-// table is the function table in memory.
-type table struct {
+// funcTable is the function table in memory.
+type funcTable struct {
 	b []byte
 	// names, units, files, values and functions are the offsets of its parts. total is the
 	// number of functions.
 	names, units, files, values, functions int
 	total                                  int
 	// kept lists the names that are not removed.
-	kept []placed
-	// data is the data of functions outside the table. dropped has the offsets and sizes of the parts that
-	// only stack traces need, and needed the offsets that the runtime needs.
+	kept []funcName
+	// data is the funcdata, which is stored outside the table. dropped maps the offsets of the parts that only stack
+	// traces use to their sizes. needed contains the offsets of the parts that the runtime uses.
 	data    []byte
 	dropped map[uint32]int
 	needed  map[uint32]bool
 }
 
-// placed is a text at an offset.
-type placed struct {
+// funcName is a function's name and its offset in the table.
+type funcName struct {
 	at   int
 	text string
 }
 
-// forgetTraces removes files, lines, inlined calls and function names from the table. It keeps what
+// stripTraceData removes files, lines, inlined calls and function names from the table. It keeps what
 // the runtime needs to unwind a stack: the sizes of frames, and the positions of pointers.
-func forgetTraces(m *memory) error {
+func stripTraceData(m *memory) error {
 	b := m.bytes
 	at := bytes.Index(b, []byte(tableMagic))
 	if at < 0 {
-		return errors.New("this version of Go writes another function table")
+		return errors.New("this version of Go writes an unknown function table format")
 	}
-	t, err := readTable(b[at:])
+	t, err := readFuncTable(b[at:])
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func forgetTraces(m *memory) error {
 	}
 	used := make([]bool, t.functions-t.values)
 	for i := range t.total {
-		if err := t.forget(i, used); err != nil {
+		if err := t.stripFunc(i, used); err != nil {
 			return err
 		}
 	}
@@ -87,39 +87,40 @@ func forgetTraces(m *memory) error {
 	return nil
 }
 
-func readTable(b []byte) (*table, error) {
+func readFuncTable(b []byte) (*funcTable, error) {
 	if len(b) < headerSize {
 		return nil, errTruncated
 	}
 	word := func(i int) int { return int(binary.LittleEndian.Uint64(b[8+8*i:])) }
-	t := &table{b: b, total: word(0), names: word(3), units: word(4), files: word(5), values: word(6), functions: word(7), dropped: map[uint32]int{}, needed: map[uint32]bool{}}
+	t := &funcTable{b: b, total: word(0), names: word(3), units: word(4), files: word(5), values: word(6), functions: word(7), dropped: map[uint32]int{}, needed: map[uint32]bool{}}
 	ordered := headerSize <= t.names && t.names <= t.units && t.units <= t.files && t.files <= t.values && t.values <= t.functions
 	if t.total <= 0 || t.total > maxFunctions || !ordered || t.functions+8*t.total > len(b) {
-		return nil, fmt.Errorf("this version of Go writes another function table: it would have %d functions", t.total)
+		return nil, fmt.Errorf("this version of Go writes an unknown function table format (%d functions)", t.total)
 	}
 	return t, nil
 }
 
-// forget removes what only stack traces need from function i, and marks the values that it keeps.
-func (t *table) forget(i int, used []bool) error {
+// stripFunc removes the stack trace data of function i, and marks in used the bytes of pc-value tables that it still
+// needs.
+func (t *funcTable) stripFunc(i int, used []bool) error {
 	at := t.functions + int(binary.LittleEndian.Uint32(t.b[t.functions+8*i+4:]))
 	if at+funcSize > len(t.b) {
 		return errTruncated
 	}
 	f := t.b[at:]
 	word := func(at int) *[4]byte { return (*[4]byte)(f[at:]) }
-	for _, field := range []int{pcfileAt, pclnAt, cuAt, startLineAt} {
+	for _, field := range []int{pcfileOffset, pclnOffset, cuOffset, startLineOffset} {
 		*word(field) = [4]byte{}
 	}
-	t.forgetName(word(nameAt))
-	n := int(binary.LittleEndian.Uint32(f[npcdataAt:]))
+	t.stripName(word(nameOffset))
+	n := int(binary.LittleEndian.Uint32(f[npcdataOffset:]))
 	if n > maxTables || at+funcSize+4*n > len(t.b) {
-		return fmt.Errorf("this version of Go writes another function table: function %d would have %d tables", i, n)
+		return fmt.Errorf("this version of Go writes an unknown function table format (function %d, %d tables)", i, n)
 	}
-	if err := t.forgetData(f, n); err != nil {
+	if err := t.stripFuncData(f, n); err != nil {
 		return fmt.Errorf("function %d: %w", i, err)
 	}
-	kept := []int{int(binary.LittleEndian.Uint32(f[pcspAt:]))}
+	kept := []int{int(binary.LittleEndian.Uint32(f[pcspOffset:]))}
 	for k := range n {
 		if k == stackMapIndex {
 			kept = append(kept, int(binary.LittleEndian.Uint32(f[funcSize+4*k:])))
@@ -128,7 +129,7 @@ func (t *table) forget(i int, used []bool) error {
 		}
 	}
 	for _, offset := range kept {
-		if err := t.keep(offset, used); err != nil {
+		if err := t.markPCValues(offset, used); err != nil {
 			return err
 		}
 	}
@@ -139,22 +140,22 @@ func (t *table) forget(i int, used []bool) error {
 // (runtime.stkframe.argMapInternal).
 var keptNames = []string{"reflect.makeFuncStub", "reflect.methodValueCall"}
 
-// forgetName removes the name of a function, unless the runtime needs it.
-func (t *table) forgetName(offset *[4]byte) {
+// stripName removes the name of a function, unless the runtime needs it.
+func (t *funcTable) stripName(offset *[4]byte) {
 	begin := t.names + int(binary.LittleEndian.Uint32(offset[:]))
 	if begin >= t.units {
 		return
 	}
 	name, _, _ := bytes.Cut(t.b[begin:t.units], []byte{0})
 	if slices.Contains(keptNames, string(name)) {
-		t.kept = append(t.kept, placed{begin, string(name)})
+		t.kept = append(t.kept, funcName{begin, string(name)})
 	} else {
 		*offset = [4]byte{}
 	}
 }
 
-// keep marks a list of values as used. The list consists of pairs of numbers and ends with a zero.
-func (t *table) keep(offset int, used []bool) error {
+// markPCValues marks the pc-value table at an offset as used. It consists of pairs of varints, and ends with a zero.
+func (t *funcTable) markPCValues(offset int, used []bool) error {
 	if offset == noTable {
 		return nil
 	}

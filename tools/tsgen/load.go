@@ -11,28 +11,28 @@ import (
 	"strings"
 )
 
-// declaration is a named type of the package.
-type declaration struct {
+// typeDecl is a named type of the package.
+type typeDecl struct {
 	name string
 	doc  string
 	expr ast.Expr
 	// values are the constants of a string type, in the order of the source.
-	values []value
+	values []enumValue
 }
 
-// value is one constant of a string type.
-type value struct {
+// enumValue is one constant of a string type.
+type enumValue struct {
 	doc  string
 	text string
 }
 
-// pack contains the declared types of a Go package.
-type pack struct {
-	types map[string]*declaration
+// goPackage contains the declared types of a Go package.
+type goPackage struct {
+	types map[string]*typeDecl
 }
 
 // load parses the Go files in dir, except tests.
-func load(dir string) (*pack, error) {
+func load(dir string) (*goPackage, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return nil, err
@@ -50,19 +50,19 @@ func load(dir string) (*pack, error) {
 		}
 		files = append(files, file)
 	}
-	return collect(files)
+	return collectTypes(files)
 }
 
-// collect finds the types first and then their constants, because a constant can precede its
+// collectTypes finds the types first and then their constants, because a constant can precede its
 // type.
-func collect(files []*ast.File) (*pack, error) {
-	p := &pack{types: map[string]*declaration{}}
-	for _, decl := range general(files, token.TYPE) {
+func collectTypes(files []*ast.File) (*goPackage, error) {
+	p := &goPackage{types: map[string]*typeDecl{}}
+	for _, decl := range genDecls(files, token.TYPE) {
 		for _, spec := range decl.Specs {
 			p.addType(decl, spec.(*ast.TypeSpec))
 		}
 	}
-	for _, decl := range general(files, token.CONST) {
+	for _, decl := range genDecls(files, token.CONST) {
 		for _, spec := range decl.Specs {
 			if err := p.addValue(spec.(*ast.ValueSpec)); err != nil {
 				return nil, err
@@ -72,7 +72,7 @@ func collect(files []*ast.File) (*pack, error) {
 	return p, nil
 }
 
-func general(files []*ast.File, kind token.Token) []*ast.GenDecl {
+func genDecls(files []*ast.File, kind token.Token) []*ast.GenDecl {
 	var found []*ast.GenDecl
 	for _, file := range files {
 		for _, decl := range file.Decls {
@@ -84,17 +84,17 @@ func general(files []*ast.File, kind token.Token) []*ast.GenDecl {
 	return found
 }
 
-func (p *pack) addType(decl *ast.GenDecl, spec *ast.TypeSpec) {
+func (p *goPackage) addType(decl *ast.GenDecl, spec *ast.TypeSpec) {
 	doc := spec.Doc
 	if doc == nil && len(decl.Specs) == 1 {
 		doc = decl.Doc
 	}
-	p.types[spec.Name.Name] = &declaration{name: spec.Name.Name, doc: doc.Text(), expr: spec.Type}
+	p.types[spec.Name.Name] = &typeDecl{name: spec.Name.Name, doc: doc.Text(), expr: spec.Type}
 }
 
 // addValue adds a constant with an explicit type and a string literal as its value. Other
 // constants do not describe the types.
-func (p *pack) addValue(spec *ast.ValueSpec) error {
+func (p *goPackage) addValue(spec *ast.ValueSpec) error {
 	named, ok := spec.Type.(*ast.Ident)
 	if !ok || p.types[named.Name] == nil {
 		return nil
@@ -109,7 +109,7 @@ func (p *pack) addValue(spec *ast.ValueSpec) error {
 			return fmt.Errorf("constant %s: %w", spec.Names[0].Name, err)
 		}
 		d := p.types[named.Name]
-		d.values = append(d.values, value{doc: spec.Doc.Text(), text: text})
+		d.values = append(d.values, enumValue{doc: spec.Doc.Text(), text: text})
 	}
 	return nil
 }

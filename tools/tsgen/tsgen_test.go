@@ -36,7 +36,7 @@ func generate(t *testing.T, source string) (string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pkg, err := collect([]*ast.File{file})
+	pkg, err := collectTypes([]*ast.File{file})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,8 @@
-// Package lessons contains the lessons: a scenario each, with a page of text. docs/teach/lessons.md
-// says how to write one.
+// Package lessons embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
+//
+// A lesson is a scenario with a question, goals and suggested actions ("offers"), and a page of Markdown. Runs are
+// deterministic, so a student's submission is just a scenario: [Mismatch] checks that it extends the lesson, and
+// running it shows which goals it reaches. docs/teach/lessons.md explains how to write and grade a lesson.
 package lessons
 
 import (
@@ -19,29 +22,30 @@ var files embed.FS
 const English = "en"
 
 const (
-	scenarioSuffix = ".scenario"
-	secondSuffix   = ".second" + scenarioSuffix
-	pageSuffix     = ".md"
+	scenarioSuffix    = ".scenario"
+	alternativeSuffix = ".second" + scenarioSuffix
+	pageSuffix        = ".md"
 )
 
-// Lesson is a lesson with both of its parts.
+// Lesson is a scenario together with the text that is shown beside it.
 type Lesson struct {
-	// Name is that of its files, such as 04-two-leaders.
+	// Name is the base name of the lesson's files, such as 04-two-leaders.
 	Name     string
 	Scenario *scenario.Scenario
-	Page     *Page
+	// Markdown is the source of the text. Package markdown parses it at build time.
+	Markdown []byte
 }
 
 // Find returns an English lesson by its name, or by the number that the name begins with.
 func Find(name string) (*Lesson, error) {
-	names, err := names(files, English)
+	names, err := lessonNames(files, English)
 	if err != nil {
 		return nil, err
 	}
 	for _, known := range names {
 		number, _, _ := strings.Cut(known, "-")
 		if name == known || name == number || name == strings.TrimLeft(number, "0") {
-			return read(files, English, known)
+			return readLesson(files, English, known)
 		}
 	}
 	return nil, fmt.Errorf("there is no lesson %q: expected one of %s", name, strings.Join(names, ", "))
@@ -49,13 +53,13 @@ func Find(name string) (*Lesson, error) {
 
 // All returns the lessons of a language in their order.
 func All(language string) ([]*Lesson, error) {
-	names, err := names(files, language)
+	names, err := lessonNames(files, language)
 	if err != nil {
 		return nil, err
 	}
 	var list []*Lesson
 	for _, name := range names {
-		l, err := read(files, language, name)
+		l, err := readLesson(files, language, name)
 		if err != nil {
 			return nil, err
 		}
@@ -64,23 +68,23 @@ func All(language string) ([]*Lesson, error) {
 	return list, nil
 }
 
-// names returns the names of all lessons of a language, in order.
-func names(from fs.FS, language string) ([]string, error) {
+// lessonNames returns the names of all lessons of a language, in order.
+func lessonNames(from fs.FS, language string) ([]string, error) {
 	list, err := fs.ReadDir(from, language)
 	if err != nil {
 		return nil, fmt.Errorf("lessons: there is no language %q", language)
 	}
 	var names []string
 	for _, file := range list {
-		if name, ok := strings.CutSuffix(file.Name(), scenarioSuffix); ok && !strings.HasSuffix(file.Name(), secondSuffix) {
+		if name, ok := strings.CutSuffix(file.Name(), scenarioSuffix); ok && !strings.HasSuffix(file.Name(), alternativeSuffix) {
 			names = append(names, name)
 		}
 	}
 	return names, nil
 }
 
-// read reads both parts of a lesson. Its errors begin with FILE or FILE:LINE.
-func read(from fs.FS, language, name string) (*Lesson, error) {
+// readLesson reads both files of a lesson. Its errors begin with the file name.
+func readLesson(from fs.FS, language, name string) (*Lesson, error) {
 	sc, err := readScenario(from, path.Join(language, name+scenarioSuffix))
 	if err != nil {
 		return nil, err
@@ -90,11 +94,7 @@ func read(from fs.FS, language, name string) (*Lesson, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: the lesson has a scenario but no page: write this file", file)
 	}
-	page, err := parsePage(string(text), len(sc.Goals()))
-	if err != nil {
-		return nil, fmt.Errorf("%s:%w", file, err)
-	}
-	return &Lesson{Name: name, Scenario: sc, Page: page}, nil
+	return &Lesson{Name: name, Scenario: sc, Markdown: text}, nil
 }
 
 func readScenario(from fs.FS, file string) (*scenario.Scenario, error) {

@@ -10,14 +10,44 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
 
-func all(t *testing.T, language string) []*Lesson {
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/web/markdown"
+)
+
+// parsedLesson is a lesson with its Markdown parsed.
+type parsedLesson struct {
+	*Lesson
+	Page *markdown.Lesson
+}
+
+func parseText(l *Lesson) (*parsedLesson, error) {
+	page, err := markdown.ParseLesson(l.Markdown, len(l.Scenario.Goals()))
+	return &parsedLesson{l, page}, err
+}
+
+func mustParseAll(t *testing.T, language string) (parsed []*parsedLesson) {
 	t.Helper()
 	list, err := All(language)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return list
+	for _, l := range list {
+		p, err := parseText(l)
+		if err != nil {
+			t.Fatalf("%s/%s.md:%v", language, l.Name, err)
+		}
+		parsed = append(parsed, p)
+	}
+	return parsed
 }
 
 func languages(t *testing.T) (names []string) {
@@ -32,14 +62,22 @@ func languages(t *testing.T) (names []string) {
 	return names
 }
 
-// texts returns everything that a lesson says, with the place of each text.
-func texts(l *Lesson) map[string]string {
-	list := map[string]string{"title": l.Page.Title, "what happened": strings.Join(l.Page.Happened.Text, "\n"), "intro": strings.Join(l.Page.Intro, "\n")}
-	for i, s := range l.Page.Tasks {
-		list[fmt.Sprint("section ", i+1)] = s.Title + ".\n" + strings.Join(s.Text, "\n")
+// textsByPlace returns all prose of a lesson, keyed by where it appears.
+func textsByPlace(l *parsedLesson) map[string]string {
+	list := map[string]string{"notes": l.Page.Objective}
+	for _, note := range l.Page.Notes {
+		list["notes"] += "\n" + note.Text.String()
 	}
-	n := &l.Page.Notes
-	list["notes"] = strings.Join([]string{n.After, n.Ask, n.Likely, n.Say}, "\n")
+	intro := markdown.Section{Title: l.Page.Title, Blocks: l.Page.Intro}
+	for _, s := range append([]markdown.Section{intro, l.Page.Explanation}, l.Page.Goals...) {
+		place := "section " + s.Title
+		list[place] += s.Title + "\n"
+		for _, block := range s.Blocks {
+			for _, item := range block.Items {
+				list[place] += item.String() + "\n"
+			}
+		}
+	}
 	for _, q := range l.Scenario.Questions() {
 		list["question"] += q.Text + "\n"
 		for _, a := range q.Answers {
@@ -62,8 +100,8 @@ var (
 	anyLetter   = regexp.MustCompile(`[\pL\pN]`)
 )
 
-// long returns the sentences of a text that have too many words.
-func long(text string) (list []string) {
+// longSentences returns the sentences of a text that have too many words.
+func longSentences(text string) (list []string) {
 	for _, sentence := range sentenceEnd.Split(text, -1) {
 		words := slices.DeleteFunc(strings.Fields(sentence), func(w string) bool { return !anyLetter.MatchString(w) })
 		if len(words) > maxWords {
@@ -76,15 +114,15 @@ func long(text string) (list []string) {
 // Every sentence can be read aloud in one breath.
 func TestSentencesAreShort(t *testing.T) {
 	for _, language := range languages(t) {
-		for _, l := range all(t, language) {
-			for place, text := range texts(l) {
-				for _, sentence := range long(text) {
+		for _, l := range mustParseAll(t, language) {
+			for place, text := range textsByPlace(l) {
+				for _, sentence := range longSentences(text) {
 					t.Errorf("%s/%s, %s: more than %d words: %q", language, l.Name, place, maxWords, sentence)
 				}
 			}
 		}
 	}
-	if got := long(strings.Repeat("word ", 20) + "- end. " + strings.Repeat("word ", 20) + "and one more. Short."); len(got) != 2 {
+	if got := longSentences(strings.Repeat("word ", 20) + "- end. " + strings.Repeat("word ", 20) + "and one more. Short."); len(got) != 2 {
 		t.Errorf("found %q", got)
 	}
 }
@@ -93,10 +131,10 @@ func TestSentencesAreShort(t *testing.T) {
 func TestBuildsOnEarlierLessons(t *testing.T) {
 	for _, language := range languages(t) {
 		var earlier []string
-		for _, l := range all(t, language) {
-			for _, number := range l.Page.Notes.BuildsOn {
+		for _, l := range mustParseAll(t, language) {
+			for _, number := range l.Page.BuildsOn {
 				if !slices.Contains(earlier, number) {
-					t.Errorf("%s/%s builds on %q, which is no earlier lesson: there are %v", language, l.Name, number, earlier)
+					t.Errorf("%s/%s builds on %q, which is not an earlier lesson: there are %v", language, l.Name, number, earlier)
 				}
 			}
 			number, _, _ := strings.Cut(l.Name, "-")
@@ -105,10 +143,10 @@ func TestBuildsOnEarlierLessons(t *testing.T) {
 	}
 }
 
-// structure returns a scenario without its texts.
-func structure(sc *scenario.Scenario) string {
-	cluster, schedule := linesOf(sc)
-	lines := slices.Concat(cluster, schedule, goalsOf(sc), []string{fmt.Sprint(sc.Length())})
+// withoutTexts returns a scenario without its texts.
+func withoutTexts(sc *scenario.Scenario) string {
+	cluster, schedule := canonicalLines(sc)
+	lines := slices.Concat(cluster, schedule, goalConditions(sc), []string{fmt.Sprint(sc.Length())})
 	for _, q := range sc.Questions() {
 		line := fmt.Sprint("ask at ", q.At)
 		for _, a := range q.Answers {
@@ -128,36 +166,36 @@ func structure(sc *scenario.Scenario) string {
 	return strings.Join(lines, "\n")
 }
 
-// mistranslated returns why a lesson is no translation of another one, or "".
-func mistranslated(l, original *Lesson) string {
-	a, b := structure(l.Scenario), structure(original.Scenario)
+// translationMismatch returns how a translation differs from the original in more than language, or "".
+func translationMismatch(l, original *parsedLesson) string {
+	a, b := withoutTexts(l.Scenario), withoutTexts(original.Scenario)
 	switch {
 	case l.Name != original.Name:
-		return "it has another name than " + original.Name
+		return "its name is not " + original.Name
 	case a != b:
 		return fmt.Sprintf("the scenarios differ in more than their texts:\n%s\n\nand\n\n%s", a, b)
-	case l.Page.Notes.Minutes != original.Page.Notes.Minutes || !slices.Equal(l.Page.Notes.BuildsOn, original.Page.Notes.BuildsOn):
+	case l.Page.Minutes != original.Page.Minutes || !slices.Equal(l.Page.BuildsOn, original.Page.BuildsOn):
 		return "the minutes or the earlier lessons differ"
 	}
 	return ""
 }
 
-// A translation is the same lesson in other words.
+// A translation differs from the English lesson only in its texts.
 func TestTranslations(t *testing.T) {
-	english := all(t, English)
+	english := mustParseAll(t, English)
 	for _, language := range languages(t) {
-		translated := all(t, language)
+		translated := mustParseAll(t, language)
 		if len(translated) != len(english) {
 			t.Errorf("%s has %d lessons, and %s has %d", language, len(translated), English, len(english))
 			continue
 		}
 		for i, l := range translated {
-			if reason := mistranslated(l, english[i]); reason != "" {
+			if reason := translationMismatch(l, english[i]); reason != "" {
 				t.Errorf("%s/%s: %s", language, l.Name, reason)
 			}
 		}
 	}
-	original, err := readOne(rightScenario+"offer Crash crash S1\n", rightPage)
+	original, err := readOne(validScenario+"offer Crash crash S1\n", validPage)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,11 +203,11 @@ func TestTranslations(t *testing.T) {
 		offer, minutes string
 		right          bool
 	}{{"offer Absturz crash S1", "2", true}, {"offer Absturz crash S2", "2", false}, {"offer Absturz crash S1", "3", false}} {
-		l, err := readOne(strings.Replace(rightScenario, "Elect a leader", "Wählt jemanden", 1)+test.offer+"\n", strings.Replace(rightPage, "Minutes: 2", "Minutes: "+test.minutes, 1))
+		l, err := readOne(strings.Replace(validScenario, "Elect a leader", "Wählt jemanden", 1)+test.offer+"\n", strings.Replace(validPage, "Minutes: 2", "Minutes: "+test.minutes, 1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if reason := mistranslated(l, original); (reason == "") != test.right {
+		if reason := translationMismatch(l, original); (reason == "") != test.right {
 			t.Errorf("%+v: %q", test, reason)
 		}
 	}
@@ -177,7 +215,7 @@ func TestTranslations(t *testing.T) {
 
 func TestFind(t *testing.T) {
 	for _, name := range []string{"04-two-leaders", "04", "4"} {
-		if l, err := Find(name); err != nil || l.Name != "04-two-leaders" || l.Page.Title != "Two leaders at once?" {
+		if l, err := Find(name); err != nil || l.Name != "04-two-leaders" || !bytes.HasPrefix(l.Markdown, []byte("# Two leaders at once?\n")) {
 			t.Errorf("Find(%q): %v, %v", name, l, err)
 		}
 	}
@@ -187,68 +225,24 @@ func TestFind(t *testing.T) {
 }
 
 const (
-	rightScenario = "castaway 1\nrun 3s\ngoal 'Elect a leader' becomes-leader\n"
-	rightPage     = "# Who leads?\n\nNobody leads\nyet.\n\n## Wait\n\nJust wait.\n\n## What just happened\n\n**S1** leads.\n\n## For the lecturer\n\n" +
+	validScenario = "castaway 1\nrun 3s\ngoal 'Elect a leader' becomes-leader\n"
+	validPage     = "# Who leads?\n\nNobody leads\nyet.\n\n## Wait\n\nJust wait.\n\n## What just happened\n\n**S1** leads.\n\n## For the lecturer\n\n" +
 		"- After it: Wait.\n- Minutes: 2\n- Builds on: nothing\n- Ask first: Who?\n- Likely answers: Me.\n- Say: S1.\n"
 )
 
-func readOne(sc, page string) (*Lesson, error) {
-	return read(fstest.MapFS{"en/01-x.scenario": {Data: []byte(sc)}, "en/01-x.md": {Data: []byte(page)}}, English, "01-x")
-}
-
-func TestRead(t *testing.T) {
-	l, err := readOne(rightScenario, rightPage)
+func readOne(sc, page string) (*parsedLesson, error) {
+	dir := fstest.MapFS{"en/01-x.scenario": {Data: []byte(sc)}, "en/01-x.md": {Data: []byte(page)}}
+	l, err := readLesson(dir, English, "01-x")
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
-	if got := fmt.Sprintf("%+v", *l.Page); got != "{Title:Who leads? Intro:[Nobody leads yet.] Tasks:[{Title:Wait Text:[Just wait.]}] "+
-		"Happened:{Title:What just happened Text:[**S1** leads.]} Notes:{After:Wait. Minutes:2 BuildsOn:[] Ask:Who? Likely:Me. Say:S1.}}" {
-		t.Errorf("the page is %s", got)
-	}
+	return parseText(l)
 }
 
-func TestReadErrors(t *testing.T) {
-	tests := []struct{ name, old, text, want string }{
-		{"scenario", "becomes-leader", "is leadr any", `en/01-x.scenario: line 3, column 26: goal: is: unknown condition "leadr": did you mean "leader"?`},
-		{"title", "# Who leads?", "Who leads?", `en/01-x.md:1: expected the title in the first line, and only there, such as "# Two leaders at once?"`},
-		{"two titles", "## Wait", "# Wait", `en/01-x.md:6: expected the title in the first line, and only there, such as "# Two leaders at once?"`},
-		{"no section", "## Wait\n\nJust wait.\n\n", "", `en/01-x.md:1: found 2 sections that begin with ##: expected 3, one for each of the 1 goals, and then what happened, and the notes for the lecturer`},
-		{"no text", "Just wait.", "", `en/01-x.md:6: there is no text below this title`},
-		{"table", "Just wait.", "| a |", "en/01-x.md:8: a lesson has only paragraphs, lists, links, bold words and `code`"},
-		{"label", "- Minutes", "- Time", `en/01-x.md:14: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Ask first, Likely answers, Say, in this order`},
-		{"minutes", "Minutes: 2", "Minutes: two", `en/01-x.md:14: minutes: expected a number, found "two"`},
-	}
-	for _, test := range tests {
-		sc, page := strings.Replace(rightScenario, test.old, test.text, 1), strings.Replace(rightPage, test.old, test.text, 1)
-		if _, err := readOne(sc, page); err == nil || err.Error() != test.want {
-			t.Errorf("%s: %v\nwant %s", test.name, err, test.want)
-		}
-	}
-}
-
-func TestDiffers(t *testing.T) {
-	const lesson = "castaway 1\nmembers 5\nseed 2\nrules paper\nclient A manual\nat 1s client A put x 0\nrun 10s\ngoal 'Elect one' becomes-leader\n"
-	tests := []struct{ old, text, want string }{
-		{"run 10s", "at 2s isolate S1\nrun 30s", ""},
-		{"'Elect one'", "'Wählt eins'", ""},
-		{"members 5", "members 3", `the lesson has "members 5", but this run does not`},
-		{"seed 2", "seed 3", `the lesson has "seed 2", but this run has "seed 3"`},
-		{"rules paper", "rules paper pre-vote", `the lesson has "rules paper", but this run has "rules paper pre-vote"`},
-		{"client A manual", "client A manual\nbug commit-old-term", `this run has "bug commit-old-term", but the lesson does not`},
-		{"client A manual", "client A manual timeout 2s", `the lesson has "client A manual", but this run does not`},
-		{"becomes-leader", "is leader any", "its goals are not those of the lesson"},
-		{"put x 0", "put x 1", `the lesson has "at 1s client A@leader put x 0", but this run does not`},
-	}
-	for _, test := range tests {
-		parse := func(text string) *scenario.Scenario {
-			sc, err := scenario.Parse(text)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return sc
-		}
-		if got := Differs(parse(lesson), parse(strings.Replace(lesson, test.old, test.text, 1))); got != test.want {
-			t.Errorf("%s: %s\nwant %s", test.text, got, test.want)
-		}
+func TestScenarioErrorNamesFile(t *testing.T) {
+	const want = `en/01-x.scenario: line 3, column 26: goal: is: unknown condition "leadr": did you mean "leader"?`
+	_, err := readOne(strings.Replace(validScenario, "becomes-leader", "is leadr any", 1), validPage)
+	if err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }

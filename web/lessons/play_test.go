@@ -3,6 +3,7 @@ package lessons
 import (
 	"fmt"
 	"io/fs"
+	"os"
 	"strings"
 	"testing"
 
@@ -11,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// missing returns the goals that are not reached.
-func missing(goals []scenario.GoalResult) (list []string) {
+// unreachedGoals returns the goals that are not reached.
+func unreachedGoals(goals []scenario.GoalResult) (list []string) {
 	for _, g := range goals {
 		if !g.Reached {
 			list = append(list, g.Text)
@@ -24,37 +25,37 @@ func missing(goals []scenario.GoalResult) (list []string) {
 // The offers of each lesson lead to its goals, whether the reader is quick or slow. Without them,
 // nothing is reached by waiting.
 func TestOffersReachTheGoals(t *testing.T) {
-	for _, l := range all(t, English) {
+	for _, l := range mustParseAll(t, English) {
 		t.Run(l.Name, func(t *testing.T) {
 			for _, pause := range []unit.Time{500 * unit.Millisecond, 3 * unit.Second} {
-				var story strings.Builder
+				var traceText strings.Builder
 				goals, err := Play(l.Scenario, pause, func(e *trace.Event) {
 					if line, ok := scenario.FormatEvent(e); ok {
-						fmt.Fprintln(&story, line)
+						fmt.Fprintln(&traceText, line)
 					}
 				})
 				if err != nil {
 					t.Fatal(err)
 				}
-				if left := missing(goals); len(left) > 0 {
-					t.Errorf("with %v between the offers, these goals are not reached: %q\n%s", pause, left, story.String())
+				if unreached := unreachedGoals(goals); len(unreached) > 0 {
+					t.Errorf("with %v between the offers, these goals are not reached: %q\n%s", pause, unreached, traceText.String())
 				}
 			}
 			idle, err := scenario.Run(l.Scenario, scenario.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(missing(idle.Goals)) == 0 {
+			if len(unreachedGoals(idle.Goals)) == 0 {
 				t.Error("all goals are reached although the reader does nothing")
 			}
 		})
 	}
 }
 
-// A second way through a lesson reaches the same goals.
-func TestSecondWays(t *testing.T) {
-	for _, l := range all(t, English) {
-		file := English + "/" + l.Name + secondSuffix
+// The alternative solution of a lesson, if it has one, reaches the same goals.
+func TestAlternativeSolutions(t *testing.T) {
+	for _, l := range mustParseAll(t, English) {
+		file := English + "/" + l.Name + alternativeSuffix
 		if _, err := fs.Stat(files, file); err != nil {
 			continue
 		}
@@ -63,15 +64,15 @@ func TestSecondWays(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if reason := Differs(l.Scenario, second); reason != "" {
-			t.Errorf("%s is another lesson: %s", file, reason)
+		if reason := Mismatch(l.Scenario, second); reason != "" {
+			t.Errorf("%s does not match its lesson: %s", file, reason)
 		}
 		result, err := scenario.Run(second, scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if left := missing(result.Goals); len(left) > 0 {
-			t.Errorf("%s does not reach %q", file, left)
+		if unreached := unreachedGoals(result.Goals); len(unreached) > 0 {
+			t.Errorf("%s does not reach %q", file, unreached)
 		}
 	}
 }
@@ -86,8 +87,8 @@ func TestForStudent(t *testing.T) {
 	for _, id := range []string{"anna", "ben", "c.diaz@example.org"} {
 		own := ForStudent(l.Scenario, id)
 		goals, err := Play(own, 2*unit.Second, nil)
-		if err != nil || len(missing(goals)) > 0 {
-			t.Errorf("the run of %s: %v, not reached: %q", id, err, missing(goals))
+		if err != nil || len(unreachedGoals(goals)) > 0 {
+			t.Errorf("the run of %s: %v, not reached: %q", id, err, unreachedGoals(goals))
 		}
 		seeds[own.Config().Seed] = id
 		if again := ForStudent(l.Scenario, " "+strings.ToUpper(id)+"\n"); again.Config().Seed != own.Config().Seed {
@@ -96,5 +97,26 @@ func TestForStudent(t *testing.T) {
 	}
 	if len(seeds) != 3 {
 		t.Errorf("two students have the same run: %v", seeds)
+	}
+}
+
+// The template in docs/teach/lessons.md is a lesson whose offers lead to its goal.
+func TestTemplate(t *testing.T) {
+	guide, err := os.ReadFile("../../docs/teach/lessons.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := func(kind string) string {
+		_, after, _ := strings.Cut(string(guide), "```"+kind+"\n")
+		text, _, _ := strings.Cut(after, "```")
+		return text
+	}
+	l, err := readOne(block("scenario"), block("markdown"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	goals, err := Play(l.Scenario, unit.Second, nil)
+	if err != nil || len(goals) == 0 || len(unreachedGoals(goals)) > 0 {
+		t.Errorf("the goals are %v, %v", goals, err)
 	}
 }

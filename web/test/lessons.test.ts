@@ -1,56 +1,22 @@
+import { h } from "preact";
+import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { ClientState } from "../src/engine/types";
 import { layOutLesson } from "../src/lessons/layout";
-import { lessons, scenarioOf } from "../src/lessons/lessons";
+import { type Block, lessons, scenarioOf } from "../src/lessons/lessons";
 import { responseLabel } from "../src/lessons/responses";
-import { parse } from "../src/lessons/texts";
+import { Prose } from "../src/lessons/prose";
 import { pageOf } from "../src/shared/site";
 
-const text = `# Two at once?
-
-S1 is the **leader**:
-every write goes through it.
-
-What if it is cut off?
-
-## Cut it off
-
-Do it.
-
-- One.
-- Two.
-
-## What just happened
-
-It is alone.
-
-## For the lecturer
-
-- After it: Say why.
-- Minutes: 6
-- Say: One thing: count.
-`;
-
 describe("the text of a lesson", () => {
-  const lesson = parse("04-two-at-once", text);
-
-  it("has an introduction, a section for each goal, and what happened", () => {
-    expect(lesson.number).toBe(4);
-    expect(lesson.title).toBe("Two at once?");
-    expect(lesson.intro).toEqual([
-      "S1 is the **leader**: every write goes through it.",
-      "What if it is cut off?",
-    ]);
-    expect(lesson.goals).toEqual([{ head: "Cut it off", text: ["Do it.", ["One.", "Two."]] }]);
-    expect(lesson.happened).toEqual({ head: "What just happened", text: ["It is alone."] });
-  });
-
-  it("has notes for the lecturer", () => {
-    expect([lesson.after, lesson.minutes]).toEqual(["Say why.", 6]);
-    expect(lesson.notes).toEqual([
-      ["Minutes", "6"],
-      ["Say", "One thing: count."],
-    ]);
+  it("is rendered with its formatting", () => {
+    const blocks: Block[] = [
+      { kind: "p", items: [[{ text: "x = 1 <i> " }, { text: "leader", bold: true }]] },
+      { kind: "ul", items: [[{ text: "put", code: true }], [{ text: "lab", url: "lab.html" }]] },
+    ];
+    expect(renderToString(h(Prose, { blocks }))).toBe(
+      '<p>x\u00a0=\u00a01 &lt;i> <b>leader</b></p><ul><li><code>put</code></li><li><a href="lab.html">lab</a></li></ul>',
+    );
   });
 
   it("is there for all sixteen, with a scenario", () => {

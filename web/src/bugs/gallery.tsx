@@ -1,6 +1,6 @@
 import { pageUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
-import { stories, topics } from "./texts";
+import { narratives, topics } from "./texts";
 
 /** All known bugs, grouped by the property that they violate. */
 export function Gallery() {
@@ -8,7 +8,7 @@ export function Gallery() {
     <>
       <SiteHeader current="bugs" />
       <main class="gallery">
-        <h1>{stories.length} real bugs, to watch</h1>
+        <h1>{narratives.length} real bugs, to watch</h1>
         <p class="lead">
           Each of them was found in a system that people use. Here a cluster makes the same mistake, and you
           see why.
@@ -17,8 +17,8 @@ export function Gallery() {
           <section key={topic.title}>
             <h2>{topic.title}</h2>
             <ul>
-              {stories
-                .filter((s) => topic.properties.includes(s.breaks))
+              {narratives
+                .filter((s) => topic.properties.includes(s.violates))
                 .map((s) => (
                   <li key={s.name}>
                     <a href={pageUrl("bugs", s.name)}>

@@ -11,7 +11,7 @@ import { useSize } from "../shared/size";
 import { RunDiagram } from "./diagram";
 import { Sources } from "./sources";
 import { Steps } from "./steps";
-import { type Story, scenarioOf } from "./texts";
+import { type Narrative, scenarioOf } from "./texts";
 
 /** The frame at the selected step, for the figure, and the final frame, for the diagram. */
 interface BugFrames {
@@ -22,23 +22,23 @@ interface BugFrames {
 /**
  * Explains one bug: the violation and the three steps that lead to it. player is null during prerendering.
  */
-export function BugPage({ story, player }: { story: Story; player: Player | null }) {
-  const last = story.steps.length - 1;
+export function BugPage({ narrative, player }: { narrative: Narrative; player: Player | null }) {
+  const last = narrative.steps.length - 1;
   const [step, setStep] = useState(last);
   const [frames, setFrames] = useState<BugFrames | null>(null);
-  const moments = story.steps.map((s) => s.at);
+  const moments = narrative.steps.map((s) => s.at);
   const loaded = useRef(Promise.resolve());
 
   useLayoutEffect(() => {
     if (!player) return;
     let cancelled = false;
-    loaded.current = runToViolation(player, story).then((final) => {
+    loaded.current = runToViolation(player, narrative).then((final) => {
       if (!cancelled && final) setFrames({ final, selected: final });
     });
     return () => {
       cancelled = true;
     };
-  }, [story, player]);
+  }, [narrative, player]);
 
   const go = async (to: number) => {
     // Selecting the current step again returns to the violation.
@@ -58,32 +58,32 @@ export function BugPage({ story, player }: { story: Story; player: Player | null
       <main class="bug">
         <section class="bug-summary">
           <div>
-            <h1>{story.title}</h1>
-            <p class="symptom">{story.broke}</p>
+            <h1>{narrative.title}</h1>
+            <p class="symptom">{narrative.violation}</p>
             <p class="source">
-              {story.meaning} <Sources of={story.sources} />
+              {narrative.impact} <Sources of={narrative.sources} />
             </p>
           </div>
-          <StepFigure frame={frames?.selected ?? null} votes={story.breaks === "ElectionSafety"} />
+          <StepFigure frame={frames?.selected ?? null} votes={narrative.violates === "ElectionSafety"} />
         </section>
         <section aria-label="Why it happened">
           {frames && <RunDiagram frame={frames.final} moments={moments} current={step} />}
-          <Steps steps={story.steps} current={step} onPick={(i) => void go(i)} />
+          <Steps steps={narrative.steps} current={step} onPick={(i) => void go(i)} />
         </section>
         <section class="rule">
-          <RuleComparison story={story} />
-          <LabButtons story={story} player={player} />
+          <RuleComparison narrative={narrative} />
+          <LabButtons narrative={narrative} player={player} />
         </section>
-        <EmbedButton title={story.title} />
+        <EmbedButton title={narrative.title} />
       </main>
     </>
   );
 }
 
 /** Runs the bug's scenario to the violation, and returns that frame with all past messages. */
-async function runToViolation(player: Player, story: Story): Promise<Frame | null> {
-  const end = story.steps.at(-1)?.at ?? 0;
-  if (await player.open(scenarioOf(story.name))) return null;
+async function runToViolation(player: Player, narrative: Narrative): Promise<Frame | null> {
+  const end = narrative.steps.at(-1)?.at ?? 0;
+  if (await player.open(scenarioOf(narrative.name))) return null;
   await player.setView({ member: 0, revision: 0, inspect: 0, window: Math.max(end, 1), until: 0 });
   await player.simulateTo(end);
   return player.frame.value;
@@ -114,20 +114,20 @@ function Vote({ member: m, at, layout }: { member: Member; at: Point | undefined
 }
 
 /** The rule as it was planted, and as it should be. */
-function RuleComparison({ story }: { story: Story }) {
-  const { wrong, right } = story.cause;
+function RuleComparison({ narrative }: { narrative: Narrative }) {
+  const { wrong, right } = narrative.rule;
   if (!wrong) {
     return (
       <div>
         <h2>What is wrong here</h2>
-        <p class="source">{story.sentence}</p>
+        <p class="source">{narrative.summary}</p>
       </div>
     );
   }
   return (
     <div>
       <h2>The wrong rule, as planted here</h2>
-      <p class="source">{story.sentence}</p>
+      <p class="source">{narrative.summary}</p>
       <dl class="rule-diff">
         <dt class="wrong">Wrong</dt>
         <dd>
@@ -143,7 +143,7 @@ function RuleComparison({ story }: { story: Story }) {
 }
 
 /** Buttons that open the lab, either with this run or with the bug planted in a fault-free cluster. */
-function LabButtons({ story, player }: { story: Story; player: Player | null }) {
+function LabButtons({ narrative, player }: { narrative: Narrative; player: Player | null }) {
   const [waiting, setWaiting] = useState(false);
   const open = async (scenario?: string) => {
     if (!player) return;
@@ -158,7 +158,7 @@ function LabButtons({ story, player }: { story: Story; player: Player | null }) 
         type="button"
         class="primary-button"
         disabled={waiting}
-        onClick={() => void open(faultFreeScenario(story.name))}
+        onClick={() => void open(faultFreeScenario(narrative.name))}
       >
         Break it yourself
       </button>

@@ -5,13 +5,13 @@ export function Sources({ of: sources }: { of: Bug["sources"] }) {
   return (
     <>
       Reported in{" "}
-      {sources.map(({ name, address }, i) => (
+      {sources.map(({ name, url }, i) => (
         <span key={name}>
           {i > 0 && " and "}
-          {address === "" ? (
+          {url === "" ? (
             name
           ) : (
-            <a href={address} target="_blank" rel="noreferrer">
+            <a href={url} target="_blank" rel="noreferrer">
               {name}
             </a>
           )}

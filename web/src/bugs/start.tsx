@@ -7,7 +7,7 @@ import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { Gallery } from "./gallery";
 import { BugPage } from "./page";
-import { stories } from "./texts";
+import { narratives } from "./texts";
 
 /** Renders the bug that the URL names, or else the gallery. */
 export function startBugs(root: HTMLElement): void {
@@ -16,14 +16,14 @@ export function startBugs(root: HTMLElement): void {
   let player: Player | undefined;
   const show = () => {
     const name = currentSubpage("bugs");
-    const story = stories.find((s) => s.name === name);
-    document.title = story ? `${story.title} · Castaway` : "Bugs · Castaway";
-    if (!story) {
+    const narrative = narratives.find((s) => s.name === name);
+    document.title = narrative ? `${narrative.title} · Castaway` : "Bugs · Castaway";
+    if (!narrative) {
       render(<Gallery />, root);
       return;
     }
     player ??= withStopAlert(new Player(() => new WorkerEngine()));
-    render(<BugPage key={story.name} story={story} player={player} />, root);
+    render(<BugPage key={narrative.name} narrative={narrative} player={player} />, root);
     scrollTo(0, 0);
   };
   addEventListener("hashchange", show);

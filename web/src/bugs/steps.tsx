@@ -1,4 +1,4 @@
-import type { Step } from "./texts";
+import type { Step } from "../engine/narratives";
 
 interface StepsProps {
   steps: readonly Step[];
@@ -12,9 +12,9 @@ export function Steps({ steps, current, onPick }: StepsProps) {
   return (
     <div class="steps">
       {steps.map((s, i) => (
-        <button key={s.head} type="button" aria-pressed={i === current} onClick={() => onPick(i)}>
+        <button key={s.title} type="button" aria-pressed={i === current} onClick={() => onPick(i)}>
           <i>{i + 1}</i>
-          <b>{s.head}</b>
+          <b>{s.title}</b>
           <span>{s.text}</span>
         </button>
       ))}

@@ -1,59 +1,16 @@
 import { type Bug, bugs } from "../engine/bugs";
-import { type Cause, causes } from "../engine/causes";
+import { type NarrativeText, narrativeTexts } from "../engine/narratives";
 
-/** One of the three steps that lead to a break. */
-export interface Step {
-  head: string;
-  text: string;
-  /** When it happens in the run, in simulated nanoseconds. */
-  at: number;
-}
+/** A known bug, with the explanation of how it violates a property. */
+export type Narrative = Bug & NarrativeText;
 
-/** The story of a known bug. */
-export interface Story {
-  name: string;
-  title: string;
-  /** What broke, and what that means for users. */
-  broke: string;
-  meaning: string;
-  steps: Step[];
-  cause: Cause;
-  /** What the mistake is. */
-  sentence: string;
-  /** The property that broke, and where the bug occurred or was reported. */
-  breaks: string;
-  sources: Bug["sources"];
-}
-
-const texts = import.meta.glob<string>("../../../examples/bugs/*.md", {
-  query: "?raw",
-  import: "default",
-  eager: true,
+/** The narratives of all bugs, in the order of the catalogue. */
+export const narratives: readonly Narrative[] = bugs.flatMap((bug) => {
+  const text = narrativeTexts[bug.name];
+  return text ? [{ ...bug, ...text }] : [];
 });
 
-/** The stories of all bugs, in the order of the catalogue. */
-export const stories: readonly Story[] = bugs.flatMap(({ name, sentence, breaks, sources }) => {
-  const text = texts[`../../../examples/bugs/${name}.md`];
-  const cause = causes.find((c) => c.name === name);
-  return text && cause ? [{ name, sentence, breaks, sources, cause, ...parse(text, cause) }] : [];
-});
-
-/** Reads a text of the form that CONTRIBUTING.md describes: a title, a paragraph, and three steps. */
-export function parse(text: string, cause: Pick<Cause, "moments">) {
-  const title = /^# (.+)$/m.exec(text)?.[1] ?? "";
-  const about = (text.split(/\n\s*\n/)[1] ?? "").replace(/\s+/g, " ").trim();
-  const [, broke = about, meaning = ""] = /^(.+?\.) (.*)$/.exec(about) ?? [];
-  const steps = [...text.matchAll(/^\d\. \*\*(.+?)\.?\*\*\s+([\s\S]*?)(?=\n\d\. |\n*$(?![\s\S]))/gm)].map(
-    ([, head = "", rest = ""], i) => ({
-      head,
-      text: rest.replace(/\s+/g, " ").trim(),
-      at: cause.moments[i] ?? 0,
-    }),
-  );
-  return { title, broke, meaning, steps };
-}
-
-const runs = import.meta.glob<string>("../../../examples/bugs/*.scenario", {
+const scenarios = import.meta.glob<string>("../../../examples/bugs/*.scenario", {
   query: "?raw",
   import: "default",
   eager: true,
@@ -61,19 +18,19 @@ const runs = import.meta.glob<string>("../../../examples/bugs/*.scenario", {
 
 /** The scenario of a bug. */
 export function scenarioOf(name: string): string {
-  return runs[`../../../examples/bugs/${name}.scenario`] ?? "";
+  return scenarios[`../../../examples/bugs/${name}.scenario`] ?? "";
 }
 
-/** The bugs by what they break, with a heading in plain words. */
+/** The sections of the gallery, which groups bugs by the property that they violate. */
 export const topics: readonly { title: string; properties: readonly string[] }[] = [
   { title: "Two leaders, or none", properties: ["ElectionSafety", "Liveness", "Stability"] },
   {
-    title: "Confirmed writes are lost",
+    title: "Committed writes are lost",
     properties: ["LeaderCompleteness", "CommittedIsDurable", "SyncedIsKept", "ToleranceIsKept"],
   },
   { title: "Members disagree", properties: ["LogMatching", "StateMachineSafety"] },
   {
-    title: "Clients get wrong answers",
+    title: "Clients get wrong responses",
     properties: ["Linearizability", "LeaseIsKept", "Fencing", "WatchIsComplete"],
   },
 ];

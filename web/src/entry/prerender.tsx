@@ -3,12 +3,12 @@ import { signal } from "@preact/signals";
 import { renderToString } from "preact-render-to-string";
 import type { Subpage } from "../../build/subpages";
 import { BugPage } from "../bugs/page";
-import { stories } from "../bugs/texts";
+import { narratives } from "../bugs/texts";
 import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
 import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
-import type { LessonText } from "../lessons/texts";
+import type { LessonText } from "../lessons/lessons";
 
 /** The front page. */
 export function prerender(): string {
@@ -21,12 +21,12 @@ export function subpages(): Subpage[] {
 }
 
 function bugSubpages(): Subpage[] {
-  return stories.map((story) => ({
+  return narratives.map((narrative) => ({
     page: "bugs",
-    name: story.name,
-    title: story.title,
-    description: `${story.broke} ${story.meaning}`.trim(),
-    html: renderToString(<BugPage story={story} player={null} />),
+    name: narrative.name,
+    title: narrative.title,
+    description: `${narrative.violation} ${narrative.impact}`.trim(),
+    html: renderToString(<BugPage narrative={narrative} player={null} />),
   }));
 }
 
@@ -35,7 +35,7 @@ function lessonSubpage(text: LessonText): Subpage {
     page: "lessons",
     name: text.name,
     title: text.title,
-    description: text.after,
+    description: text.objective,
     html: renderToString(<LessonPage text={text} run={null} />),
   };
 }

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Goal } from "../engine/types";
-import { Words } from "./prose";
+import { noBreakEquations } from "./prose";
 import type { LessonRun } from "./run";
 
 const goalIcons = {
@@ -35,7 +35,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
                 <path d={goalIcons[state]} />
               </svg>
               <span>
-                <Words text={g.text} />
+                {noBreakEquations(g.text)}
               </span>
             </li>
           );
@@ -56,7 +56,7 @@ function Hints({ goal, run }: { goal: Goal; run: LessonRun }) {
     <>
       {goal.hints.slice(0, shown).map((hint) => (
         <p key={hint} class="hint">
-          <Words text={hint} />
+          {noBreakEquations(hint)}
         </p>
       ))}
       <p class="help">

@@ -1,25 +1,55 @@
-import { type LessonText, parse } from "./texts";
+import { texts } from "./texts";
 
-const read = (all: Record<string, string>) =>
-  new Map(Object.entries(all).map(([path, text]) => [path.replace(/^.*\/|\.[a-z]+$/g, ""), text]));
+/** A run of text with uniform formatting. This and the following types mirror the Go package web/markdown. */
+export interface Span {
+  text: string;
+  bold?: boolean;
+  code?: boolean;
+  url?: string;
+}
 
-const texts = read(
-  import.meta.glob<string>("../../lessons/en/*.md", { query: "?raw", import: "default", eager: true }),
-);
-const scenarios = read(
-  import.meta.glob<string>(["../../lessons/en/*.scenario", "!**/*.second.scenario"], {
-    query: "?raw",
-    import: "default",
-    eager: true,
-  }),
-);
+/** A paragraph, which has one item, or a list. */
+export interface Block {
+  kind: "p" | "ul" | "ol";
+  items: Span[][];
+}
 
-/** All lessons in their order. */
-export const lessons: readonly LessonText[] = [...texts]
-  .map(([name, text]) => parse(name, text))
+/** A heading and the blocks below it. */
+export interface Section {
+  title: string;
+  blocks: Block[];
+}
+
+/** The text of a lesson. */
+export interface LessonText {
+  /** The base name of the lesson's files, such as 04-two-leaders. */
+  name: string;
+  number: number;
+  title: string;
+  minutes: number;
+  /** What the reader can do after the lesson. */
+  objective: string;
+  intro: Block[];
+  /** The instructions for each goal. */
+  goals: Section[];
+  /** Shown when all goals are reached. */
+  explanation: Section;
+  /** The notes for the lecturer. */
+  notes: { label: string; text: Span[] }[];
+}
+
+/** All lessons, in order. */
+export const lessons: readonly LessonText[] = texts
+  .map((text) => ({ ...text, number: Number.parseInt(text.name, 10) }))
   .sort((a, b) => a.number - b.number);
+
+const scenarios = import.meta.glob<string>(["../../lessons/en/*.scenario", "!**/*.second.scenario"], {
+  query: "?raw",
+  import: "default",
+  eager: true,
+});
 
 /** The scenario of a lesson. */
 export function scenarioOf(name: string): string {
-  return scenarios.get(name) ?? "";
+  return scenarios[`../../lessons/en/${name}.scenario`] ?? "";
 }

@@ -50,7 +50,7 @@ export function Overview() {
                             {l.title} <small>{l.minutes} min</small>
                           </b>
                           {isDone && <span class="visually-hidden">Done.</span>}
-                          <span>{l.after}</span>
+                          <span>{l.objective}</span>
                         </a>
                       </li>
                     );

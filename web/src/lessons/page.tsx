@@ -8,11 +8,11 @@ import { Cluster } from "./cluster";
 import { Goals } from "./goals";
 import { lessons } from "./lessons";
 import { markCompleted } from "./progress";
-import { Text, Words } from "./prose";
+import { InlineText, Prose } from "./prose";
 import { Question } from "./question";
 import type { LessonRun, LessonStep } from "./run";
 import { useShortcuts } from "./shortcuts";
-import type { LessonText } from "./texts";
+import type { LessonText } from "./lessons";
 
 interface PageProps {
   text: LessonText;
@@ -95,19 +95,19 @@ function StepText({ text, run, step }: PageProps & { step: LessonStep }) {
   if (step.at === "question") {
     return (
       <>
-        <Text blocks={text.intro} />
+        <Prose blocks={text.intro} />
         {run && question && <Question question={question} onGuess={(text) => run.submitGuess(text)} />}
       </>
     );
   }
-  const section = step.at === "end" ? text.happened : text.goals[step.goal];
+  const section = step.at === "end" ? text.explanation : text.goals[step.goal];
   return (
     <>
       {step.at === "end" && run && <Goals run={run} current={-1} />}
       <h2 ref={head} tabIndex={-1}>
-        {section?.head}
+        {section?.title}
       </h2>
-      <Text blocks={section?.text ?? []} />
+      <Prose blocks={section?.blocks ?? []} />
       {step.at === "goal" && run && <Goals run={run} current={step.goal} />}
     </>
   );
@@ -149,11 +149,11 @@ function LecturerNotes({ text }: { text: LessonText }) {
     <details class="notes">
       <summary>For the lecturer</summary>
       <dl>
-        {text.notes.map(([label, words]) => (
+        {text.notes.map(({ label, text: spans }) => (
           <div key={label}>
             <dt>{label}</dt>
             <dd>
-              <Words text={words} />
+              <InlineText spans={spans} />
             </dd>
           </div>
         ))}

@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import type { Question as Asked } from "../engine/types";
-import { Words } from "./prose";
+import { noBreakEquations } from "./prose";
 
 interface QuestionProps {
   question: Asked;
@@ -31,7 +31,7 @@ export function Question({ question, onGuess }: QuestionProps) {
       >
         <legend>
           <h2>
-            <Words text={question.text} />
+            {noBreakEquations(question.text)}
           </h2>
         </legend>
         {choices.map(({ text }) => (
@@ -43,7 +43,7 @@ export function Question({ question, onGuess }: QuestionProps) {
               onChange={() => (byArrow.current ? setChosen(text) : onGuess(text))}
             />
             <span>
-              <Words text={text} />
+              {noBreakEquations(text)}
             </span>
           </label>
         ))}

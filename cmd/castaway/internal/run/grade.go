@@ -152,7 +152,7 @@ type gradeResult struct {
 // gradeSubmission replays a submitted run and counts the goals that it reaches.
 func (g *grader) gradeSubmission(s *submission) gradeResult {
 	run, marks := s.run.Scenario, link.NewReplay(s.run)
-	if reason := lessons.Differs(g.lessonOf(s.id), run); reason != "" {
+	if reason := lessons.Mismatch(g.lessonOf(s.id), run); reason != "" {
 		return gradeResult{reason: reason}
 	}
 	if run.Length() > maxSubmissionLength {

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Sources } from "../../bugs/sources";
 import { Steps } from "../../bugs/steps";
-import type { Story } from "../../bugs/texts";
+import type { Narrative } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
 import type { Frame, SearchState } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
@@ -117,9 +117,9 @@ function BugDetail({ bug, frame, player }: DetailProps) {
   return (
     <section class="bug-detail" aria-label={bug.name}>
       <h3>{bug.name}</h3>
-      <p>{bug.sentence}</p>
+      <p>{bug.summary}</p>
       <p class="soft">
-        It violates <b>{bug.breaks}</b>. <PropertyDefinition of={bug.breaks} /> <Sources of={bug.sources} />
+        It violates <b>{bug.violates}</b>. <PropertyDefinition of={bug.violates} /> <Sources of={bug.sources} />
       </p>
       <div class="button-row">
         <button type="button" onClick={() => void plantAndPlay(player, bug.name)}>
@@ -152,9 +152,9 @@ function BugDetail({ bug, frame, player }: DetailProps) {
       </div>
       {found && (
         <Steps
-          steps={found.story.steps}
+          steps={found.narrative.steps}
           current={-1}
-          onPick={(i) => void openAtStep(player, found.run, found.story, i)}
+          onPick={(i) => void openAtStep(player, found.run, found.narrative, i)}
         />
       )}
       <SearchProgress player={player} />
@@ -241,11 +241,11 @@ async function plantAndPlay(player: Player, name: string): Promise<void> {
 }
 
 /** Opens a bug's scenario at one step of its narrative. */
-async function openAtStep(player: Player, run: string, story: Story, step: number): Promise<void> {
+async function openAtStep(player: Player, run: string, narrative: Narrative, step: number): Promise<void> {
   if (await player.open(run)) return;
-  currentExample.value = `bugs/${story.name}`;
+  currentExample.value = `bugs/${narrative.name}`;
   closeOverlay();
-  await player.simulateTo(story.steps.at(-1)?.at ?? 0);
+  await player.simulateTo(narrative.steps.at(-1)?.at ?? 0);
   await explainViolation(player);
-  await player.seek(story.steps[step]?.at ?? 0);
+  await player.seek(narrative.steps[step]?.at ?? 0);
 }

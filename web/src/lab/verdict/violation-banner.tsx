@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { Steps } from "../../bugs/steps";
-import type { Story } from "../../bugs/texts";
+import type { Narrative } from "../../bugs/texts";
 import { bugs } from "../../engine/bugs";
 import { meanings } from "../../engine/properties";
 import type { Cause } from "../../engine/types";
@@ -14,15 +14,15 @@ import { useFrameSelector } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 
 /** Lazily loads a bug's narrative and scenario. Returns null until they are available. */
-export function useNarrative(bug: string): { story: Story; run: string } | null {
-  const [found, setFound] = useState<{ story: Story; run: string } | null>(null);
+export function useNarrative(bug: string): { narrative: Narrative; run: string } | null {
+  const [found, setFound] = useState<{ narrative: Narrative; run: string } | null>(null);
   useEffect(() => {
     let cancelled = false;
     setFound(null);
     if (bug !== "") {
-      void import("../../bugs/texts").then(({ stories, scenarioOf }) => {
-        const story = stories.find((s) => s.name === bug);
-        if (!cancelled && story) setFound({ story, run: scenarioOf(bug) });
+      void import("../../bugs/texts").then(({ narratives, scenarioOf }) => {
+        const narrative = narratives.find((s) => s.name === bug);
+        if (!cancelled && narrative) setFound({ narrative, run: scenarioOf(bug) });
       });
     }
     return () => {
@@ -43,7 +43,7 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
     if (violation < 0) highlightedViolation.value = null;
   }, [violation]);
   // The steps are true only for the run that they were written for.
-  const story = found?.run === scenario ? found.story : undefined;
+  const narrative = found?.run === scenario ? found.narrative : undefined;
   return (
     <section class="cause" aria-label="Cause">
       <Cross />
@@ -52,8 +52,8 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
           <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
           <PropertyDefinition of={cause.property} />
         </p>
-        {story ? (
-          <NarrativeSteps story={story} player={player} />
+        {narrative ? (
+          <NarrativeSteps narrative={narrative} player={player} />
         ) : (
           <CheckerExplanation cause={cause} bug={bug} />
         )}
@@ -87,13 +87,13 @@ export function PropertyDefinition({ of }: { of: string }) {
 }
 
 /** The steps of a bug's narrative, as buttons that seek in the current run. */
-function NarrativeSteps({ story, player }: { story: Story; player: Player }) {
-  const current = useFrameSelector(player, (f) => story.steps.findLastIndex((s) => s.at <= f.time));
+function NarrativeSteps({ narrative, player }: { narrative: Narrative; player: Player }) {
+  const current = useFrameSelector(player, (f) => narrative.steps.findLastIndex((s) => s.at <= f.time));
   const go = (step: number) => {
     player.pause();
-    void player.seek(story.steps[step]?.at ?? 0);
+    void player.seek(narrative.steps[step]?.at ?? 0);
   };
-  return <Steps steps={story.steps} current={current} onPick={go} />;
+  return <Steps steps={narrative.steps} current={current} onPick={go} />;
 }
 
 /** The checker's explanation of a violation, for runs that have no narrative. */
@@ -106,7 +106,7 @@ function CheckerExplanation({ cause, bug }: { cause: Cause; bug: string }) {
       ))}
       {planted && (
         <li>
-          This cluster has a planted bug: {planted.sentence}{" "}
+          This cluster has a planted bug: {planted.summary}{" "}
           <a href={pageUrl("bugs", bug)}>How it breaks a cluster, in three steps</a>
         </li>
       )}

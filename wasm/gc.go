@@ -1,0 +1,45 @@
+//go:build js && wasm
+
+package main
+
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+)
+
+// A garbage collection freezes the animation for a time proportional to the live heap, and WebAssembly memory never
+// shrinks. The pacer therefore aims at a fixed heap size: minHeap for a small run, rising quickly to maxHeap for a
+// large one. If fragmentation takes the heap above the target, the next collection starts earlier. The target is
+// always at least 40% above the live heap.
+const (
+	minHeap = 24 << 20
+	maxHeap  = 116 << 20
+	// smallLiveHeap is the largest live heap for which the target is minHeap.
+	smallLiveHeap = 16 << 20
+	// maxGCPercent delays the first collection until the heap reaches minHeap. With GOGC=100, it is at 4 MiB.
+	maxGCPercent = 100 * minHeap / (4 << 20)
+)
+
+// gcSentinel is an unreachable object whose finalizer signals that a collection has finished.
+type gcSentinel struct{ _ [32]byte }
+
+// startGCPacer sets the GC percentage, and adjusts it after every collection.
+func startGCPacer() {
+	sizes := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/globals:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	var pace func()
+	pace = func() {
+		metrics.Read(sizes)
+		live := int(sizes[0].Value.Uint64())
+		scanned := 1 + live + int(sizes[1].Value.Uint64()+sizes[2].Value.Uint64())
+		target := max(minHeap, min(minHeap+4*(live-smallLiveHeap), maxHeap))
+		var m runtime.MemStats
+		runtime.ReadMemStats(&m)
+		target = max(target-2*max(0, int(m.HeapSys)-target), live*7/5)
+		debug.SetGCPercent(min(maxGCPercent, 100*(target-live)/scanned))
+		runtime.SetFinalizer(&gcSentinel{}, func(*gcSentinel) { pace() })
+	}
+	// The live heap is unknown before the first collection, and measuring it would delay startup.
+	debug.SetGCPercent(maxGCPercent)
+	runtime.SetFinalizer(&gcSentinel{}, func(*gcSentinel) { pace() })
+}

@@ -1,0 +1,116 @@
+package lessons
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Mismatch returns why a submitted run does not belong to a lesson, or "" if it does. The run must have the lesson's
+// cluster, clients, bug, seed, goals and scheduled actions. It may add actions, last longer, and be translated.
+func Mismatch(lesson, run *scenario.Scenario) string {
+	if !slices.Equal(goalConditions(lesson), goalConditions(run)) {
+		return "its goals are not those of the lesson"
+	}
+	wanted, actions := canonicalLines(lesson)
+	found, done := canonicalLines(run)
+	for _, line := range wanted {
+		if !slices.Contains(found, line) {
+			return fmt.Sprintf("the lesson has %q, but this run %s", line, describeCounterpart(found, line))
+		}
+	}
+	for _, line := range found {
+		if !slices.Contains(wanted, line) {
+			return fmt.Sprintf("this run has %q, but the lesson does not", line)
+		}
+	}
+	for _, line := range actions {
+		if !slices.Contains(done, line) {
+			return fmt.Sprintf("the lesson has %q, but this run does not", line)
+		}
+	}
+	return ""
+}
+
+// describeCounterpart completes "but this run …" for a line of the lesson that the run lacks.
+func describeCounterpart(found []string, line string) string {
+	word, _, _ := strings.Cut(line, " ")
+	for _, other := range found {
+		if strings.HasPrefix(other, word+" ") && word != "client" && word != "pin" {
+			return fmt.Sprintf("has %q", other)
+		}
+	}
+	return "does not"
+}
+
+// canonicalLines returns a scenario in canonical lines: those that describe the cluster, its clients, the
+// bug and the seed, and those of the schedule.
+func canonicalLines(sc *scenario.Scenario) (cluster, schedule []string) {
+	c := sc.Config()
+	for _, line := range strings.Split(scenario.Describe(&c, unit.Second, sc.Bug()), "\n") {
+		if strings.HasPrefix(line, "at ") {
+			schedule = append(schedule, line)
+		} else {
+			cluster = append(cluster, line)
+		}
+	}
+	return cluster, schedule
+}
+
+// goalConditions returns the goals of a scenario as lines without their texts.
+func goalConditions(sc *scenario.Scenario) []string {
+	var lines []string
+	for _, g := range sc.Goals() {
+		g.Text = ""
+		lines = append(lines, g.String())
+	}
+	return lines
+}
+
+// liveness is checked only some time after all faults have ended.
+const liveness = "Liveness"
+
+// Challenge returns an exercise without hints: the cluster of a bug's example scenario, without its actions, and with
+// an opaque code in place of the bug's name. The goal is to violate a safety property.
+func Challenge(bug string) (*scenario.Scenario, error) {
+	b, ok := bugs.Find(bug)
+	if !ok {
+		return nil, fmt.Errorf("there is no bug %q: castaway bugs lists all of them", bug)
+	}
+	exampleText, ok := examples.Bug(b.Name)
+	if !ok || !slices.Contains(check.Properties(), b.Violates) || b.Violates == liveness {
+		return nil, fmt.Errorf("%s can't be a challenge: %s is not checked after each event", b.Name, b.Violates)
+	}
+	example, err := scenario.Parse(exampleText)
+	if err != nil {
+		return nil, err
+	}
+	text := ""
+	for line := range example.Lines() {
+		word, _, _ := strings.Cut(line, " ")
+		switch word {
+		case "", "at", "expect":
+			continue
+		case "bug":
+			line = "bug " + b.Code()
+		case "run":
+			line = "run 60s"
+		}
+		text += line + "\n"
+	}
+	challenge, err := scenario.Parse(text + "goal 'Make the cluster violate one of its guarantees.' is violated\n")
+	if err != nil {
+		return nil, err
+	}
+	idle, err := Play(challenge, 0, nil)
+	if err == nil && idle[0].Reached {
+		err = fmt.Errorf("%s can't be a challenge: it violates a property even without faults", b.Name)
+	}
+	return challenge, err
+}

@@ -1,0 +1,83 @@
+package markdown
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Lesson is the text of a lesson, in the form that docs/teach/lessons.md describes.
+type Lesson struct {
+	Title string `json:"title"`
+	// Intro leads to the scenario's question.
+	Intro []Block `json:"intro"`
+	// Goals has the instructions for each goal of the scenario.
+	Goals []Section `json:"goals"`
+	// Explanation is shown when all goals are reached.
+	Explanation Section `json:"explanation"`
+	// Objective says what the reader can do after the lesson.
+	Objective string `json:"objective"`
+	Minutes   int    `json:"minutes"`
+	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
+	BuildsOn []string `json:"-"`
+	// Notes are the notes for the lecturer, except for the objective.
+	Notes []Note `json:"notes"`
+}
+
+// Note is one labelled item of the notes for the lecturer.
+type Note struct {
+	Label string `json:"label"`
+	Text  Text   `json:"text"`
+}
+
+// noteLabels are the required labels of the notes for the lecturer, in order.
+var noteLabels = []string{"After it", "Minutes", "Builds on", "Ask first", "Likely answers", "Say"}
+
+// ParseLesson parses the text of a lesson whose scenario has numGoals goals.
+func ParseLesson(source []byte, numGoals int) (*Lesson, error) {
+	sections, err := parseSections(source)
+	if err != nil {
+		return nil, err
+	}
+	intro, rest := sections[0], sections[1:]
+	if len(rest) != numGoals+2 {
+		return nil, fmt.Errorf("1: found %d sections that begin with ##: expected %d, one for each of the %d goals, "+
+			"and then what happened, and the notes for the lecturer", len(rest), numGoals+2, numGoals)
+	}
+	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:numGoals:numGoals], Explanation: rest[numGoals]}
+	notes := rest[numGoals+1]
+	if err := l.setNotes(notes.Blocks); err != nil {
+		return nil, fmt.Errorf("%d: %w", notes.line, err)
+	}
+	return l, nil
+}
+
+// setNotes fills in the fields that come from the notes for the lecturer.
+func (l *Lesson) setNotes(blocks []Block) error {
+	var items []Text
+	for _, block := range blocks {
+		items = append(items, block.Items...)
+	}
+	var notes []Note
+	for i, label := range noteLabels {
+		if i >= len(items) || len(items[i]) == 0 || !strings.HasPrefix(items[i][0].Text, label+": ") {
+			return fmt.Errorf("the notes for the lecturer lack %q: expected a list with %s, in this order",
+				label, strings.Join(noteLabels, ", "))
+		}
+		items[i][0].Text = strings.TrimPrefix(items[i][0].Text, label+": ")
+		notes = append(notes, Note{label, items[i]})
+	}
+	if n := len(notes); len(items) > n {
+		return fmt.Errorf("the notes for the lecturer end with %q: found %q after it", noteLabels[n-1], items[n])
+	}
+	minutes, err := strconv.Atoi(notes[1].Text.String())
+	if err != nil || minutes < 1 {
+		return fmt.Errorf("minutes: expected a number, found %q", notes[1].Text)
+	}
+	l.Objective, l.Minutes, l.Notes = notes[0].Text.String(), minutes, notes[1:]
+	if buildsOn := notes[2].Text.String(); buildsOn != "nothing" {
+		l.BuildsOn = slices.Sorted(strings.SplitSeq(buildsOn, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package markdown
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+const validLesson = "# Who leads?\n\nNobody leads\nyet.\n\n## Wait\n\nJust wait.\n\n## What just happened\n\n**S1** leads.\n\n" +
+	"## For the lecturer\n\n- After it: Wait.\n- Minutes: 2\n- Builds on: 03, 01\n- Ask first: Who?\n" +
+	"- Likely answers: Me.\n- Say: One thing: count.\n"
+
+func TestParseLesson(t *testing.T) {
+	const want = "Who leads?|[{p [Nobody leads yet.]}]|Wait [{p [Just wait.]}]|What just happened [{p [S1 leads.]}]|" +
+		"Wait.|2|[01 03]|[{Minutes 2} {Builds on 03, 01} {Ask first Who?} {Likely answers Me.} {Say One thing: count.}]"
+	for _, newline := range []string{"\n", "\r\n"} {
+		l, err := ParseLesson([]byte(strings.ReplaceAll(validLesson, "\n", newline)), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprintf("%v|%v|%v %v|%v %v|%v|%v|%v|%v", l.Title, l.Intro, l.Goals[0].Title, l.Goals[0].Blocks,
+			l.Explanation.Title, l.Explanation.Blocks, l.Objective, l.Minutes, l.BuildsOn, l.Notes)
+		if got != want {
+			t.Errorf("got  %q\nwant %q", got, want)
+		}
+	}
+}
+
+func TestFormatting(t *testing.T) {
+	sections, err := parseSections([]byte("# T\n\n2 \\* 3 &amp; **bold**\n- `a\\*`\n- [**Raft**](https://raft.github.io)\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []Block{
+		{Paragraph, []Text{{{Text: "2 * 3 & "}, {"bold", Style{Bold: true}}}}},
+		{BulletList, []Text{{{`a\*`, Style{Code: true}}}, {{"Raft", Style{Bold: true, URL: "https://raft.github.io"}}}}},
+	}
+	if got := sections[0].Blocks; !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %#v\nwant %#v", got, want)
+	}
+}
+
+func TestLessonErrors(t *testing.T) {
+	tests := []struct{ name, old, text, want string }{
+		{"title", "# Who leads?", "Who leads?", `1: expected the title in the first line, and only there, such as "# Two leaders at once?"`},
+		{"two titles", "## Wait", "# Wait", `6: expected the title in the first line, and only there, such as "# Two leaders at once?"`},
+		{"no section", "## Wait\n\nJust wait.\n\n", "", `1: found 2 sections that begin with ##: expected 3, one for each of the 1 goals, and then what happened, and the notes for the lecturer`},
+		{"no text", "Just wait.", "", `6: there is no text below this title`},
+		{"table", "Just wait.", "| a |", "8: " + unsupported},
+		{"label", "- Minutes", "- Time", `14: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Ask first, Likely answers, Say, in this order`},
+		{"minutes", "Minutes: 2", "Minutes: two", `14: minutes: expected a number, found "two"`},
+		{"image", "Just wait.", "![a](a.png)", "8: " + unsupported},
+		{"HTML", "Just wait.", "<script>a</script>", "8: " + unsupported},
+		{"nested list", "Just wait.", "- a\n  - b", "8: each list item must be a single paragraph"},
+	}
+	for _, test := range tests {
+		_, err := ParseLesson([]byte(strings.Replace(validLesson, test.old, test.text, 1)), 1)
+		if err == nil || err.Error() != test.want {
+			t.Errorf("%s: %v\nwant %s", test.name, err, test.want)
+		}
+	}
+}
+
+func TestNarrativeErrors(t *testing.T) {
+	const valid = "# T\n\nLost. Bad.\n\n<!-- Events:\nfirst\nsecond\n-->\n\n1. **A.** a.\n2. **B.** b.\n3. **C.** c.\n"
+	if _, err := ParseNarrative([]byte(valid)); err != nil {
+		t.Fatal(err)
+	}
+	for _, part := range []string{valid, "# T", " Bad.", "second\n", "**B.** ", " b.", "3. **C.** c.\n"} {
+		if _, err := ParseNarrative([]byte(strings.Replace(valid, part, "", 1))); err == nil {
+			t.Errorf("a narrative without %q was accepted", part)
+		}
+	}
+}
