@@ -14,7 +14,7 @@ import (
 // always at least 40% above the live heap.
 const (
 	minHeap = 24 << 20
-	maxHeap  = 116 << 20
+	maxHeap = 116 << 20
 	// smallLiveHeap is the largest live heap for which the target is minHeap.
 	smallLiveHeap = 16 << 20
 	// maxGCPercent delays the first collection until the heap reaches minHeap. With GOGC=100, it is at 4 MiB.

@@ -32,7 +32,7 @@ func TestNarratives(t *testing.T) {
 				n.check(t)
 			}
 			if t.Failed() && n != nil {
-				t.Logf("the wrong rule decides at %v:\n%s", n.cause.Decided, n.eventsAround(n.cause.Decided))
+				t.Logf("the wrong rule decides at %v:\n%s", n.cause.DecisionTime, n.eventsAround(n.cause.DecisionTime))
 				t.Logf("%s is violated at %v: %s:\n%s", n.cause.Property, n.cause.At, n.cause.Detail, n.eventsAround(n.cause.At))
 			}
 		})
@@ -59,8 +59,8 @@ func (n *narrative) check(t *testing.T) {
 	if len(strings.Fields(n.text.Title)) > maxTitleWords {
 		t.Errorf("the title has more than %d words: %s", maxTitleWords, n.text.Title)
 	}
-	if n.replacesRule && (n.cause.Decided < n.stepTimes[0] || n.cause.Decided > n.stepTimes[2]) {
-		t.Errorf("the wrong rule decides at %v, but the steps are at %v", n.cause.Decided, n.stepTimes)
+	if n.replacesRule && (n.cause.DecisionTime < n.stepTimes[0] || n.cause.DecisionTime > n.stepTimes[2]) {
+		t.Errorf("the wrong rule decides at %v, but the steps are at %v", n.cause.DecisionTime, n.stepTimes)
 	}
 	for i, parts := range n.text.Steps {
 		step := parts.Title + ". " + parts.Text

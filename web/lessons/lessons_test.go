@@ -1,16 +1,6 @@
 package lessons
 
 import (
-	"fmt"
-	"regexp"
-	"slices"
-	"strings"
-	"testing"
-	"testing/fstest"
-
-	"github.com/castaway-kv/castaway/raftsim/scenario"
-)
-import (
 	"bytes"
 	"fmt"
 	"regexp"

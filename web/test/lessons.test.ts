@@ -3,9 +3,10 @@ import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { ClientState } from "../src/engine/types";
 import { layOutLesson } from "../src/lessons/layout";
-import { type Block, lessons, scenarioOf } from "../src/lessons/lessons";
-import { responseLabel } from "../src/lessons/responses";
+import { lessons, scenarioOf } from "../src/lessons/lessons";
 import { Prose } from "../src/lessons/prose";
+import { responseLabel } from "../src/lessons/responses";
+import type { Block } from "../src/lessons/text-types";
 import { pageOf } from "../src/shared/site";
 
 describe("the text of a lesson", () => {

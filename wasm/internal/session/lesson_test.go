@@ -11,12 +11,12 @@ members 5
 seed 2
 rules paper
 client A B manual
-at 1s ask 'Who gets an answer?' right B wrong A
+at 1s ask 'Who gets a response?' right B wrong A
 run 10s
-goal 'Cut it off' is leaders 2
-offer 'Cut here' isolate leader
+goal 'Isolate it' is leaders 2
+offer 'Isolate' isolate leader
 goal 'Write on both sides' is value x 2 and unanswered A for 500ms
-hint 'A asks S1.'
+hint 'A writes to S1.'
 offer 'write x = 1' client A@S1 put x 1
 offer 'write x = 2' client B@leader put x 2
 `
@@ -33,12 +33,12 @@ func reachedGoals(f *protocol.Frame) string {
 // User actions reach goals. The goals remain unreached at earlier times and in other branches.
 func TestLesson(t *testing.T) {
 	s, f := mustOpen(t, twoLeaders)
-	if f.Lesson.Question.Text != "Who gets an answer?" || !f.Lesson.Question.Choices[0].Correct || f.Lesson.Goals[1].Hints[0] != "A asks S1." {
+	if f.Lesson.Question.Text != "Who gets a response?" || !f.Lesson.Question.Choices[0].Correct || f.Lesson.Goals[1].Hints[0] != "A writes to S1." {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
 	f = seekTo(t, s, second)
-	if cut := f.Lesson.Goals[0].Offers[0]; cut != (protocol.Offer{Text: "Cut here", Action: "isolate leader", Member: 1, Client: ""}) {
-		t.Errorf("the first offer is %+v", cut)
+	if offer := f.Lesson.Goals[0].Offers[0]; offer != (protocol.Offer{Text: "Isolate", Action: "isolate leader", Member: 1, Client: ""}) {
+		t.Errorf("the first offer is %+v", offer)
 	}
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: f.Lesson.Goals[0].Offers[0].Action})
 	if reachedGoals(&f) != "00" {

@@ -23,7 +23,7 @@ export function Gallery() {
                   <li key={s.name}>
                     <a href={pageUrl("bugs", s.name)}>
                       <b>{s.title}</b>
-                      <span>{s.broke}</span>
+                      <span>{s.violation}</span>
                       <small>{s.sources.map(({ name }) => name).join(", ")}</small>
                     </a>
                   </li>

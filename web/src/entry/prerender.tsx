@@ -8,7 +8,7 @@ import { FrontPage } from "../front/front";
 import { initialScene } from "../front/scene";
 import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
-import type { LessonText } from "../lessons/lessons";
+import type { LessonText } from "../lessons/text-types";
 
 /** The front page. */
 export function prerender(): string {

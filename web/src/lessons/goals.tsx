@@ -34,9 +34,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
               <svg viewBox="0 0 22 22" role="img" aria-label={g.reached ? "Done:" : "To do:"}>
                 <path d={goalIcons[state]} />
               </svg>
-              <span>
-                {noBreakEquations(g.text)}
-              </span>
+              <span>{noBreakEquations(g.text)}</span>
             </li>
           );
         })}

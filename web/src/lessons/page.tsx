@@ -12,7 +12,7 @@ import { InlineText, Prose } from "./prose";
 import { Question } from "./question";
 import type { LessonRun, LessonStep } from "./run";
 import { useShortcuts } from "./shortcuts";
-import type { LessonText } from "./lessons";
+import type { LessonText } from "./text-types";
 
 interface PageProps {
   text: LessonText;

@@ -1,5 +1,5 @@
 import type { ComponentChild } from "preact";
-import type { Block, Span } from "./lessons";
+import type { Block, Span } from "./text-types";
 
 /** Prevents line breaks within equations such as x = 1. */
 export function noBreakEquations(text: string): string {
@@ -24,7 +24,9 @@ export function Prose({ blocks }: { blocks: readonly Block[] }) {
     <>
       {blocks.map(({ kind: Tag, items }, i) => (
         <Tag key={i}>
-          {items.map((spans, k) => (Tag === "p" ? spans.map(renderSpan) : <li key={k}>{spans.map(renderSpan)}</li>))}
+          {items.map((spans, k) =>
+            Tag === "p" ? spans.map(renderSpan) : <li key={k}>{spans.map(renderSpan)}</li>,
+          )}
         </Tag>
       ))}
     </>

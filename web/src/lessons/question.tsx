@@ -30,9 +30,7 @@ export function Question({ question, onGuess }: QuestionProps) {
         }}
       >
         <legend>
-          <h2>
-            {noBreakEquations(question.text)}
-          </h2>
+          <h2>{noBreakEquations(question.text)}</h2>
         </legend>
         {choices.map(({ text }) => (
           <label key={text}>
@@ -42,9 +40,7 @@ export function Question({ question, onGuess }: QuestionProps) {
               checked={chosen === text}
               onChange={() => (byArrow.current ? setChosen(text) : onGuess(text))}
             />
-            <span>
-              {noBreakEquations(text)}
-            </span>
+            <span>{noBreakEquations(text)}</span>
           </label>
         ))}
       </fieldset>

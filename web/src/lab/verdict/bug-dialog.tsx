@@ -119,7 +119,8 @@ function BugDetail({ bug, frame, player }: DetailProps) {
       <h3>{bug.name}</h3>
       <p>{bug.summary}</p>
       <p class="soft">
-        It violates <b>{bug.violates}</b>. <PropertyDefinition of={bug.violates} /> <Sources of={bug.sources} />
+        It violates <b>{bug.violates}</b>. <PropertyDefinition of={bug.violates} />{" "}
+        <Sources of={bug.sources} />
       </p>
       <div class="button-row">
         <button type="button" onClick={() => void plantAndPlay(player, bug.name)}>
