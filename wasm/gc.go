@@ -26,7 +26,11 @@ type gcSentinel struct{ _ [32]byte }
 
 // startGCPacer sets the GC percentage, and adjusts it after every collection.
 func startGCPacer() {
-	sizes := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/globals:bytes"}, {Name: "/gc/scan/stack:bytes"}}
+	sizes := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/gc/scan/globals:bytes"},
+		{Name: "/gc/scan/stack:bytes"},
+	}
 	var pace func()
 	pace = func() {
 		metrics.Read(sizes)

@@ -34,7 +34,12 @@ func (s *ruleReader) load(dir string) (*sourcePackage, error) {
 	if p := s.packages[dir]; p != nil {
 		return p, nil
 	}
-	p := &sourcePackage{token.NewFileSet(), map[string]*ast.FuncDecl{}, map[string]*ast.StructType{}, map[string]string{}}
+	p := &sourcePackage{
+		files:     token.NewFileSet(),
+		functions: map[string]*ast.FuncDecl{},
+		structs:   map[string]*ast.StructType{},
+		imports:   map[string]string{},
+	}
 	names, err := fs.Glob(s.root, dir+"/*.go")
 	if err != nil {
 		return nil, err
@@ -141,7 +146,8 @@ func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
 			if p.format(pair.Key) == name {
 				return pair.Value
 			}
-		} else if fields != nil && len(fields.Fields.List[i].Names) == 1 && fields.Fields.List[i].Names[0].Name == name {
+		} else if fields != nil && len(fields.Fields.List[i].Names) == 1 &&
+			fields.Fields.List[i].Names[0].Name == name {
 			return element
 		}
 	}

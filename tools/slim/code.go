@@ -6,12 +6,13 @@ import (
 	"slices"
 )
 
-// Go compiles a function to a loop around a jump table, because a goroutine can leave a function in the middle and enter it
-// there again later. Each entry of the table is a resume point. Jumps inside the function also set the number of a resume point
-// and repeat the loop. This file replaces some of them by direct branches, which are shorter and faster.
+// Go compiles a function to a loop around a jump table, because a goroutine can leave a function in the middle and
+// enter it there again later. Each entry of the table is a resume point. Jumps inside the function also set the
+// number of a resume point and repeat the loop. This file replaces some of them by direct branches, which are shorter
+// and faster.
 
-// returnOne leaves a function that unwinds the stack. Go branches to the end of the function instead, which has a different
-// encoding at each call. Equal bytes compress better.
+// returnOne leaves a function that unwinds the stack. Go branches to the end of the function instead, which has a
+// different encoding at each call. Equal bytes compress better.
 const returnOne = "\x04\x40\x41\x01\x0f\x0b" // if; i32.const 1; return; end
 
 // firstFunction is the number that Go gives the first function. A program counter is a function's number << 16, plus
@@ -103,7 +104,8 @@ func unwinds(code []instruction) bool {
 	return false
 }
 
-// add appends an instruction. If there is a shorter equivalent for it and the instructions before it, add replaces them.
+// add appends an instruction. If there is a shorter equivalent for it and the instructions before it, add replaces
+// them.
 func (f *function) add(i instruction) {
 	switch i.op {
 	case opBlock, opLoop, opIf:
@@ -118,7 +120,8 @@ func (f *function) add(i instruction) {
 	case opBrTable:
 		f.readJumpTable(i)
 	case opBr:
-		if t := f.matchTail(opI32Const, opLocalSet); t != nil && t[1].n == localResumePoint && f.depth-int(i.n) == f.loopDepth {
+		t := f.matchTail(opI32Const, opLocalSet)
+		if t != nil && t[1].n == localResumePoint && f.depth-int(i.n) == f.loopDepth {
 			if n := t[0].n; n < int64(len(f.resumeBlocks)) && f.resumeBlocks[n] <= f.openDepth {
 				f.replaceTail(t, opWith(opBr, int64(f.depth-f.resumeBlocks[n])))
 				return
@@ -135,7 +138,8 @@ func (f *function) add(i instruction) {
 		}
 	}
 	// The address can't overflow, because a stack frame does not cross the end of the memory.
-	if t := f.matchTail(opLocalGet, opI32Const, opI32Add); t != nil && i.isLoad() && f.usesGoABI && t[0].n == localSP && t[1].n >= 0 {
+	t := f.matchTail(opLocalGet, opI32Const, opI32Add)
+	if t != nil && i.isLoad() && f.usesGoABI && t[0].n == localSP && t[1].n >= 0 {
 		f.replaceTail(t, t[0], i.withOffset(i.n+t[1].n))
 		return
 	}
@@ -180,8 +184,9 @@ func (f *function) replaceTail(last []instruction, by ...instruction) {
 	f.code = append(f.code[:len(f.code)-len(last)], by...)
 }
 
-// hoistFuncAddr stores the function's address in a local. Each call needs a return address, which consists of that address and
-// the number of a resume point. With the local, this code is the same in all functions and compresses better.
+// hoistFuncAddr stores the function's address in a local. Each call needs a return address, which consists of that
+// address and the number of a resume point. With the local, this code is the same in all functions and compresses
+// better.
 func (f *function) hoistFuncAddr(own int64) {
 	within := func(i instruction) bool { return i.op == opI64Const && i.n&^0xffff == own }
 	if !f.usesGoABI || !slices.ContainsFunc(f.code, within) {

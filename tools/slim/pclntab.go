@@ -92,8 +92,18 @@ func readFuncTable(b []byte) (*funcTable, error) {
 		return nil, errTruncated
 	}
 	word := func(i int) int { return int(binary.LittleEndian.Uint64(b[8+8*i:])) }
-	t := &funcTable{b: b, total: word(0), names: word(3), units: word(4), files: word(5), values: word(6), functions: word(7), dropped: map[uint32]int{}, needed: map[uint32]bool{}}
-	ordered := headerSize <= t.names && t.names <= t.units && t.units <= t.files && t.files <= t.values && t.values <= t.functions
+	t := &funcTable{
+		b:         b,
+		total:     word(0),
+		names:     word(3),
+		units:     word(4),
+		files:     word(5),
+		values:    word(6),
+		functions: word(7),
+		dropped:   map[uint32]int{},
+		needed:    map[uint32]bool{},
+	}
+	ordered := slices.IsSorted([]int{headerSize, t.names, t.units, t.files, t.values, t.functions})
 	if t.total <= 0 || t.total > maxFunctions || !ordered || t.functions+8*t.total > len(b) {
 		return nil, fmt.Errorf("this version of Go writes an unknown function table format (%d functions)", t.total)
 	}

@@ -1,5 +1,5 @@
-// Runs the engine under Node as the page's worker does: a line in is a command,
-// a line out its frame.
+// Runs the engine under Node as the playground's worker does. It reads one command per line,
+// and writes one frame per line.
 //
 //   node driver.js wasm_exec.js castaway.wasm
 const fs = require("node:fs");

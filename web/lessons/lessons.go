@@ -76,7 +76,8 @@ func lessonNames(from fs.FS, language string) ([]string, error) {
 	}
 	var names []string
 	for _, file := range list {
-		if name, ok := strings.CutSuffix(file.Name(), scenarioSuffix); ok && !strings.HasSuffix(file.Name(), alternativeSuffix) {
+		name, ok := strings.CutSuffix(file.Name(), scenarioSuffix)
+		if ok && !strings.HasSuffix(file.Name(), alternativeSuffix) {
 			names = append(names, name)
 		}
 	}

@@ -69,11 +69,12 @@ func ClusterSummary(w *raftsim.World) string {
 		case !m.Up:
 			continue
 		case m.Role == raft.Leader && m.Isolated:
-			isolatedLeader = fmt.Sprintf("%s is isolated, but still considers itself the leader of term %d", raft.Name(id), m.Term)
+			isolatedLeader = fmt.Sprintf("%s is isolated, but still considers itself the leader of term %d",
+				raft.Name(id), m.Term)
 		case m.Role == raft.Candidate:
 			candidate = fmt.Sprintf("%s requests votes in term %d", raft.Name(id), m.Term)
 		case m.Role == raft.PreCandidate && candidate == "":
-			candidate = fmt.Sprintf("%s requests pre-votes, to find out whether it would win an election", raft.Name(id))
+			candidate = fmt.Sprintf("%s requests pre-votes before starting an election", raft.Name(id))
 		}
 		up++
 	}

@@ -193,7 +193,12 @@ func (s *Session) listBranches() []protocol.Branch {
 	var list []protocol.Branch
 	for _, b := range s.timeline.Branches() {
 		list = append(list, protocol.Branch{
-			ID: int(b.ID), Parent: int(b.Parent), At: int64(b.At), Head: int64(b.Head), Events: b.Events, Label: s.branches[b.ID].label,
+			ID:     int(b.ID),
+			Parent: int(b.Parent),
+			At:     int64(b.At),
+			Head:   int64(b.Head),
+			Events: b.Events,
+			Label:  s.branches[b.ID].label,
 		})
 	}
 	return list

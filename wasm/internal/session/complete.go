@@ -38,7 +38,10 @@ var (
 		{"list", "show all leases"},
 	}
 	alarmSuggestions = []suggestion{{"list", "show the active alarms"}, {"disarm", "clear all alarms"}}
-	keyRangeFlags    = []suggestion{{"--prefix", "all keys with this prefix"}, {"--from-key", "this key and all after it"}}
+	keyRangeFlags    = []suggestion{
+		{"--prefix", "all keys with this prefix"},
+		{"--from-key", "this key and all after it"},
+	}
 )
 
 // flagSuggestions contains the flags of each command. A flag that ends in = takes a value.

@@ -52,7 +52,10 @@ func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget
 		return s.stepToCaption, true
 	}
 	mark, ok := map[protocol.MarkKind]timeline.Mark{
-		protocol.MarkElection: timeline.MarkElection, protocol.MarkCommit: timeline.MarkCommit, protocol.MarkResponse: timeline.MarkResponse, protocol.MarkFault: timeline.MarkFault,
+		protocol.MarkElection: timeline.MarkElection,
+		protocol.MarkCommit:   timeline.MarkCommit,
+		protocol.MarkResponse: timeline.MarkResponse,
+		protocol.MarkFault:    timeline.MarkFault,
 	}[kind]
 	return func(forward bool, budget int64) findResult {
 		switch {

@@ -144,7 +144,8 @@ type savedBranch struct {
 // branch decodes branch i, whose parent comes before it.
 func (r *saveReader) branch(i int) savedBranch {
 	b := savedBranch{parent: r.number(min(i-1, 0), i-1), at: r.time()}
-	b.label, b.base, b.actions, b.undone = describe.Truncate(r.text(), maxLabelLength), r.text(), r.actions(), r.actions()
+	b.label = describe.Truncate(r.text(), maxLabelLength)
+	b.base, b.actions, b.undone = r.text(), r.actions(), r.actions()
 	b.numInherited, b.forkedByAction = r.number(0, len(b.actions)), r.number(0, 1) == 1
 	return b
 }

@@ -60,7 +60,10 @@ func newBugSearch(bug string) (*bugSearch, error) {
 	if !ok {
 		panic("session: fuzz has no profile named everything")
 	}
-	return &bugSearch{bug: b, campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}}}, nil
+	return &bugSearch{
+		bug:      b,
+		campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}},
+	}, nil
 }
 
 // fuzzOnce executes one run, and starts the shrinker if the run exposes the bug.
@@ -104,7 +107,14 @@ func (s *bugSearch) cancel() {
 
 func (s *bugSearch) state() *protocol.SearchState {
 	c := &s.campaign
-	state := &protocol.SearchState{Bug: c.Bug, Runs: c.Runs, Simulated: int64(c.Simulated), Features: c.Coverage.Size(), Scenario: s.scenario, Done: s.done}
+	state := &protocol.SearchState{
+		Bug:       c.Bug,
+		Runs:      c.Runs,
+		Simulated: int64(c.Simulated),
+		Features:  c.Coverage.Size(),
+		Scenario:  s.scenario,
+		Done:      s.done,
+	}
 	if x := s.shrinker; x != nil {
 		state.Property, state.ShrinkAttempts, state.Lines = x.Outcome.Property, x.Runs, x.Lines()
 	}

@@ -72,7 +72,10 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 	before := s.timeline
 	defer func() {
 		if p := recover(); p != nil {
-			f = protocol.Frame{Panicked: true, Problem: problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p))}
+			f = protocol.Frame{
+				Panicked: true,
+				Problem:  problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p)),
+			}
 			if s.timeline != nil && (s.timeline != before || !opensRun(&c)) {
 				f.Link = (&link.Link{Scenario: s.currentBranch().scenario}).String()
 			}
@@ -104,7 +107,12 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 
 // frame returns the view at the playhead, together with the session's editing state.
 func (s *Session) frame() protocol.Frame {
-	f := s.builder.Frame(view.Options{ViewOptions: s.options, Compared: s.compared, Live: s.live != nil, Seeking: s.seeking})
+	f := s.builder.Frame(view.Options{
+		ViewOptions: s.options,
+		Compared:    s.compared,
+		Live:        s.live != nil,
+		Seeking:     s.seeking,
+	})
 	br := s.currentBranch()
 	f.Branches, f.CanUndo, f.CanRedo = s.listBranches(), br.canUndo(), len(br.undone) > 0
 	if text := br.scenario.String(); text != s.sentScenario {
@@ -123,7 +131,11 @@ func problemOf(err error) *protocol.Problem {
 	}
 	var problem *scenario.Error
 	if errors.As(err, &problem) {
-		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: describe.Truncate(problem.Text, maxProblemLength)}
+		return &protocol.Problem{
+			Line:   problem.Line,
+			Column: problem.Column,
+			Text:   describe.Truncate(problem.Text, maxProblemLength),
+		}
 	}
 	return &protocol.Problem{Text: describe.Truncate(err.Error(), maxProblemLength)}
 }
@@ -193,7 +205,8 @@ func (s *Session) isFull() bool { return s.timeline.NumLandmarks() >= maxLandmar
 
 // opensRun reports whether a command replaces the current run.
 func opensRun(c *protocol.Command) bool {
-	return c.Kind == protocol.CmdOpen || c.Kind == protocol.CmdOpenLink || c.Kind == protocol.CmdRestore || c.Kind == protocol.CmdFollow
+	return c.Kind == protocol.CmdOpen || c.Kind == protocol.CmdOpenLink ||
+		c.Kind == protocol.CmdRestore || c.Kind == protocol.CmdFollow
 }
 
 // movesForward reports whether a command moves the playhead forward.
@@ -268,10 +281,11 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 	s.close()
 	t := timeline.New(world)
 	branches := map[timeline.BranchID]*branch{0: {scenario: parsed, label: "main"}}
+	scenarioOf := func(id timeline.BranchID) *scenario.Scenario { return branches[id].scenario }
 	*s = Session{
 		timeline: t,
 		branches: branches,
-		builder:  view.NewBuilder(t, func(id timeline.BranchID) *scenario.Scenario { return branches[id].scenario }, maxEvents),
+		builder:  view.NewBuilder(t, scenarioOf, maxEvents),
 		compared: timeline.NoBranch,
 		options:  s.options,
 		search:   s.search,

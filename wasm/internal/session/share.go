@@ -111,7 +111,7 @@ type exportBuffer struct{ text strings.Builder }
 
 func (b *exportBuffer) Write(p []byte) (int, error) {
 	if b.text.Len()+len(p) > maxExportBytes {
-		return 0, fmt.Errorf("the history is longer than %d MiB: export it with `castaway run --json`", maxExportBytes>>20)
+		return 0, fmt.Errorf("the history exceeds %d MiB: export it with `castaway run --json`", maxExportBytes>>20)
 	}
 	return b.text.Write(p)
 }

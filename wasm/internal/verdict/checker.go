@@ -75,7 +75,13 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	c.checkAfterDataLoss(w)
 	logicalTime := c.fullCheckHorizon(w)
 	v := c.fullCheck(w, logicalTime)
-	key := verdictKey{valid: true, logicalTime: now, applied: w.Record().NumApplied(), safetyViolation: w.Violation(), excuse: w.Excuse()}
+	key := verdictKey{
+		valid:           true,
+		logicalTime:     now,
+		applied:         w.Record().NumApplied(),
+		safetyViolation: w.Violation(),
+		excuse:          w.Excuse(),
+	}
 	if c.violation != nil && c.violation.time <= w.Now() {
 		key.clientViolation = c.violation
 	} else if logicalTime > 0 {
@@ -182,7 +188,9 @@ func (c *Checker) checkInvariants(w *raftsim.World) {
 	for _, x := range c.incremental.Invariants() {
 		if x.Result == linearize.Violated {
 			c.recordViolation(w, x.ViolatedAt, &check.Verdict{
-				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Guarantees: []linearize.Property{x.Property},
+				Result:     linearize.Violation,
+				Store:      linearize.Verdict{Result: linearize.Linearizable},
+				Guarantees: []linearize.Property{x.Property},
 			})
 		}
 	}
@@ -201,7 +209,8 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	now := w.Record().LogicalTime()
 	logicalTime, step := roundToGrid(now), gridStep(now)
 	suspectedAt, _ := c.incremental.SuspectedViolation()
-	if suspectedAt == 0 || logicalTime < suspectedAt || step == 1 || logicalTime <= c.passedUntil || c.violation != nil || w.Violation() != nil {
+	needsFullCheck := suspectedAt != 0 && logicalTime >= suspectedAt && logicalTime > c.passedUntil
+	if !needsFullCheck || step == 1 || c.violation != nil || w.Violation() != nil {
 		return
 	}
 	if _, ok := c.undecided[logicalTime]; ok {

@@ -22,15 +22,16 @@ type coverage struct {
 
 // add counts an operation. It must be called in the order in which operations end.
 func (c *coverage) add(op *record.Op) {
-	stale, answered := describe.IsSerializable(op.Request), op.Outcome == linearize.Answered
+	stale, succeeded := describe.IsSerializable(op.Request), op.Outcome == linearize.Answered
 	if op.Outcome != linearize.Refused && !stale {
 		c.returnTimes = append(c.returnTimes, uint32(op.Return))
 	}
 	get, _ := op.Request.(kv.RangeRequest)
-	c.markExercised(guarantee.SerializableReads, op.Return, stale && answered)
-	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (answered || errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)))
+	c.markExercised(guarantee.SerializableReads, op.Return, stale && succeeded)
+	outOfRange := errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)
+	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (succeeded || outOfRange))
 	c.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
-	c.markExercised(guarantee.Durability, op.Return, answered && linearize.Wrote(op.Response))
+	c.markExercised(guarantee.Durability, op.Return, succeeded && linearize.Wrote(op.Response))
 }
 
 func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, applies bool) {
@@ -52,7 +53,10 @@ func (c *coverage) numOps(logicalTime int64) int {
 
 // exercised reports for each guarantee whether it had anything to check by a logical time.
 func (c *coverage) exercised(w *raftsim.World, logicalTime int64) map[linearize.PropertyName]bool {
-	list := map[linearize.PropertyName]bool{guarantee.AppliedLog: w.Record().HasApplied(logicalTime + 1), guarantee.WatchIsComplete: w.Record().HasWatched(logicalTime)}
+	list := map[linearize.PropertyName]bool{
+		guarantee.AppliedLog:      w.Record().HasApplied(logicalTime + 1),
+		guarantee.WatchIsComplete: w.Record().HasWatched(logicalTime),
+	}
 	for name, since := range c.firstExercised {
 		list[name] = since <= logicalTime
 	}

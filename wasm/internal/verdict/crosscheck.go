@@ -62,7 +62,11 @@ func withCrossCheck(v protocol.Verdict, c crosscheck.Report, until unit.Time) pr
 	v.Checks = slices.Clone(v.Checks)
 	for i := range v.Checks {
 		if v.Checks[i].Name == linearizability {
-			v.Checks[i] = protocol.Check{Name: linearizability, Result: protocol.ResultUndecided, Reason: "the checkers disagree"}
+			v.Checks[i] = protocol.Check{
+				Name:   linearizability,
+				Result: protocol.ResultUndecided,
+				Reason: "the checkers disagree",
+			}
 		}
 	}
 	if !slices.ContainsFunc(v.Checks, func(c protocol.Check) bool { return c.Result == protocol.ResultViolation }) {

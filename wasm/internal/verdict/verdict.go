@@ -36,7 +36,11 @@ func (c *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Ver
 		names = append(names, x.Name)
 		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= logicalTime
 	}
-	out := protocol.Verdict{Operations: c.coverage.numOps(logicalTime), ExcusedBy: describe.Clip(w.Excuse()), Checks: listChecks(w, v, names, checked)}
+	out := protocol.Verdict{
+		Operations: c.coverage.numOps(logicalTime),
+		ExcusedBy:  describe.Clip(w.Excuse()),
+		Checks:     listChecks(w, v, names, checked),
+	}
 	switch {
 	case w.Violation() != nil || clientChecksFailed(v):
 		out.Result, out.Cause = protocol.ResultViolation, explainViolation(w, v)
@@ -77,7 +81,9 @@ var listedGuarantees = func() (names []linearize.PropertyName) {
 
 // listChecks returns the results for the safety properties, linearizability, the guarantees in names, and any other
 // property that is violated.
-func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []protocol.Check {
+func listChecks(
+	w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool,
+) []protocol.Check {
 	var list []protocol.Check
 	violated := w.Violation()
 	for _, name := range safetyProperties {
@@ -89,7 +95,11 @@ func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyNa
 		list = append(list, c)
 	}
 	if violated != nil {
-		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: describe.Clip(violated.Detail)})
+		list = append(list, protocol.Check{
+			Name:   violated.Property,
+			Result: protocol.ResultViolation,
+			Reason: describe.Clip(violated.Detail),
+		})
 	}
 	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
@@ -129,7 +139,8 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 			c.Members = append(c.Members, int(id))
 		}
 		if x.Excuse != "" {
-			c.Text = append(c.Text, describe.Sentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
+			excuse := "this is excused, because no replicated system survives it: " + x.Excuse
+			c.Text = append(c.Text, describe.Sentence(w, excuse))
 		}
 		return c
 	}
@@ -160,10 +171,11 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 func formatOp(op *record.Op, i int) string {
 	result := "there is no response yet"
 	if op.Ended {
-		_, answer := describe.OpResult(op)
-		result = fmt.Sprintf("the result at %s is: %s", formatTime(op.Returned), answer)
+		_, response := describe.OpResult(op)
+		result = fmt.Sprintf("the result at %s is: %s", formatTime(op.Returned), response)
 	}
-	return describe.Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
+	return describe.Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s",
+		i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 
 func formatTime(t unit.Time) string {

@@ -66,10 +66,12 @@ func (c *Checker) FirstViolation() (at unit.Time, ok bool) {
 // clientChecksPassed reports whether the history passed all client-visible checks. It ignores Raft's safety
 // properties.
 func clientChecksPassed(v *check.Verdict) bool {
-	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstViolated(v.Guarantees) == nil
+	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable &&
+		linearize.FirstViolated(v.Guarantees) == nil
 }
 
 // clientChecksFailed reports whether clients observed a violation.
 func clientChecksFailed(v *check.Verdict) bool {
-	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstViolated(v.Guarantees) != nil
+	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation ||
+		linearize.FirstViolated(v.Guarantees) != nil
 }

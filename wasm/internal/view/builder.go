@@ -58,7 +58,9 @@ type branchCache struct {
 
 // NewBuilder returns a Builder for a timeline. scenarioOf returns the current scenario of a branch. eventBudget limits
 // how many new events of a compared branch one frame simulates.
-func NewBuilder(t *timeline.Timeline, scenarioOf func(timeline.BranchID) *scenario.Scenario, eventBudget int64) *Builder {
+func NewBuilder(
+	t *timeline.Timeline, scenarioOf func(timeline.BranchID) *scenario.Scenario, eventBudget int64,
+) *Builder {
 	return &Builder{
 		timeline:    t,
 		scenarioOf:  scenarioOf,

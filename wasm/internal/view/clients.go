@@ -44,10 +44,17 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 
 func clientState(w *raftsim.World, i int) protocol.ClientState {
 	v := w.Client(i)
-	c := protocol.ClientState{Name: v.Name, Member: int(v.Member), Outcome: protocol.OpPending, Paused: v.PausedUntil > w.Now(), Workload: describe.Clip(v.Workload)}
+	c := protocol.ClientState{
+		Name:     v.Name,
+		Member:   int(v.Member),
+		Outcome:  protocol.OpPending,
+		Paused:   v.PausedUntil > w.Now(),
+		Workload: describe.Clip(v.Workload),
+	}
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
-		c.Request, c.Since, c.Serializable = describe.Request(op.Request), int64(op.Called), describe.IsSerializable(op.Request)
+		c.Request, c.Since = describe.Request(op.Request), int64(op.Called)
+		c.Serializable = describe.IsSerializable(op.Request)
 	}
 	if v.LastOp >= 0 {
 		op := w.Op(v.LastOp)

@@ -104,9 +104,16 @@ func (b *Builder) updateIndex(at playhead) *runIndex {
 }
 
 func newRunIndex() *runIndex {
-	idx := &runIndex{flapSpans: map[string]int{}, cachedOps: map[int]protocol.Op{}, lineCache: map[int32]protocol.TraceLine{}, watchDeliveries: map[string][]int32{}, safetyViolationAt: -1}
-	idx.roleSpan, idx.downSpan, idx.pauseSpan = make([]int, action.MaxIDs+1), make([]int, action.MaxIDs+1), make([]int, action.MaxIDs+1)
-	return idx
+	return &runIndex{
+		flapSpans:         map[string]int{},
+		cachedOps:         map[int]protocol.Op{},
+		lineCache:         map[int32]protocol.TraceLine{},
+		watchDeliveries:   map[string][]int32{},
+		roleSpan:          make([]int, action.MaxIDs+1),
+		downSpan:          make([]int, action.MaxIDs+1),
+		pauseSpan:         make([]int, action.MaxIDs+1),
+		safetyViolationAt: -1,
+	}
 }
 
 // addClients adds the clients that have joined since the last call.
@@ -144,8 +151,15 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, count int64) 
 	called := b.timeline.LandmarkOf(id, int(x.called-1))
 	if !ok {
 		o = protocol.Op{
-			ID: i, Client: called.Client, Member: int(called.Member), Call: int64(called.Time), Request: describe.Request(called.Request),
-			Outcome: protocol.OpPending, Serializable: describe.IsSerializable(called.Request), Effect: x.effect, Revision: x.revision,
+			ID:           i,
+			Client:       called.Client,
+			Member:       int(called.Member),
+			Call:         int64(called.Time),
+			Request:      describe.Request(called.Request),
+			Outcome:      protocol.OpPending,
+			Serializable: describe.IsSerializable(called.Request),
+			Effect:       x.effect,
+			Revision:     x.revision,
 		}
 		if slices.Contains(idx.manualClients, called.Client) {
 			o.Command = describe.TxnCommand(called.Request)
@@ -232,7 +246,11 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 // openFault opens a fault span and stores its 1-based index in *span, unless that span is already open.
 func (idx *runIndex) openFault(span *int, m *timeline.Landmark, label string, members ...int) {
 	if *span == 0 {
-		idx.faults = append(idx.faults, protocol.FaultSpan{From: int64(m.Time), Members: members, Label: describe.Clip(label)})
+		idx.faults = append(idx.faults, protocol.FaultSpan{
+			From:    int64(m.Time),
+			Members: members,
+			Label:   describe.Clip(label),
+		})
 		*span = len(idx.faults)
 	}
 }
@@ -250,7 +268,12 @@ func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
 	if k := idx.roleSpan[m.Member]; k > 0 {
 		idx.roles[k-1].Until = int64(m.Time)
 	}
-	idx.roles = append(idx.roles, protocol.RoleSpan{Member: int(m.Member), From: int64(m.Time), Role: r, Term: uint64(m.Term)})
+	idx.roles = append(idx.roles, protocol.RoleSpan{
+		Member: int(m.Member),
+		From:   int64(m.Time),
+		Role:   r,
+		Term:   uint64(m.Term),
+	})
 	idx.roleSpan[m.Member] = len(idx.roles)
 }
 

@@ -31,20 +31,24 @@ func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 		previous = b.recorder.previousState(w)
 	}
 	return &protocol.Inspection{
-		Member: int(id), Persistent: fieldsWithChanges(persistentFields, &now, previous), Volatile: fieldsWithChanges(volatileFields, &now, previous),
-		Extra: fieldsWithChanges(extraFields, &now, previous), Peers: peersWithChanges(&now, previous), Files: diskFiles(w, id),
+		Member:     int(id),
+		Persistent: fieldsWithChanges(persistentFields, &now, previous),
+		Volatile:   fieldsWithChanges(volatileFields, &now, previous),
+		Extra:      fieldsWithChanges(extraFields, &now, previous),
+		Peers:      peersWithChanges(&now, previous),
+		Files:      diskFiles(w, id),
 	}
 }
 
 // fieldsWithChanges lists the fields of a member's current state, and marks those that differ from the previous
 // state.
-func fieldsWithChanges(listFields func(*raftsim.MemberView) fieldList, now, previous *raftsim.MemberView) []protocol.Field {
-	list := listFields(now)
+func fieldsWithChanges(fields func(*raftsim.MemberView) fieldList, now, previous *raftsim.MemberView) []protocol.Field {
+	list := fields(now)
 	if previous == nil {
 		return list
 	}
 	old := map[string]string{}
-	for _, f := range listFields(previous) {
+	for _, f := range fields(previous) {
 		old[f.Name] = f.Value
 	}
 	for i := range list {

@@ -27,7 +27,13 @@ func messagesInFlight(w *raftsim.World) []protocol.Message {
 
 func messageOf(w *raftsim.World, x *raftsim.MessageView) protocol.Message {
 	m := protocol.Message{
-		ID: x.ID, From: int(x.From), To: int(x.To), Client: x.Client, Sent: int64(x.Sent), Arrives: int64(x.Arrives), Lost: x.Lost,
+		ID:          x.ID,
+		From:        int(x.From),
+		To:          int(x.To),
+		Client:      x.Client,
+		Sent:        int64(x.Sent),
+		Arrives:     int64(x.Arrives),
+		Lost:        x.Lost,
 		Significant: IsSignificant(w, x),
 	}
 	switch {
@@ -67,7 +73,8 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	m.Term = uint64(x.MessageTerm())
 	switch x := x.(type) {
 	case *raft.RequestVote:
-		m.Kind, m.Label = protocol.MsgVoteRequest, fmt.Sprintf("requests a vote in term %d; its log ends at %v", x.Term, x.Last)
+		m.Kind = protocol.MsgVoteRequest
+		m.Label = fmt.Sprintf("requests a vote in term %d; its log ends at %v", x.Term, x.Last)
 	case *raft.RequestPreVote:
 		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("requests a pre-vote for term %d", x.Term)
 	case *raft.RequestVoteReply:
@@ -78,10 +85,12 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		m.Count = len(x.Entries)
 		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
 		if m.Count > 0 {
-			m.Kind, m.Label = protocol.MsgEntries, fmt.Sprintf("%d %s after %v; commit index %d", m.Count, pluralEntries(m.Count), x.Prev, x.Commit)
+			m.Kind = protocol.MsgEntries
+			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, pluralEntries(m.Count), x.Prev, x.Commit)
 		}
 	case *raft.AppendEntriesReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgAppendReply, x.Success, fmt.Sprintf("log matches up to index %d", x.Match)
+		m.Kind, m.Positive = protocol.MsgAppendReply, x.Success
+		m.Label = fmt.Sprintf("log matches up to index %d", x.Match)
 		if !x.Success {
 			m.Label = fmt.Sprintf("does not have the entry at index %d", x.Prev)
 		}
@@ -93,14 +102,18 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 			m.Label = "forwards a lease request, because only the leader tracks expiry"
 		}
 	case *raft.ReadIndexReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgReadIndexReply, true, fmt.Sprintf("a read must include index %d", x.Index)
+		m.Kind, m.Positive = protocol.MsgReadIndexReply, true
+		m.Label = fmt.Sprintf("a read must include index %d", x.Index)
 		if x.Result != "" {
 			m.Label = "responds to a lease request"
 		}
 	case *raft.InstallSnapshot:
-		m.Kind, m.Label = protocol.MsgSnapshotChunk, fmt.Sprintf("a snapshot up to index %d, %d of %d bytes", x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
+		m.Kind = protocol.MsgSnapshotChunk
+		m.Label = fmt.Sprintf("a snapshot up to index %d, %d of %d bytes",
+			x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
 	case *raft.InstallSnapshotReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgSnapshotReply, true, fmt.Sprintf("has %d bytes of the snapshot", x.Offset)
+		m.Kind, m.Positive = protocol.MsgSnapshotReply, true
+		m.Label = fmt.Sprintf("has %d bytes of the snapshot", x.Offset)
 		if x.Match > 0 {
 			m.Label = fmt.Sprintf("has the snapshot, and matches up to index %d", x.Match)
 		}
@@ -268,7 +281,8 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	case raftsim.StreamClose:
 		m.Label = "cancels the watch"
 	case raftsim.StreamResponse:
-		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, describe.Clip(x.WatchResponse.String())
+		m.Kind, m.Positive = protocol.MsgWatchResponse, !x.WatchResponse.Canceled
+		m.Label = describe.Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
 		f.add("events", formatWatchEvents(x.WatchResponse.Events))

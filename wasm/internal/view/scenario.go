@@ -23,7 +23,10 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 		q := &questions[0]
 		l.Question = &protocol.Question{At: int64(q.At), Text: describe.Clip(q.Text)}
 		for _, a := range q.Answers {
-			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{Text: describe.Clip(a.Text), Correct: a.Right})
+			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{
+				Text:    describe.Clip(a.Text),
+				Correct: a.Right,
+			})
 		}
 	}
 	for i, result := range sc.GoalsAt(w) {
@@ -32,7 +35,12 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 			g.Hints = append(g.Hints, describe.Clip(hint))
 		}
 		for _, o := range goals[i].Offers {
-			g.Offers = append(g.Offers, protocol.Offer{Text: describe.Clip(o.Text), Action: o.ActionText, Member: targetMember(w, o.Action), Client: targetClient(o.Action)})
+			g.Offers = append(g.Offers, protocol.Offer{
+				Text:   describe.Clip(o.Text),
+				Action: o.ActionText,
+				Member: targetMember(w, o.Action),
+				Client: targetClient(o.Action),
+			})
 		}
 		l.Goals = append(l.Goals, g)
 	}

@@ -51,7 +51,8 @@ func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 	if committed := w.CommitIndex(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
-			r.points = append(r.points, numbered[protocol.Point]{count, protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}})
+			point := protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}
+			r.points = append(r.points, numbered[protocol.Point]{count, point})
 		}
 		r.commit = committed
 	}
@@ -107,8 +108,19 @@ func (b *Builder) spaceTime() *protocol.SpaceTime {
 // inFlightArrow returns the arrow of a message in flight.
 func inFlightArrow(m *protocol.Message) protocol.Arrow {
 	return protocol.Arrow{
-		ID: m.ID, Kind: m.Kind, From: m.From, To: m.To, Client: m.Client, Term: m.Term, Sent: m.Sent, Arrived: m.Arrives,
-		InFlight: true, Label: m.Label, Count: m.Count, Positive: m.Positive, Read: m.Read,
+		ID:       m.ID,
+		Kind:     m.Kind,
+		From:     m.From,
+		To:       m.To,
+		Client:   m.Client,
+		Term:     m.Term,
+		Sent:     m.Sent,
+		Arrived:  m.Arrives,
+		InFlight: true,
+		Label:    m.Label,
+		Count:    m.Count,
+		Positive: m.Positive,
+		Read:     m.Read,
 	}
 }
 
@@ -123,7 +135,15 @@ func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
 	case trace.WatchDelivered:
-		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: describe.Clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
+		m = protocol.Message{
+			ID:       -int64(e.N),
+			From:     int(e.Member),
+			Client:   e.Client,
+			Kind:     protocol.MsgWatchResponse,
+			Positive: !e.WatchResponse.Canceled,
+			Label:    describe.Clip(e.WatchResponse.String()),
+			Count:    len(e.WatchResponse.Events),
+		}
 	default:
 		return protocol.Arrow{}, false
 	}
@@ -168,7 +188,12 @@ func pointsOf(e *trace.Event) (points []protocol.Point) {
 	text, ok := e.Sentence()
 	for _, t := range targets {
 		if ok {
-			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: describe.Clip(text)})
+			points = append(points, protocol.Point{
+				Time:   int64(e.Time),
+				Member: int(t),
+				Kind:   lineKind(e.Kind),
+				Text:   describe.Clip(text),
+			})
 		}
 	}
 	return points
@@ -178,7 +203,8 @@ func pointsOf(e *trace.Event) (points []protocol.Point) {
 func isClientEvent(k trace.Kind) bool {
 	switch k {
 	case trace.OpRetried, trace.OpCompleted, trace.OpRefused, trace.OpUnknown,
-		trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed, trace.LockClaimed, trace.LockReleased, trace.ClientResumed:
+		trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed,
+		trace.LockClaimed, trace.LockReleased, trace.ClientResumed:
 		return true
 	default:
 		return false

@@ -135,8 +135,13 @@ func (b *Builder) watchers(at playhead) []protocol.Watcher {
 			break
 		}
 		list = append(list, protocol.Watcher{
-			Client: v.Name, Member: int(v.Member), Span: describe.Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Received,
-			Lagging: v.Next > 0 && v.Next <= newest, Changes: b.recentChanges(at, marks[v.Name]),
+			Client:   v.Name,
+			Member:   int(v.Member),
+			Span:     describe.Clip(fmt.Sprint(v.Span)),
+			Next:     int64(v.Next),
+			Received: v.Received,
+			Lagging:  v.Next > 0 && v.Next <= newest,
+			Changes:  b.recentChanges(at, marks[v.Name]),
 		})
 	}
 	return list

@@ -40,7 +40,11 @@ func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
 		}
 		mark := b.timeline.Landmark(int(number))
 		if text, ok := mark.Sentence(); ok {
-			line = protocol.TraceLine{Time: int64(mark.Time), Kind: lineKind(mark.Kind), Text: describe.Clip(describe.ExpandTxn(text, mark.Request))}
+			line = protocol.TraceLine{
+				Time: int64(mark.Time),
+				Kind: lineKind(mark.Kind),
+				Text: describe.Clip(describe.ExpandTxn(text, mark.Request)),
+			}
 		}
 		idx.lineCache[number] = line
 	}

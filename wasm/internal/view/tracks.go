@@ -96,7 +96,9 @@ func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, at int64) (rol
 	}
 	return sort.Search(len(idx.roles), func(i int) bool { return idx.roles[i].From > at }),
 		sort.Search(len(idx.faults), func(i int) bool { return idx.faults[i].From > at }),
-		sort.Search(idx.ops.Len(), func(i int) bool { return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called-1)).Time) > at })
+		sort.Search(idx.ops.Len(), func(i int) bool {
+			return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called-1)).Time) > at
+		})
 }
 
 // Tracks returns the complete tracks of a branch, as far as it has been indexed.
@@ -105,8 +107,11 @@ func (b *Builder) Tracks(id timeline.BranchID) *protocol.Tracks {
 	idx := c.index
 	roles, faults, ops := b.countUntil(id, idx, b.options.Until)
 	out := &protocol.Tracks{
-		Roles: cloneTail(idx.roles[:roles], maxRoleSpans), Faults: cloneTail(idx.faults[:faults], maxFaultSpans), Clients: idx.clients,
-		Marks: Marks(c.scenario), Violation: int64(c.firstViolation()),
+		Roles:     cloneTail(idx.roles[:roles], maxRoleSpans),
+		Faults:    cloneTail(idx.faults[:faults], maxFaultSpans),
+		Clients:   idx.clients,
+		Marks:     Marks(c.scenario),
+		Violation: int64(c.firstViolation()),
 	}
 	for i := max(0, ops-maxTrackOps); i < ops; i++ {
 		out.Ops = append(out.Ops, b.opAt(id, idx, i, afterAllEvents))
