@@ -72,7 +72,7 @@ func TestEveryFault(t *testing.T) {
 			t.Errorf("action.%s is never executed: add a case to World.exec in raftsim/exec.go", name)
 		}
 		switch name {
-		case "Invoke", "StartWatch", "StopWatch", "AskProgress": // client requests are not faults
+		case "Invoke", "StartWatch", "StopWatch", "RequestProgress": // client requests are not faults
 			continue
 		case "ForceNewCluster", "SaveSnapshot", "RestoreSnapshot": // later violations would be excused
 			continue
