@@ -149,9 +149,9 @@ func (c *Campaign) addToCorpus(x fuzz.Case) {
 		return
 	}
 	c.Corpus = append(c.Corpus, CorpusEntry{
-		read,
-		c.runCoverage,
-		SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()},
+		Case:     read,
+		Coverage: c.runCoverage,
+		Saved:    SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()},
 	})
 	if len(c.Corpus) > maxCorpus {
 		c.Corpus = minimizeCorpus(c.Corpus)

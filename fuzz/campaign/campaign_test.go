@@ -73,7 +73,7 @@ func TestFindAndShrink(t *testing.T) {
 			s.RequireBug = true
 			s.Run()
 			if s.Lines() > 15 || s.Outcome.Property != found.Outcome.Property || !fuzz.PassesWithoutBug(&s.Best) {
-				t.Errorf("%s: %d lines break %s", bug, s.Lines(), s.Outcome.Property)
+				t.Errorf("%s: %d lines violate %s", bug, s.Lines(), s.Outcome.Property)
 			}
 			texts[k] = s.Best.Annotated()
 		}

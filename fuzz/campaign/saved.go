@@ -42,12 +42,19 @@ type SavedEntry struct {
 // Save returns the state of the campaign.
 func (c *Campaign) Save() State {
 	s := State{
-		Profile: c.Profile.Name, Bug: c.Bug, Seed: c.Seed, Shard: c.Shard.I, Shards: c.Shard.N, Runs: c.Runs,
-		Simulated:  c.Simulated,
-		Undecided:  c.Undecided,
-		Violations: maps.Clone(c.Violations),
-		Reported:   maps.Clone(c.Reported),
-		Features:   c.Coverage.Size(), Coverage: c.Coverage.EncodeBitmap(), CrossChecks: c.CrossChecks,
+		Profile:     c.Profile.Name,
+		Bug:         c.Bug,
+		Seed:        c.Seed,
+		Shard:       c.Shard.I,
+		Shards:      c.Shard.N,
+		Runs:        c.Runs,
+		Simulated:   c.Simulated,
+		Undecided:   c.Undecided,
+		Violations:  maps.Clone(c.Violations),
+		Reported:    maps.Clone(c.Reported),
+		Features:    c.Coverage.Size(),
+		Coverage:    c.Coverage.EncodeBitmap(),
+		CrossChecks: c.CrossChecks,
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)

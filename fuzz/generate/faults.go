@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// faultGenerator generates one action that breaks or repairs something.
+// faultGenerator generates one action that injects or repairs a fault.
 type faultGenerator struct {
 	feature  feature
 	generate func(*scheduleBuilder) action.Action

@@ -72,13 +72,11 @@ var (
 
 // triggers lists the triggers from which random sequences are built.
 var triggers = []trigger{
-	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest,
-	grantsVote, sendsEntries, receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries,
-	sendsConfig, receivesConfig, sendsNewVoter,
-	sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend, requestsReadIndex,
-	repliesToReadIndex,
-	forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot, memberStarts,
-	memberCrashes, receivesRequest, completesRequest, appliesEntry, deliversWatch, claimsLock,
+	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest, grantsVote,
+	sendsEntries, receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, receivesConfig,
+	sendsNewVoter, sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend,
+	requestsReadIndex, repliesToReadIndex, forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot,
+	memberStarts, memberCrashes, receivesRequest, completesRequest, appliesEntry, deliversWatch, claimsLock,
 	commitsConfig, changesLease,
 }
 

@@ -50,7 +50,7 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.Settle:
 		for _, within := range []unit.Time{5, 10, 20} {
-			// the cluster without the bug must settle in that time too
+			// The cluster without the bug must also settle in that time.
 			if s.RequireBug && within*unit.Second < a.Within {
 				list = append(list, action.Settle{Within: within * unit.Second})
 			}

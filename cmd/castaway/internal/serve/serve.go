@@ -110,7 +110,10 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 		Quota:            o.quota,
 		RequestBytes:     o.requestBytes,
 		ProgressInterval: o.progressInterval,
-		Metrics:          []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile, V2: v2,
+		Metrics:          []prometheus.Collector{syncs},
+		Origins:          o.cors,
+		Profile:          o.profile,
+		V2:               v2,
 	})
 	if err != nil {
 		return errors.Join(err, node.Close())
