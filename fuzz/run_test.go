@@ -12,7 +12,7 @@ import (
 // Every violated guarantee becomes a finding, with a name that needs no quotes in a scenario.
 func TestEveryViolationIsAFinding(t *testing.T) {
 	passed := linearize.Verdict{Result: linearize.Linearizable}
-	for _, name := range append(guarantee.Names(), "a new check") {
+	for _, name := range append(guarantee.Names(), "NewGuarantee") {
 		var o Outcome
 		o.setVerdict(&check.Verdict{
 			Result: linearize.Violation, Store: passed, Commands: passed,

@@ -78,7 +78,7 @@ func TestEveryFault(t *testing.T) {
 			continue
 		case "EndFaults": // Settle does the same, and more
 			continue
-		case "When", "Each", "Split": // combinators, which the fuzzer does not need
+		case "When", "Each", "MultiPartition": // combinators, which the fuzzer does not need
 			continue
 		}
 		a, ok := generated[name]

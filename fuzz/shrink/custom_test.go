@@ -52,10 +52,10 @@ func TestNoText(t *testing.T) {
 	}
 	command := action.Invoke{Client: "ann", Member: 1, Request: kv.CommandRequest{Command: "in"}}
 	for want, change := range map[string]func(*fuzz.Case){
-		"the workload *shrink.lodger":      func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
-		"the state machine *shrink.guests": func(c *fuzz.Case) { c.Config.Machine = &inOutCounter{} },
-		"a custom check":                   func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
-		`"ann@1" is not a client's name`:   func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
+		"the workload *shrink.inOutWorkload":     func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
+		"the state machine *shrink.inOutCounter": func(c *fuzz.Case) { c.Config.Machine = &inOutCounter{} },
+		"a custom check":                         func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
+		`"ann@1" is not a client's name`:         func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
 		"command": func(c *fuzz.Case) {
 			c.Config.Clients = []raftsim.Client{by("ann")}
 			c.Config.Schedule = []action.Scheduled{{At: unit.Second, Action: command}}
