@@ -201,7 +201,7 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 	}
 }
 
-// search runs porcupine on one partition, and also returns the longest prefix that it found. Only
+// search runs porcupine on one partition, and also returns the longest partial linearization that it found. Only
 // a timeout can cancel porcupine, so at the end of the budget the model rejects every operation,
 // and the result is discarded. The caller waits for porcupine's goroutine, so there is no lock.
 func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.Result, *partialLinearization) {
@@ -244,7 +244,7 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 	return linearize.Violation, longest
 }
 
-// withoutLookAhead repeats the search for a violation, so that the longest prefix ends before a
+// withoutLookAhead repeats the search for a violation, so that the longest partial linearization ends before a
 // stale read and not before the write that it missed. If that takes too long, it returns longest.
 func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLinearization) *partialLinearization {
 	if !c.lookAhead {
@@ -273,7 +273,7 @@ func (p *partialLinearization) order() []int {
 	return order
 }
 
-// describeViolation names the operation that returned first among those outside the longest prefix.
+// describeViolation names the operation that returned first among those outside the longest partial linearization.
 func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operation, longest *partialLinearization) {
 	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longest.order()
 	linearized := make(map[int]bool, len(v.Order))
