@@ -23,8 +23,8 @@ func TestGuideCode(t *testing.T) {
 			code.WriteString(read(t, name))
 		}
 	}
-	_, readme, _ := strings.Cut(read(t, "../../README.md"), "### Test your own program")
-	readme, _, _ = strings.Cut(readme, "\n### ")
+	_, readme, _ := strings.Cut(read(t, "../../README.md"), "## Fault-injection tests")
+	readme, _, _ = strings.Cut(readme, "\n## ")
 	for _, text := range []string{read(t, guidePath), readme} {
 		blocks := strings.Split(text, "```go\n")[1:]
 		for _, block := range blocks {

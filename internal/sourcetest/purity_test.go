@@ -3,14 +3,11 @@ package sourcetest
 import (
 	"bytes"
 	"fmt"
-	"go/ast"
 	"go/build"
 	"go/importer"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,73 +16,6 @@ import (
 	"strings"
 	"testing"
 )
-
-const root = "../.."
-
-// pkg is a package of the module by its directory, with the files that are not tests.
-type pkg struct {
-	dir   string // from the root, with slashes
-	files []*ast.File
-}
-
-func (p pkg) path() string { return module + "/" + p.dir }
-
-// readModule parses every package of the module, nested modules excepted.
-func readModule(t *testing.T, fset *token.FileSet) []pkg {
-	t.Helper()
-	var all []pkg
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || !d.IsDir() {
-			return err
-		}
-		if path != root && notOurs(path, d.Name()) {
-			return fs.SkipDir
-		}
-		p, err := readPackage(path, fset)
-		if len(p.files) > 0 {
-			all = append(all, p)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all
-}
-
-func notOurs(path, name string) bool {
-	_, err := os.Stat(filepath.Join(path, "go.mod"))
-	// The playground may be built while this test runs.
-	built := path == filepath.Join(root, "bin") || filepath.Dir(path) == filepath.Join(root, "web") && name != "lessons"
-	return err == nil || built || name == "testdata" || name[0] == '.' || name[0] == '_'
-}
-
-func readPackage(path string, fset *token.FileSet) (pkg, error) {
-	dir, err := filepath.Rel(root, path)
-	if err != nil {
-		return pkg{}, err
-	}
-	p := pkg{dir: filepath.ToSlash(dir)}
-	entries, err := os.ReadDir(path)
-	if err != nil {
-		return p, err
-	}
-	for _, e := range entries {
-		if filepath.Ext(e.Name()) != ".go" || strings.HasSuffix(e.Name(), "_test.go") {
-			continue
-		}
-		src, err := os.ReadFile(filepath.Join(path, e.Name()))
-		if err != nil {
-			return p, err
-		}
-		f, err := parser.ParseFile(fset, p.dir+"/"+e.Name(), src, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			return p, err
-		}
-		p.files = append(p.files, f)
-	}
-	return p, nil
-}
 
 // exports returns an importer that reads what the go command has compiled: the
 // packages that the pure packages and the cases of this test import.
@@ -168,7 +98,7 @@ func TestArchitecturePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var shown []string
-	for row := range strings.Lines(strings.Split(string(page), "```")[1]) {
+	for row := range strings.Lines(strings.Split(string(page), "```layers")[1]) {
 		if name, _, found := strings.Cut(row, "/"); found && slices.Contains(layers, name) {
 			shown = append(shown, name)
 		}
