@@ -62,8 +62,8 @@ func readBugs() []Bug {
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
 				c.Options.LeaseRead = true
-				c.Rules.Raft.LeaseHolds = func(sentAt, now, timeout time.Duration, _ int64) bool {
-					return now < sentAt+timeout
+				c.Rules.Raft.LeaseHolds = func(sent, now, timeout time.Duration, _ int64) bool {
+					return now < sent+timeout
 				}
 			},
 		},

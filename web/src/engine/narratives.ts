@@ -41,7 +41,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S2 follows S1, and forgets its vote", text: "It should remember the vote until a new term begins.", at: 104020000 },
       { title: "S2 votes again, for S3", text: "A delayed request from S3 has arrived. Now S1 and S3 both lead term 2.", at: 122020000 },
     ],
-    rule: { wrong: "received >= current", right: "heard > current" },
+    rule: { wrong: "received >= current", right: "received > current" },
   },
   "vote-two-writes": {
     title: "A vote persisted in two steps",
@@ -239,7 +239,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S2 removes S1 and S5", text: "S2 leads now, and S3 agrees. From now on, only S2, S3 and S4 vote.", at: 202510000 },
       { title: "S4 and S5 vote for S1", text: "S1 has restarted from its snapshot, and counts five voters. Three votes make it the leader of term 3.", at: 323020000 },
     ],
-    rule: { wrong: "newest", right: "there" },
+    rule: { wrong: "newest", right: "atSnapshot" },
   },
   "single-change-2015": {
     title: "Two competing membership changes",
@@ -360,7 +360,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S2 leads, and commits a new x", text: "By the clocks of S2 and S3, that second is over.", at: 1934510000 },
       { title: "S1 responds with the stale x", text: "By its slow clock, the lease has not expired yet.", at: 2052000000 },
     ],
-    rule: { wrong: "now < sentAt+timeout", right: "now < asked+timeout-(timeout/million+1)*time.Duration(drift)" },
+    rule: { wrong: "now < sent+timeout", right: "now < sent+timeout-(timeout/million+1)*time.Duration(drift)" },
   },
   "retry-without-session": {
     title: "A request sent twice",
@@ -404,7 +404,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "A writes k0", text: "A is another client. S1 acknowledges the write, but has not sent B the event yet.", at: 167088967 },
       { title: "S1 sends B a progress notification", text: "It means that nothing is missing. But B has not received A's write.", at: 269072068 },
     ],
-    rule: { wrong: "start <= current", right: "inStep && start <= current" },
+    rule: { wrong: "start <= current", right: "upToDate && start <= current" },
   },
   "watch-gap-on-compact": {
     title: "A silent gap in a watch",
@@ -481,7 +481,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S1 restarts with a corrupt log", text: "An early record is damaged. S1 mistakes it for a torn write, and truncates the log there.", at: 600000000 },
       { title: "S1 leads without the writes", text: "The later records proved that the damaged one had been synced. S1 should have noticed.", at: 750510000 },
     ],
-    rule: { wrong: "false", right: "through >= bad" },
+    rule: { wrong: "false", right: "synced >= bad" },
   },
   "applied-index-first": {
     title: "An applied index without its data",
