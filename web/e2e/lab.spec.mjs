@@ -372,7 +372,7 @@ test("the README's animation is up to date", main, async () => {
   });
   const hash = /^hash: ([0-9a-f]{16})$/m.exec(out)?.[1];
   const comment = gifComment(readFileSync(join(root, "docs", "img", "playground.gif")));
-  expect(comment, "run npm run screenshots in web, and commit the images").toBe(
+  expect(comment, "run make generate PART=screenshots, and commit the images").toBe(
     `castaway examples/cas-counter.scenario hash ${hash}`,
   );
 });

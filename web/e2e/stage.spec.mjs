@@ -366,7 +366,9 @@ test("space-time: faults are drawn as spans, and the list offers the same menus"
   await p.pick(paused, "Pause");
   await p.pick(isolated, "Isolate");
   await p.playUntil(".fault-span text", { text: `S${paused} paused` });
-  await expect(page.locator(".fault-span title").filter({ hasText: `partition S${isolated}` })).toHaveCount(1);
+  await expect(page.locator(".fault-span title").filter({ hasText: `partition S${isolated}` })).toHaveCount(
+    1,
+  );
   await screenshot(page, "space-time-faults");
   await page.getByRole("button", { name: "in flight" }).focus();
   await page.keyboard.press("Enter");

@@ -46,7 +46,7 @@ test("finds the next and previous election, commit, response and fault", async (
     await p.settled();
     await expect(p.events(), `back at the first ${word} by button`).toHaveAttribute("data-moment", first);
   }
-  await expect(p.eventLog().locator("li").first()).toContainText("cut");
+  await expect(p.eventLog().locator("li").first()).toContainText("is partitioned from");
   await p.key("Home");
   await page.keyboard.press("Shift+F");
   await expect(page.locator(".status-line.problem")).toBeVisible();
@@ -269,7 +269,7 @@ test("captions and marks of the scenario", async ({ page, p }) => {
   await p.key("m");
   await expect(caption).toContainText("Members that hear from no leader ask for votes.");
   await p.key("m");
-  await expect(caption).toContainText("The leader is cut off");
+  await expect(caption).toContainText("The leader is isolated");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "1000");
   await page.getByRole("button", { name: "Previous mark" }).click();
   await p.settled();

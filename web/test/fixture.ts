@@ -304,10 +304,7 @@ export const violated: Frame = {
     cause: {
       time: 4500 * ms,
       property: "Linearizability",
-      text: [
-        "B read that counter is 7.",
-        "Later, A read the stale value 6 from S1, which was isolated.",
-      ],
+      text: ["B read that counter is 7.", "Later, A read the stale value 6 from S1, which was isolated."],
       ops: contradiction,
       members: [1],
     },

@@ -248,7 +248,9 @@ export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
   const backward = isBlocked(frame.blockedLinks, b.id, a.id);
   const pair = `${a.name} | ${b.name}`;
   return [
-    ...(forward && backward ? [] : [{ label: `Partition ${a.name} – ${b.name}`, action: `partition ${pair}` }]),
+    ...(forward && backward
+      ? []
+      : [{ label: `Partition ${a.name} – ${b.name}`, action: `partition ${pair}` }]),
     ...(forward
       ? []
       : [{ label: `One-way partition ${a.name} → ${b.name}`, action: `partition ${a.name} > ${b.name}` }]),
