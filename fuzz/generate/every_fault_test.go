@@ -97,6 +97,9 @@ func TestEveryFault(t *testing.T) {
 
 // menuWord returns the keyword that identifies the action in the playground's menus.
 func menuWord(a action.Action) string {
+	if _, ok := a.(action.Partition); ok {
+		return "partition" // "isolate" is a short form of the same action
+	}
 	words := strings.Fields(a.String())
 	if words[0] == "disk" || words[0] == "clock" {
 		return words[2] // after the member's name

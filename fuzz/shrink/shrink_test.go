@@ -21,6 +21,10 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 	t.Helper()
 	config := raftsim.DefaultConfig(3 + 2*int(seed%2))
 	config.Seed = seed
+	if bug == "deposed-appends" {
+		// With forwarding, a replica holds requests until it knows a leader, so this bug is never reached.
+		config.Options.Forward = false
+	}
 	config.Clients = []raftsim.Client{
 		{Name: "c0", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.Register{Keys: 1, Prefix: "k", Writes: unit.Always / 2}},
 		{Name: "c1", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.CASCounter{Key: "n"}},
