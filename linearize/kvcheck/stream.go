@@ -53,6 +53,8 @@ type clientState struct {
 
 const (
 	streamThreshold = 1 << 15
+	// maxStreamGaps bounds the memory for revisions that no buffered response explains.
+	maxStreamGaps = 1 << 22
 	// maxPastVersions is the number of earlier versions of keys that are kept for reads at
 	// explicit revisions.
 	maxPastVersions = 1 << 20
@@ -163,7 +165,10 @@ func (s *Stream) checkBelow(below slot) {
 		s.threshold *= 2 // an operation has been in flight for a long time
 		return
 	}
-	p.findGapsFrom(s.store.Revision()+1, math.MaxInt)
+	if p.findGapsFrom(s.store.Revision()+1, maxStreamGaps) != nil {
+		s.reportUndecided("a response has a revision far ahead of the writes read so far: check the history as a whole")
+		return
+	}
 	rp := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
 	rp.useSearchFiller(s.opts.WatchEvents)
 	if f, ok := rp.filler.(*searchFiller); ok && below != math.MaxUint64 {

@@ -20,11 +20,11 @@ func sortedByCall(h linearize.History) linearize.History {
 	return sorted
 }
 
-// checkAsStream checks a history with a Stream that starts checking after threshold operations.
+// checkAsStream checks a history with a Stream that checks whenever threshold operations are pending.
 func checkAsStream(h linearize.History, threshold int) (linearize.Verdict, error) {
 	s := NewStream(linearize.Options{})
-	s.threshold = threshold
 	for _, op := range h {
+		s.threshold = threshold
 		more, err := s.Add(op)
 		if err != nil {
 			return linearize.Verdict{}, err
@@ -131,4 +131,11 @@ func FuzzStream(f *testing.F) {
 			t.Fatalf("%v, %v\n%s", v, err, kvtest.Format(h))
 		}
 	}))
+}
+
+func TestStreamWithHugeRevision(t *testing.T) {
+	h := linearize.History{kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(1<<50))}
+	if v, err := checkAsStream(h, 10); err != nil || v.Result != linearize.Undecided {
+		t.Errorf("got %v, %v; want undecided", v, err)
+	}
 }

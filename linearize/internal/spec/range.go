@@ -50,12 +50,12 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 		return true
 	})
 	if !r.CountOnly {
-		finishRange(r, out)
+		s.finishRange(r, out)
 	}
 }
 
 // finishRange sorts the pairs, applies the limit, and removes what was not requested.
-func finishRange(r *kv.RangeRequest, out *responseBuffer) {
+func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	sortPairs(r, out.kvs)
 	found := int64(len(out.kvs))
 	if r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r) {
@@ -64,6 +64,14 @@ func finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	if r.Limit > 0 && found > r.Limit {
 		out.more = true
 		out.kvs = out.kvs[:min(r.Limit, int64(len(out.kvs)))]
+	}
+	if r.Target != kv.SortByKey {
+		allTied := s.valuesOnly && r.Target != kv.SortByValue
+		for end := 1; end <= len(out.kvs); end++ {
+			if end == len(out.kvs) || !allTied && compareBy(r.Target, &out.kvs[end-1], &out.kvs[end]) != 0 {
+				out.tieEnds = append(out.tieEnds, end)
+			}
+		}
 	}
 	if !r.KeysOnly {
 		return
@@ -104,17 +112,21 @@ func sortPairs(r *kv.RangeRequest, pairs []kv.KeyValue) {
 		if r.Order == kv.SortDescend {
 			a, b = b, a
 		}
-		switch r.Target {
-		case kv.SortByVersion:
-			return cmp.Compare(a.Version, b.Version)
-		case kv.SortByCreate:
-			return cmp.Compare(a.CreateRevision, b.CreateRevision)
-		case kv.SortByMod:
-			return cmp.Compare(a.ModRevision, b.ModRevision)
-		case kv.SortByValue:
-			return cmp.Compare(a.Value, b.Value)
-		case kv.SortByKey:
-		}
-		return cmp.Compare(a.Key, b.Key)
+		return compareBy(r.Target, &a, &b)
 	})
+}
+
+func compareBy(target kv.SortTarget, a, b *kv.KeyValue) int {
+	switch target {
+	case kv.SortByVersion:
+		return cmp.Compare(a.Version, b.Version)
+	case kv.SortByCreate:
+		return cmp.Compare(a.CreateRevision, b.CreateRevision)
+	case kv.SortByMod:
+		return cmp.Compare(a.ModRevision, b.ModRevision)
+	case kv.SortByValue:
+		return cmp.Compare(a.Value, b.Value)
+	case kv.SortByKey:
+	}
+	return cmp.Compare(a.Key, b.Key)
 }

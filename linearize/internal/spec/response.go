@@ -39,11 +39,13 @@ type responseBuffer struct {
 	hasPrev   bool
 	succeeded bool
 	inner     []responseBuffer
+	// tieEnds splits kvs into runs of pairs that compare equal in the requested order. It is empty for key order.
+	tieEnds []int
 }
 
 func (a *responseBuffer) reset() {
 	a.revision, a.count, a.more, a.hasPrev, a.succeeded = 0, 0, false, false, false
-	a.kvs, a.inner = a.kvs[:0], a.inner[:0]
+	a.kvs, a.inner, a.tieEnds = a.kvs[:0], a.inner[:0], a.tieEnds[:0]
 }
 
 // appendInner appends an empty response for one operation of a transaction, and returns it.
@@ -72,14 +74,14 @@ func (a *responseBuffer) matches(r kv.Request, seen kv.Response, by matchOptions
 	}
 	switch seen := seen.(type) {
 	case kv.RangeResponse:
-		return sameNumber(seen.Count, a.count) && a.more == seen.More && matchPairs(r, a.kvs, seen.KVs, by)
+		return sameNumber(seen.Count, a.count) && a.more == seen.More && a.matchesSorted(seen.KVs, by)
 	case kv.PutResponse:
 		if !a.hasPrev || seen.PrevKV == nil {
 			return !a.hasPrev && seen.PrevKV == nil
 		}
 		return matchPair(&a.prev, seen.PrevKV, by)
 	case kv.DeleteRangeResponse:
-		return a.count == seen.Deleted && matchPairs(r, a.kvs, seen.PrevKVs, by)
+		return a.count == seen.Deleted && matchPairs(a.kvs, seen.PrevKVs, by)
 	case kv.TxnResponse:
 		return a.matchesTxn(r.(kv.TxnRequest), &seen, by)
 	case kv.CompactResponse:
@@ -120,29 +122,28 @@ func sameNumber[N ~int64](a, b N) bool {
 	return a == b || a == NotRecorded || b == NotRecorded
 }
 
-// matchPairs compares lists of pairs. Pairs that tie in the requested order can be in any
-// order.
-func matchPairs(r kv.Request, a, b []kv.KeyValue, by matchOptions) bool {
-	if len(a) != len(b) {
-		return false
+// matchPairs reports whether two lists have the same pairs in the same order.
+func matchPairs(a, b []kv.KeyValue, by matchOptions) bool {
+	same := len(a) == len(b)
+	for i := 0; same && i < len(a); i++ {
+		same = matchPair(&a[i], &b[i], by)
 	}
-	same := true
-	for i := range a {
-		same = same && matchPair(&a[i], &b[i], by)
-	}
-	if get, ok := r.(kv.RangeRequest); same || !ok || get.Target == kv.SortByKey {
+	return same
+}
+
+// matchesSorted compares the pairs of a range. Tied pairs can be in any order, because etcd's sort is not stable.
+func (a *responseBuffer) matchesSorted(seen []kv.KeyValue, by matchOptions) bool {
+	if same := matchPairs(a.kvs, seen, by); same || len(a.tieEnds) == 0 || len(seen) != len(a.kvs) {
 		return same
 	}
 	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
-	c, d := slices.Clone(a), slices.Clone(b)
-	slices.SortFunc(c, byKey)
-	slices.SortFunc(d, byKey)
-	for i := range c {
-		if !matchPair(&c[i], &d[i], by) {
-			return false
-		}
+	want, got, start := slices.Clone(a.kvs), slices.Clone(seen), 0
+	for _, end := range a.tieEnds {
+		slices.SortFunc(want[start:end], byKey)
+		slices.SortFunc(got[start:end], byKey)
+		start = end
 	}
-	return true
+	return matchPairs(want, got, by)
 }
 
 // response copies the buffer into a kv.Response of the type that r requires.
