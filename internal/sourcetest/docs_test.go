@@ -59,12 +59,12 @@ func parsePage(source []byte) (p page) {
 }
 
 var (
-	functionLabel = regexp.MustCompile(`^\w+\.(\w{3,})$`)
+	declarationLabel = regexp.MustCompile(`^\w+\.(\w{3,})$`)
 	// repositoryPath matches code spans that name a file or folder. Upper-case letters are placeholders or Go names.
 	repositoryPath = regexp.MustCompile(`^(docs|` + strings.Join(layers, "|") + `)/[a-z0-9_./*-]+$`)
 )
 
-// deadReferences returns the local links of a page whose file, anchor or Go function does not exist, and likewise the
+// deadReferences returns the local links of a page whose file, anchor or Go declaration does not exist, and likewise the
 // paths in its code spans.
 func deadReferences(files fs.FS, name string, p page) (dead []string) {
 	for _, l := range p.links {
@@ -91,8 +91,8 @@ func resolves(files fs.FS, from string, l link) bool {
 		return false
 	}
 	target, _ := fs.ReadFile(files, file) // empty for a folder
-	if m := functionLabel.FindStringSubmatch(l.label); m != nil && path.Ext(file) == ".go" {
-		return regexp.MustCompile(`\nfunc (\(.*\) )?` + m[1] + `\(`).Match(target)
+	if m := declarationLabel.FindStringSubmatch(l.label); m != nil && path.Ext(file) == ".go" {
+		return regexp.MustCompile(`\n(type|func) (\(.*\) )?` + m[1] + `\b`).Match(target)
 	}
 	return anchor == "" || slices.Contains(parsePage(target).anchors, anchor)
 }

@@ -13,8 +13,8 @@ func electionBugs() []Bug {
 			Source:   "nodedb#161",
 			Rule:     "Raft.SendAfter",
 			Violates: "ElectionSafety",
-			Summary: "A member replies to a candidate before its vote is on disk. After a crash, it votes for another " +
-				"one.",
+			Summary: "A member replies to a candidate before its vote is on disk. After a crash, it votes for " +
+				"another one.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.SendAfter = func(contents, _ uint64) uint64 { return contents }
 			},

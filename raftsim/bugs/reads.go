@@ -46,7 +46,8 @@ func readBugs() []Bug {
 			Source:   "openraft#1749",
 			Rule:     "Raft.TransferEndsLease",
 			Violates: "Linearizability",
-			Summary:  "A leader that transfers leadership still trusts its lease, although the next one may already lead.",
+			Summary: "A leader that transfers leadership still trusts its lease, although the next one may " +
+				"already lead.",
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
 				c.Options.LeaseRead = true
