@@ -106,6 +106,7 @@ func TestLimitsAndRestart(t *testing.T) {
 	if _, err := n.Do(t.Context(), kv.PutRequest{Key: "one more"}); !errors.Is(err, kv.ErrNoSpace) {
 		t.Errorf("a put into a full store: %v", err)
 	}
+	_ = n.Close() // the status is published after the response
 	if alarms := n.Status().Alarms; len(alarms) != 1 {
 		t.Errorf("the alarms are %v", alarms)
 	}

@@ -165,6 +165,15 @@ func (s *Stream) checkBelow(below slot) {
 		s.threshold *= 2 // an operation has been in flight for a long time
 		return
 	}
+	if below != math.MaxUint64 {
+		// Responses that return after the latest call may show writes that have not been read yet. As evidence for the
+		// gaps, they would be attributed to the wrong operations.
+		n := len(p.order)
+		for n > end && p.history[p.order[n-1]].Return >= s.lastCall {
+			n--
+		}
+		p.order, p.slots = p.order[:n], p.slots[:n]
+	}
 	if p.findGapsFrom(s.store.Revision()+1, maxStreamGaps) != nil {
 		s.reportUndecided("a response has a revision far ahead of the writes read so far: check the history as a whole")
 		return
