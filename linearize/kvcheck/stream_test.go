@@ -145,11 +145,12 @@ func TestStreamIgnoresReadsOfUnreadWrites(t *testing.T) {
 	h := linearize.History{
 		kvtest.Unknown(0, 10, kvtest.Put("a", "3")),
 		kvtest.Answered(1, 20, 21, kvtest.Put("a", "0"), kvtest.PutOK(3)),
-		kvtest.Answered(1, 22, 23, kvtest.Get("b"), kvtest.NotFound(3)),
-		kvtest.Answered(1, 30, 50, kvtest.Get("a"), kvtest.Found(4, "a", "3", 2, 3)),
-		kvtest.Unknown(2, 40, kvtest.Put("a", "3")),
+		kvtest.Answered(1, 22, 23, kvtest.Put("a", "0"), kvtest.PutOK(4)),
+		kvtest.Unknown(2, 25, kvtest.Put("a", "0")),
+		kvtest.Answered(1, 30, 50, kvtest.Get("a"), kvtest.Found(6, "a", "3", 2, 5)),
+		kvtest.Unknown(3, 40, kvtest.Put("a", "3")),
 	}
-	if v, err := checkAsStream(h, 4); err != nil || v.Result != linearize.Linearizable {
+	if v, err := checkAsStream(h, 5); err != nil || v.Result != linearize.Linearizable {
 		t.Errorf("got %v, %v; want linearizable", v, err)
 	}
 }

@@ -4,7 +4,7 @@ import { registerServiceWorker } from "../shared/offline";
 import { startAnimationLoop } from "../shared/playback/animation-loop";
 import { Player } from "../shared/playback/player";
 import { applyTheme } from "../shared/theme";
-import { speeds } from "../shared/time";
+import { maxSpeed, speeds } from "../shared/time";
 import { App } from "./app";
 import { draft } from "./state/draft";
 import { currentExample, defaultExample, examples, fetchServedScenario } from "./state/examples";
@@ -79,7 +79,8 @@ async function resumeVisit(player: Player, saved: SavedVisit): Promise<boolean> 
     return false;
   }
   currentExample.value = examples.some((s) => s.name === saved.chosen) ? saved.chosen : "";
-  if (speeds.some((s) => s.value === saved.speed)) player.speed.value = saved.speed;
+  const speed = saved.speed ?? maxSpeed;
+  if (speeds.some((s) => s.value === speed)) player.speed.value = speed;
   player.skipIdle.value = saved.hurry ?? true;
   if (saved.edited !== "") draft.value = { text: saved.edited, problem: null };
   return true;

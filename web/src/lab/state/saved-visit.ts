@@ -15,7 +15,8 @@ export interface SavedVisit extends SavedRun {
   chosen: string;
   /** The link that the page was opened with. */
   link: string;
-  speed: number;
+  /** JSON stores the maximum speed, which is infinite, as null. */
+  speed: number | null;
   /** Whether idle time is skipped. Visits saved by older versions don't have it. */
   hurry?: boolean;
   view: ViewState;
@@ -48,7 +49,7 @@ function isVisit(value: unknown): value is SavedVisit {
     (v.counts === undefined || (Array.isArray(v.counts) && v.counts.every(Number.isFinite))) &&
     typeof v.chosen === "string" &&
     typeof v.link === "string" &&
-    Number.isFinite(v.speed) &&
+    (v.speed === null || Number.isFinite(v.speed)) &&
     (v.hurry === undefined || typeof v.hurry === "boolean") &&
     typeof v.edited === "string" &&
     v.edited.length <= maxScenarioBytes &&
