@@ -157,7 +157,7 @@ type workerResults struct {
 	electionsOnly bool
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
-	// explainDataRace is the first report of the race detector, or nil.
+	// dataRace is the first report of the race detector, or nil.
 	dataRace *trace.Finding
 }
 

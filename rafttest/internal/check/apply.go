@@ -123,5 +123,5 @@ func (c *Checker) SnapshotApplied(id, index int) {
 	m.commit = max(m.commit, index)
 }
 
-// hasApplyChannel reports whether the member's state machine includes the entry at index.
+// hasApplied reports whether the member's state machine includes the entry at index.
 func (m *memberModel) hasApplied(index int) bool { return m.applyStarted && index < m.nextApply }

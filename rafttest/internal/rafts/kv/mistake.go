@@ -3,7 +3,7 @@ package kv
 // Mistake is a mistake that members of the service make on purpose.
 type Mistake string
 
-// The mistakes.
+// Each comment says how the mistake violates linearizability.
 const (
 	None Mistake = ""
 	// NoDeduplication: a client gets no response and retries. Both requests are applied.
