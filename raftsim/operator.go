@@ -279,7 +279,7 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
 		return trace.CauseTooMany
 	}
-	a.Remove = slices.Clone(a.Remove)
+	a.Promote, a.Remove = slices.Clone(a.Promote), slices.Clone(a.Remove) // the schedule is shared
 	for _, list := range [][]action.Target{a.Promote, a.Remove} {
 		for i, t := range list {
 			h := w.resolveTarget(t)

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -140,17 +141,23 @@ func TestStreamWithHugeRevision(t *testing.T) {
 	}
 }
 
-// The read sees the last put, which the stream has not read yet, and not the first one, which has the same value.
+// The last read sees the last put, which the stream has not read yet, and not the earlier one with the same value.
 func TestStreamIgnoresReadsOfUnreadWrites(t *testing.T) {
+	get := kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}
 	h := linearize.History{
-		kvtest.Unknown(0, 10, kvtest.Put("a", "3")),
-		kvtest.Answered(1, 20, 21, kvtest.Put("a", "0"), kvtest.PutOK(3)),
-		kvtest.Answered(1, 22, 23, kvtest.Put("a", "0"), kvtest.PutOK(4)),
-		kvtest.Unknown(2, 25, kvtest.Put("a", "0")),
-		kvtest.Answered(1, 30, 50, kvtest.Get("a"), kvtest.Found(6, "a", "3", 2, 5)),
-		kvtest.Unknown(3, 40, kvtest.Put("a", "3")),
+		kvtest.Unknown(0, 10, kvtest.Put("a", "0")),
+		kvtest.Answered(0, 30, 30, kvtest.Put("a", "0"), kvtest.PutOK(3)),
+		kvtest.Answered(0, 40, 40, get, kvtest.Found(3, "a", "0", 2, 2)),
+		kvtest.Unknown(0, 50, kvtest.Put("a", "3")),
+		kvtest.Answered(0, 60, 60, kvtest.Put("a", "0"), kvtest.PutOK(5)),
+		kvtest.Answered(1, 70, 70, kvtest.Put("a", "0"), kvtest.PutOK(6)),
+		kvtest.Unknown(0, 80, kvtest.Put("a", "0")),
+		kvtest.Answered(1, 89, 100, get, kvtest.Found(8, "a", "3", 2, 7)),
+		kvtest.Unknown(0, 90, kvtest.Put("a", "3")),
 	}
-	if v, err := checkAsStream(h, 5); err != nil || v.Result != linearize.Linearizable {
-		t.Errorf("got %v, %v; want linearizable", v, err)
+	for threshold := 1; threshold <= len(h); threshold++ {
+		if v, err := checkAsStream(h, threshold); err != nil || v.Result == linearize.Violation {
+			t.Errorf("threshold %d: %v, %v", threshold, v, err)
+		}
 	}
 }

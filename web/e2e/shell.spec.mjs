@@ -281,7 +281,7 @@ test("reload: restores the run, playhead, actions, tab and draft", async ({ page
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
-  await p.speed("1/10");
+  await p.speed("fastest");
   await page.getByLabel("Skip idle time").uncheck();
   await tab(page, "Scenario");
   await expect(editor(page)).toHaveValue(/crash S2/);
