@@ -21,7 +21,7 @@ soak-hashes: ## Compare the hashes of 1,000 runs on 64 bits, on 32 bits and in w
 	tools/scripts/same-hash $(or $(RUNS),1000)
 
 soak-crash: ## Inject 1,000 power failures and disk errors into a server under load.
-	$(SOAK_TEST) ./server -run 'PowerCuts|FailingDisk' -crashes $(or $(RUNS),1000)
+	$(SOAK_TEST) ./server -run 'PowerLoss|FailingDisk' -crashes $(or $(RUNS),1000)
 
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
 	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)

@@ -10,7 +10,7 @@ import { constants, gzipSync } from "node:zlib";
 const dist = "web/dist";
 const target = process.argv[2];
 if (!target) throw new Error("where to? Usage: node tools/scripts/site.mjs DIR");
-if (!existsSync(join(dist, "index.html"))) throw new Error(`${dist} holds no page: run make web first`);
+if (!existsSync(join(dist, "index.html"))) throw new Error(`${dist} has no index.html: run make site`);
 
 /** The one file of the build whose name has a beginning and an end. */
 function asset(begin, end) {
