@@ -127,16 +127,14 @@ func (b *branch) worldAt(count int64) *raftsim.World {
 	return w
 }
 
-// recordStep records the last step of a world that has passed the head. It reports whether the step
-// contained a landmark.
-func (b *branch) recordStep(w *raftsim.World) (landmark bool) {
+// recordStep records the last step of a world that has passed the head.
+func (b *branch) recordStep(w *raftsim.World) {
 	b.count, b.head = w.Steps(), max(b.head, w.Now())
 	var seen [numMarks]bool
 	for i := range w.Events() {
 		e := &w.Events()[i]
 		if e.IsLandmark() {
 			b.landmarks.add(w, e)
-			landmark = true
 		}
 		if m, ok := markOf(e); ok {
 			seen[m] = true
@@ -150,11 +148,10 @@ func (b *branch) recordStep(w *raftsim.World) (landmark bool) {
 			b.marks[m].Append(b.count)
 		}
 	}
-	return landmark
 }
 
 // addCheckpoint adds a checkpoint of w if the last one is far enough away, and reports whether
-// it did. room is the memory budget for all checkpoints.
+// it did. maxBytes is the memory budget for all checkpoints.
 func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	b.cost += w.StepCost()
 	if b.cost < b.spacing {

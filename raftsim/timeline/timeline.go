@@ -24,8 +24,6 @@ type Timeline struct {
 	near []*raftsim.World
 	// nearCost is the cost of the events since the last clone in near.
 	nearCost int64
-	// version changes whenever the landmarks change.
-	version int64
 	// sidePlayhead is the position of WorldOf.
 	sidePlayhead sidePlayhead
 	// observer, if set, is called for every step of the playhead.
@@ -64,7 +62,7 @@ func (t *Timeline) World() *raftsim.World { return t.world }
 // Head returns the time up to which the branch was simulated.
 func (t *Timeline) Head() unit.Time { return t.branch.head }
 
-// NumLandmarks returns the number of landmarks up to the head. They change only when Version does.
+// NumLandmarks returns the number of landmarks up to the head.
 func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
 
 // NumLandmarksUntil returns the number of landmarks up to an event.
@@ -75,9 +73,6 @@ func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 
 // NumEvents returns the number of events up to the head.
 func (t *Timeline) NumEvents() int64 { return t.branch.count }
-
-// Version returns a number that changes whenever the landmarks change.
-func (t *Timeline) Version() int64 { return t.version }
 
 // Seek moves the playhead to a time, after all events of that time. It simulates at most budget
 // new events, and stops early if they are not enough.
@@ -144,9 +139,7 @@ func (t *Timeline) advance() {
 		t.cloneNearby()
 		return
 	}
-	if b.recordStep(t.world) {
-		t.version++
-	}
+	b.recordStep(t.world)
 	if b.addCheckpoint(t.world, b.checkpointBudget(t.numBranches)) {
 		t.near = nil
 	}

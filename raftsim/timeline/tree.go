@@ -113,7 +113,6 @@ func (t *Timeline) setSchedule(schedule []action.Scheduled) {
 	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
 	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
-	t.version++
 }
 
 // validateSchedule returns an error if a schedule is invalid or contradicts the run up to the playhead.
@@ -158,7 +157,6 @@ func (t *Timeline) Switch(id BranchID, budget int64) error {
 	}
 	now := t.world.Now()
 	t.branch, t.world, t.near, t.nearCost = b, b.restore(&b.checkpoints[0]), nil, 0
-	t.version++
 	t.Seek(now, budget)
 	return nil
 }

@@ -107,16 +107,16 @@ func formatDiskFaults(d *raftsim.DiskView) string {
 	note(d.Slow > 1, "slow x%d", d.Slow)
 	note(d.NextSyncFails, "fails to sync")
 	note(d.NextSyncLost, "lies about a sync")
-	note(d.Unreadable > 0, "%d %s unreadable", d.Unreadable, plural(d.Unreadable, "sector"))
-	note(d.Differing > 0, "%d %s damaged", d.Differing, plural(d.Differing, "sector"))
+	note(d.Unreadable > 0, "%d %s unreadable", d.Unreadable, plural(d.Unreadable, "sector", "sectors"))
+	note(d.Differing > 0, "%d %s damaged", d.Differing, plural(d.Differing, "sector", "sectors"))
 	return strings.Join(parts, ", ")
 }
 
-func plural(n int, word string) string {
+func plural(n int, one, many string) string {
 	if n == 1 {
-		return word
+		return one
 	}
-	return word + "s"
+	return many
 }
 
 func formatLostLog(p raft.Position) string {

@@ -86,7 +86,8 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
 		if m.Count > 0 {
 			m.Kind = protocol.MsgEntries
-			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, pluralEntries(m.Count), x.Prev, x.Commit)
+			noun := plural(m.Count, "entry", "entries")
+			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, noun, x.Prev, x.Commit)
 		}
 	case *raft.AppendEntriesReply:
 		m.Kind, m.Positive = protocol.MsgAppendReply, x.Success
@@ -122,13 +123,6 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	default:
 		panic(fmt.Sprintf("view: unknown message %T", x))
 	}
-}
-
-func pluralEntries(n int) string {
-	if n == 1 {
-		return "entry"
-	}
-	return "entries"
 }
 
 func formatVote(yes bool, what string) string {
