@@ -22,6 +22,8 @@ func (c *Cluster) Check() {
 	}
 }
 
+// findViolation returns an error if a Lock was used with a stale token, the cluster violated a guarantee, or the
+// program's history is not shown to be linearizable.
 func (c *Cluster) findViolation() error {
 	if err := c.firstLockViolation(); err != nil {
 		return err
@@ -44,7 +46,8 @@ func (c *Cluster) findViolation() error {
 	return nil
 }
 
-// renumberOps changes the operation numbers in the applied log from the world's to those of the program's history.
+// renumberOps rewrites the operation numbers in log from the simulator's numbering to indexes into the program's
+// history, whose length is operations. Entries that the program did not request get -1.
 func (c *Cluster) renumberOps(log []linearize.AppliedEntry, operations int) {
 	calls := map[int]int{}
 	for i := range operations {

@@ -63,7 +63,7 @@ func (c *Cluster) Config() clientv3.Config {
 			grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 				return c.dial(ctx, address, number)
 			}),
-			// The default, round_robin, begins at a random member.
+			// Disable clientv3's default load balancer, round_robin, which starts at a random member.
 			grpc.WithDisableServiceConfig(),
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff: backoff.Config{

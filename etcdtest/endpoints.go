@@ -38,7 +38,7 @@ func (c *Cluster) Endpoints() []string {
 	return urls
 }
 
-// nextClientName names a new connection from another process.
+// nextClientName allocates a client name, such as "c3", for a new connection from another process.
 func (c *Cluster) nextClientName() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

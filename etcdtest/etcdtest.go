@@ -64,7 +64,7 @@ type Cluster struct {
 	stopInjecting context.CancelFunc
 	// seed is the value of -castaway.seed that selects this cluster.
 	seed uint64
-	// repeatCommand repeats this seed of Run. It is empty for a cluster from New.
+	// repeatCommand is the go test command that reruns this seed. It is empty for a cluster created by New.
 	repeatCommand string
 
 	mu      sync.Mutex
@@ -73,9 +73,9 @@ type Cluster struct {
 	// ports are the endpoints for other processes, one for each member.
 	ports []*simserver.Port
 	locks map[string]*Lock
-	// lockViolation describes the first access to a Lock with a stale token.
+	// lockViolation describes the first Lock.Touch with a stale fencing token, or is nil.
 	lockViolation error
-	// injectedFaults lists the random faults so far.
+	// injectedFaults lists the random faults injected so far, for shrinking after a failure.
 	injectedFaults []simserver.Fault
 }
 
@@ -109,6 +109,8 @@ func New(t testing.TB, options ...Option) *Cluster {
 	return newCluster(t, s, s.seed, "")
 }
 
+// newCluster starts a cluster with settings s and waits for a leader. seed and repeatCommand tell how to reproduce a
+// failure; repeatCommand may be empty.
 func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cluster {
 	t.Helper()
 	config := s.config()
@@ -161,7 +163,7 @@ func (c *Cluster) startInjecting(seed uint64) {
 	c.injecting.Go(func() { i.Run(ctx, faultPhaseLength) })
 }
 
-// serve serves a member to clients within the process.
+// serve starts an in-process gRPC server with etcd's API for member m.
 func (c *Cluster) serve(m *simserver.Member) {
 	g := grpc.NewServer(
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
@@ -173,7 +175,8 @@ func (c *Cluster) serve(m *simserver.Member) {
 	c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // returns when the cluster is closed
 }
 
-// close reports a failure, and then stops the clients, the cluster and the servers, so that no goroutine is left.
+// close is the test's cleanup. It logs a report if the test has failed, and then stops the clients, the cluster and
+// the servers, so that no goroutine is left.
 func (c *Cluster) close() {
 	c.t.Helper()
 	if file := os.Getenv(scenarioFileEnv); file != "" {

@@ -15,10 +15,10 @@ type Lock struct {
 	maxTokenSince time.Time
 }
 
-// ErrStale is returned by TouchFenced if the resource has already been accessed with a higher token.
+// ErrStale is returned by TouchFenced if the resource has already been accessed with a higher fencing token.
 var ErrStale = errors.New("etcdtest: the token is stale")
 
-// Lock returns the resource with that name. In a program, it stands for whatever the lock protects.
+// Lock returns the named model of a resource that a distributed lock protects, creating it on first use.
 func (c *Cluster) Lock(name string) *Lock {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,6 +49,8 @@ func (l *Lock) TouchFenced(token int64) error {
 	return nil
 }
 
+// touch records an access with a fencing token. It returns the highest token so far and when that was first used; ok
+// is false if token is lower.
 func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -58,7 +60,7 @@ func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
 	return l.maxToken, l.maxTokenSince, token == l.maxToken
 }
 
-// recordLockViolation keeps the first access with a stale token for Check.
+// recordLockViolation stores err, an access with a stale fencing token, for Check to report. Only the first is kept.
 func (c *Cluster) recordLockViolation(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

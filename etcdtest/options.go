@@ -14,6 +14,7 @@ import (
 // Option configures Run or New.
 type Option func(*settings) error
 
+// settings holds the values of the Options passed to Run or New.
 type settings struct {
 	members, seeds int
 	// seed determines the random faults, which are injected if faults is set.

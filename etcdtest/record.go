@@ -24,10 +24,10 @@ import (
 type historyRecorder struct {
 	mu      sync.Mutex
 	history linearize.History
-	// logicalTime orders calls and returns.
+	// logicalTime is incremented at each call and return, and serves as their timestamp in the history.
 	logicalTime int64
-	// busy marks the client numbers with a call in flight. A client of a history is sequential, so concurrent calls
-	// get different numbers.
+	// busy[i] is set while client number i of the history has a call in flight. The checker requires sequential
+	// clients, so concurrent calls get different numbers.
 	busy []bool
 }
 
@@ -52,7 +52,8 @@ func (r *historyRecorder) intercept(
 	return err
 }
 
-// isStoreRequest reports whether a request belongs in the history.
+// isStoreRequest reports whether request is a KV request, lease grant or lease revocation: the kinds that are checked
+// for linearizability.
 func isStoreRequest(request any) bool {
 	switch request.(type) {
 	case *pb.RangeRequest, *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest,
@@ -72,6 +73,7 @@ func pprofLabels(ctx context.Context) string {
 	return strings.Join(text, ",")
 }
 
+// recordCall appends request to the history as a pending operation, and returns the operation's index.
 func (r *historyRecorder) recordCall(request any) (number int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,6 +90,8 @@ func (r *historyRecorder) recordCall(request any) (number int) {
 	return len(r.history) - 1
 }
 
+// recordReturn completes the history's operation at index number with reply or err. After an ambiguous error, such as
+// a timeout, its outcome stays unknown.
 func (r *historyRecorder) recordReturn(number int, reply any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -23,8 +23,10 @@ type traceTail struct {
 	frozen bool
 }
 
+// maxTailEvents is how many of the cluster's last events are printed when a test fails.
 const maxTailEvents = 5
 
+// observe keeps e if it is significant and the test has not failed yet, evicting the oldest event if needed.
 func (s *traceTail) observe(e *trace.Event) {
 	if _, significant := e.Sentence(); !significant || s.testFailed() {
 		return
@@ -65,7 +67,8 @@ func (c *Cluster) Scenario() (text string, err error) {
 	return text, err
 }
 
-// reportFailure logs the last events of a failed test, how to repeat it, and the faults that it needs.
+// reportFailure logs the last events of a failed test, the command that reruns it, and a minimal set of faults that
+// reproduces it.
 func (c *Cluster) reportFailure() {
 	text := "The last events in the cluster:\n" + c.traceTail.String()
 	if saved, err := c.Scenario(); err != nil {

@@ -67,7 +67,8 @@ func faultsFlag(faults []simserver.Fault) string {
 	return seedtest.FaultsFlag(numbers)
 }
 
-// saveForParent saves the run of a child process. After an error, the parent merely has nothing to compare.
+// saveForParent writes this child process's run to scenarioFile, so that the shrinking parent can compare it with its
+// own. Errors are ignored, because the comparison is optional.
 func (c *Cluster) saveForParent(scenarioFile string) {
 	text, _ := c.Scenario()
 	_ = os.WriteFile(scenarioFile, []byte(text), 0o600)

@@ -46,7 +46,8 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	return run, setupErr
 }
 
-// seededReader replaces crypto/rand.Reader with the seeded math/rand, because the labs' clerks generate IDs from it.
+// seededReader replaces crypto/rand.Reader with the seeded math/rand, because clients in MIT's labs generate their IDs
+// with crypto/rand.
 type seededReader struct{}
 
 func (seededReader) Read(b []byte) (int, error) {

@@ -18,14 +18,17 @@ type serviceClient struct {
 	node      *Node
 	versioned bool
 	currentOp *clients.Operation
-	// observedVersions holds the latest version of each key that the client knows.
+	// observedVersions maps each key to the latest version that this client has read or written.
 	observedVersions map[string]uint64
-	// recoveryOps counts the operations started in the recovery phase: first a write, then a read of each key.
+	// recoveryOps counts the operations that the client has started since all faults ended: first a write, then a
+	// read of each key.
 	recoveryOps int
 }
 
+// clientCount is the number of concurrent clients in a test of a key-value service.
 const clientCount = 3
 
+// clientKeys are the keys that all clients of a key-value service read and write.
 var clientKeys = []string{"x", "y"}
 
 // serviceStarted is called when a member of a key-value service is ready. The first call starts the clients.
@@ -49,11 +52,12 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 			clerk := s.NewClient(labNode{client.node})
 			c.post(client.node.id, func() { c.startOperation(client, clerk) })
 		}
-		c.after(stagger(i), func() { go start() }) // staggered, so that their random IDs repeat
+		c.after(startDelay(i), func() { go start() }) // staggered, so that random client IDs are reproducible
 	}
 }
 
-// describeSnapshotLimit rewords the Snapshots fault for a service, which limits its log by bytes, not entries.
+// describeSnapshotLimit rewrites the trace's description of the Snapshots fault to give a limit in bytes. A key-value
+// service takes snapshots by log size, not by entry count.
 func (c *cluster) describeSnapshotLimit(bytes int) {
 	for _, f := range c.plan.Faults {
 		if f.Action == faults.Snapshots {
@@ -63,7 +67,8 @@ func (c *cluster) describeSnapshotLimit(bytes int) {
 	}
 }
 
-// startOperation starts the client's next operation. When that returns, it schedules another.
+// startOperation runs client's next operation on clerk, in a new goroutine. When the operation returns, the next one
+// is scheduled after a random pause.
 func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	rng := c.network.newRNG(link{from: client.node.id, to: -1})
 	o := c.generateOperation(client, rng)
@@ -80,7 +85,8 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	}()
 }
 
-// generateOperation chooses a client's next operation.
+// generateOperation chooses a random read or write for client. Once all faults have ended, it returns one write and
+// then only reads. rng returns numbers in [0, 1).
 func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *clients.Operation {
 	o := &clients.Operation{
 		Client: client.node.id - len(c.members),
@@ -113,8 +119,8 @@ func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *
 	return o
 }
 
-// operationReturned records a completed operation. It ends the run once every client has completed its operations of
-// the recovery phase.
+// operationReturned records the response to client's operation o. It ends the run once every client has completed a
+// write and a read of each key after the end of all faults.
 func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation) {
 	switch {
 	case o.Outcome != clients.Completed || o.Response.VersionMismatch:
@@ -141,7 +147,8 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	}
 }
 
-// recordClientMessage records an event of an RPC between a client and a member.
+// recordClientMessage records that the request or reply of a client's RPC was sent, delivered or lost, according to
+// kind, and injects any faults that wait for that event.
 func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 	o := call.operation
 	e := trace.Event{Kind: trace.ClientRequest, Member: call.to, Peer: -1}
@@ -170,7 +177,8 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 	c.record(e)
 }
 
-// isolatedClients returns the clients that a partition puts on the side of the isolated members.
+// isolatedClients returns the node IDs of the clients that partition f isolates along with its target members. It
+// returns nil if f is not a partition.
 func (c *cluster) isolatedClients(f faults.Fault) (list []int) {
 	for i, client := range c.clients {
 		if f.Action <= faults.IsolateExceptOne && (i+f.Number)%2 == 0 {
@@ -200,7 +208,8 @@ func (c *cluster) checkHistory() *trace.Finding {
 	return f
 }
 
-// explainStuckClient fills in a finding about a client request to which a member never replied.
+// explainStuckClient fills in the failure description f for the client request pending, which reached a member at
+// virtual time at and never got a reply.
 func (c *cluster) explainStuckClient(f *trace.Finding, pending *rpcCall, at time.Duration) {
 	name := clients.Name(pending.operation.Client)
 	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
@@ -217,8 +226,8 @@ func (c *cluster) explainStuckClient(f *trace.Finding, pending *rpcCall, at time
 	}
 }
 
-// trimAfterViolation removes the events after the first non-linearizable response. They exist because the history is
-// checked only at the end of a run.
+// trimAfterViolation removes from run the events and faults after the first non-linearizable response. A run continues
+// past that response because its history is checked only at the end.
 func trimAfterViolation(run *trace.Run) {
 	if run.Finding == nil || run.Finding.Property != clients.Linearizability {
 		return

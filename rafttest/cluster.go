@@ -25,8 +25,9 @@ type cluster struct {
 	start Start
 	seed  uint64
 	plan  faults.Plan
-	// snapshotEvery is the number of entries between snapshots, or 0. queryOnApply and replayStale are set by
-	// faults.QueryOnApply and faults.ReplayStale.
+	// Settings from the fault plan. snapshotEvery is the number of entries between snapshots, or 0 for none.
+	// queryOnApply makes state machines call Raft.State for each entry. replayStale keeps redelivering requests of
+	// past terms after all faults have ended.
 	snapshotEvery             int
 	queryOnApply, replayStale bool
 	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
@@ -41,8 +42,8 @@ type cluster struct {
 	checker   *check.Checker
 	recorder  recorder
 	network   network
-	// measuredTimeout estimates the Raft's election timeout, to which faults are scaled. It is 0 until the first
-	// leader.
+	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first
+	// leader is elected.
 	measuredTimeout time.Duration
 	// finished stops the event loop.
 	finished bool
@@ -54,17 +55,19 @@ type cluster struct {
 	// clients and their history exist only when a key-value service is tested.
 	clients []*serviceClient
 	history []*clients.Operation
-	// armedFaults wait for their trigger. lastCampaign is when a member last became a candidate.
+	// armedFaults are due, and are injected at the next occurrence of their trigger event, such as a vote.
+	// lastCampaign is when a member last became a candidate.
 	armedFaults  []faults.Fault
 	lastCampaign time.Duration
-	// lastCommand is the last number proposed. appliedHashes maps an index to the hash of all commands up to it.
+	// lastCommand is the most recently proposed command; commands are consecutive integers. appliedHashes maps a log
+	// index to the hash of all commands up to that index.
 	lastCommand   int
 	appliedHashes map[int]uint64
 	// scheduledCount numbers scheduled events, to order those with the same time.
 	scheduledCount int
 
 	mu sync.Mutex
-	// The members' goroutines leave their outputs for the event loop in these fields, which mu guards.
+	// RPC requests, replies and callbacks that the members' goroutines have queued for the event loop. Guarded by mu.
 	newCalls   []*rpcCall
 	newReplies []handledCall
 	callbacks  []callback
@@ -77,7 +80,8 @@ type callback struct {
 	fn     func()
 }
 
-// newCluster prepares a run. It must be called in the bubble.
+// newCluster returns a cluster, not yet running, that starts its members with start and injects the faults of plan. It
+// must be called inside the synctest bubble.
 func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c := &cluster{
 		start:         start,
@@ -116,13 +120,13 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	return c
 }
 
-// now returns the virtual time since the beginning.
+// now returns the virtual time since the start of the run.
 func (c *cluster) now() time.Duration { return time.Since(c.startTime) }
 
-// run is the event loop.
+// run starts the members, and runs the event loop until the run has passed or failed.
 func (c *cluster) run() {
 	for _, m := range c.members {
-		c.after(stagger(1+m.id), func() { c.boot(m) })
+		c.after(startDelay(1+m.id), func() { c.boot(m) })
 	}
 	c.after(firstLeaderTimeout, func() {
 		if c.measuredTimeout == 0 {
@@ -136,7 +140,8 @@ func (c *cluster) run() {
 	}
 }
 
-// step executes the next scheduled event, unless a member produces output first.
+// step waits for the next scheduled event and executes it. It returns early, leaving the event queued, if a member
+// sends a message or posts a callback first.
 func (c *cluster) step() {
 	first := c.queue[0]
 	timer := time.NewTimer(first.at - c.now())
@@ -176,7 +181,8 @@ func (c *cluster) processOutputs() {
 	}
 }
 
-// finish ends the run with a finding. If f is nil, a deviation from Figure 2 takes its place, if there was one.
+// finish ends the run with the failure f. If f is nil, the run passes, unless the checker has seen an unsafe deviation
+// from Figure 2.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	if f == nil {
@@ -195,7 +201,7 @@ func (c *cluster) finish(f *trace.Finding) {
 	}
 }
 
-// wakeLoop notifies the event loop of new output.
+// wakeLoop tells the event loop, without blocking, that a request, reply or callback has been queued.
 func (c *cluster) wakeLoop() {
 	select {
 	case c.wake <- struct{}{}:
@@ -217,8 +223,8 @@ func (c *cluster) after(d time.Duration, do func()) {
 	heap.Push(&c.queue, scheduledEvent{at: c.now() + max(d, 1), order: c.scheduledCount, do: do})
 }
 
-// stagger returns the delay before the i-th of several members starts, so that their timers don't fire together.
-func stagger(i int) time.Duration { return time.Duration(i) * 1_234_567 }
+// startDelay returns the delay before the i-th of several members starts, so that their timers don't fire together.
+func startDelay(i int) time.Duration { return time.Duration(i) * 1_234_567 }
 
 // scheduledEvent is a function to call at a virtual time.
 type scheduledEvent struct {

@@ -10,24 +10,26 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// activeFault is a fault in progress, with its targets resolved.
+// activeFault is a fault in progress, together with the members and clients that it affects.
 type activeFault struct {
 	faults.Fault
-	// members and clients are on the isolated side of a partition. With faults.IsolateExceptOne, members[1] is the
-	// only one that members[0] can still reach.
+	// members are the fault's targets, and clients the clients on the targets' side of a partition. With
+	// faults.IsolateExceptOne, members[0] can reach only members[1].
 	members, clients []int
 }
 
-// triggerEvent is an occurrence of a faults.Trigger at a member. peer is -1 if no second member is involved.
+// triggerEvent is a protocol event at a member, such as a vote, that can trigger a fault. peer is the second member
+// involved, or -1.
 type triggerEvent struct {
 	kind         faults.Trigger
 	member, peer int
 }
 
-// scheduleFaults schedules the plan's faults and the recovery phase. It is called when the first leader appears.
+// scheduleFaults schedules the planned faults, and the fault-free recovery phase after them. It is called when the
+// first leader is elected.
 func (c *cluster) scheduleFaults() {
 	for _, f := range c.network.plannedFaults {
-		c.after(c.timeouts(f.After), func() {
+		c.after(c.electionTimeouts(f.After), func() {
 			if f.When == faults.Immediately {
 				c.inject(f, triggerEvent{member: c.checker.Leader(), peer: -1})
 			} else {
@@ -35,12 +37,12 @@ func (c *cluster) scheduleFaults() {
 			}
 		})
 	}
-	c.after(c.timeouts(faults.PhaseLength), c.startRecovery)
+	c.after(c.electionTimeouts(faults.PhaseLength), c.startRecovery)
 }
 
-// timeouts converts n election timeouts to a duration. The result is odd, so that it coincides with no member's
-// timer.
-func (c *cluster) timeouts(n float64) time.Duration {
+// electionTimeouts converts n election timeouts to a duration. The result is an odd number of nanoseconds, to avoid
+// ties with the members' timers.
+func (c *cluster) electionTimeouts(n float64) time.Duration {
 	return time.Duration(n*float64(c.electionTimeout())) | 1
 }
 
@@ -52,18 +54,19 @@ func (c *cluster) electionTimeout() time.Duration {
 	return c.measuredTimeout
 }
 
-// fireTrigger injects the armed faults that wait for this kind of event.
-func (c *cluster) fireTrigger(m triggerEvent) {
+// fireTrigger injects the faults that are due and are waiting for an event of this kind.
+func (c *cluster) fireTrigger(event triggerEvent) {
 	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
-		if f.When != m.kind {
+		if f.When != event.kind {
 			return false
 		}
-		c.after(1, func() { c.inject(f, m) })
+		c.after(1, func() { c.inject(f, event) })
 		return true
 	})
 }
 
-// observeRequest infers from a request that its sender has become candidate or leader, and fires those triggers.
+// observeRequest infers from call's request whether its sender has just become candidate or leader. If so, it records
+// that event and injects the faults that wait for it.
 func (c *cluster) observeRequest(call *rpcCall) {
 	r := &call.request
 	if !r.Readable {
@@ -103,7 +106,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 	}
 }
 
-// observeReply fires the triggers for a granted vote and for accepted entries.
+// observeReply injects the faults that wait for a granted vote or for accepted entries, if reply is one of those.
 func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	if !reply.OK {
 		return
@@ -124,17 +127,17 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	}
 }
 
-// inject starts a fault and schedules its end.
-func (c *cluster) inject(f faults.Fault, m triggerEvent) {
+// inject starts fault f, whose targets are chosen relative to the event trigger, and schedules its end.
+func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if c.recovery.start > 0 {
 		return
 	}
 	if c.noCrashes && (f.Action == faults.Crash || f.Action == faults.CrashAll) {
 		f.Action = faults.Isolate
 	}
-	targets := c.resolveTargets(f, m)
+	targets := c.resolveTargets(f, trigger)
 	a := &activeFault{f, targets, c.isolatedClients(f)}
-	recorded := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.timeouts(f.For), Text: a.String()}
+	recorded := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.electionTimeouts(f.For), Text: a.String()}
 	if len(a.clients) > 0 {
 		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}
@@ -148,7 +151,7 @@ func (c *cluster) inject(f faults.Fault, m triggerEvent) {
 		}
 		end = func() {
 			for i, id := range targets {
-				c.after(stagger(i), func() { c.boot(c.members[id]) })
+				c.after(startDelay(i), func() { c.boot(c.members[id]) })
 			}
 		}
 	default:
@@ -163,7 +166,7 @@ func (c *cluster) inject(f faults.Fault, m triggerEvent) {
 			c.network.activeFaults = slices.DeleteFunc(c.network.activeFaults, isThis)
 		}
 	}
-	c.after(c.timeouts(f.For), func() {
+	c.after(c.electionTimeouts(f.For), func() {
 		if c.recovery.start == 0 {
 			c.record(trace.Event{
 				Kind:   trace.FaultEnded,
@@ -177,11 +180,11 @@ func (c *cluster) inject(f faults.Fault, m triggerEvent) {
 	})
 }
 
-// resolveTargets returns the members that a fault affects.
-func (c *cluster) resolveTargets(f faults.Fault, m triggerEvent) []int {
+// resolveTargets returns the IDs of the members that f affects, given the event that triggered it.
+func (c *cluster) resolveTargets(f faults.Fault, trigger triggerEvent) []int {
 	n := len(c.members)
-	self := max(m.member, 0)
-	if m.member < 0 {
+	self := max(trigger.member, 0)
+	if trigger.member < 0 {
 		self = f.Number % n // there is no leader
 	}
 	other := (self + 1 + f.Number%max(n-1, 1)) % n // equal to self in a cluster of one
@@ -194,8 +197,8 @@ func (c *cluster) resolveTargets(f faults.Fault, m triggerEvent) []int {
 		return all
 	case f.Action == faults.IsolateExceptOne:
 		return []int{self, other}
-	case f.Target == faults.Peer && m.peer >= 0:
-		return []int{m.peer}
+	case f.Target == faults.Peer && trigger.peer >= 0:
+		return []int{trigger.peer}
 	case f.Target == faults.Other || f.Target == faults.Peer:
 		return []int{other}
 	case f.Target == faults.Minority && n > 3:
@@ -239,17 +242,18 @@ func (a *activeFault) String() string {
 	}
 }
 
+// dropRate returns the probability with which a Drop fault loses each message.
 func (a *activeFault) dropRate() float64 { return 0.1 + 0.5*min(a.Strength, 1) }
 
-// affects reports whether a member or client is on the isolated side of the partition.
-func (a *activeFault) affects(id int) bool {
+// isolates reports whether the member or client id is on the isolated side of the partition.
+func (a *activeFault) isolates(id int) bool {
 	return slices.Contains(a.members, id) || slices.Contains(a.clients, id)
 }
 
 // partitioned reports whether an active fault blocks messages from one node to another.
 func (c *cluster) partitioned(from, to int) bool {
 	return slices.ContainsFunc(c.network.activeFaults, func(a *activeFault) bool {
-		f, t := a.affects(from), a.affects(to)
+		f, t := a.isolates(from), a.isolates(to)
 		switch a.Action {
 		case faults.Isolate:
 			return f != t
@@ -265,7 +269,7 @@ func (c *cluster) partitioned(from, to int) bool {
 	})
 }
 
-// route decides how long a request or reply is in flight, and whether it is dropped.
+// route decides the latency of call's request, or of its reply if reply is set, and whether that message is dropped.
 func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay time.Duration, dropped bool) {
 	from, to := call.from, call.to
 	if reply {
@@ -289,7 +293,7 @@ func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay ti
 	return delay | 1, dropped
 }
 
-// duplicateDelay decides whether a request is duplicated, and how much later the copy arrives.
+// duplicateDelay decides whether a request is duplicated (ok), and how much later than the original the copy arrives.
 func (c *cluster) duplicateDelay(rng func() float64) (later time.Duration, ok bool) {
 	for _, a := range c.network.activeFaults {
 		if a.Action == faults.Duplicate && rng() < 0.3 {

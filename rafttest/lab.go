@@ -48,11 +48,13 @@ type Clerk interface {
 // labNode exports Node.callEncoded to package lab, without adding it to the public API.
 type labNode struct{ *Node }
 
+// CallEncoded sends an RPC with gob-encoded args to member peer and waits. ok is false if no reply arrived.
 func (n labNode) CallEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
 	return n.callEncoded(peer, method, args)
 }
 
-// maxRaftState returns the lab's maxraftstate: the size in bytes at which a service must take a snapshot, or -1.
+// maxRaftState returns the argument maxraftstate of MIT's labs: the size in bytes of Raft's persisted state at which a
+// service must take a snapshot, or -1 for no snapshots.
 func (n *Node) maxRaftState() int {
 	if every := n.cluster.snapshotEvery; every > 0 {
 		const empty, entry = 300, 70 // typical sizes of persisted state, in bytes
@@ -61,7 +63,8 @@ func (n *Node) maxRaftState() int {
 	return -1
 }
 
-// invalidRaft is what Labrpc and LabKV start if their arguments have the wrong types. It ends the test with err.
+// invalidRaft is a placeholder Raft that fails the test with err. Labrpc and LabKV use it if their arguments have the
+// wrong types.
 type invalidRaft struct{ err error }
 
 func (u invalidRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false }

@@ -32,7 +32,7 @@ func TestLabKVMistakes(t *testing.T) {
 			continue
 		}
 		t.Run(string(test.mistake), func(t *testing.T) {
-			f := firstFinding(t, LabKV(kv.With(test.mistake), kv.MakeClerk), test.snapshots)
+			f := firstFinding(t, LabKV(kv.StartWithMistake(test.mistake), kv.MakeClerk), test.snapshots)
 			if f.Property != "Linearizability" || !strings.Contains(f.Mistake, test.want) {
 				t.Errorf("found %s: %s\nThe mistake is %q, want %q", f.Property, f.Summary, f.Mistake, test.want)
 			}

@@ -56,7 +56,7 @@ func (n *Node) Apply(index int, command any) {
 	}
 }
 
-// endApply marks the end of a call of Apply.
+// endApply decrements the count of Apply calls in progress.
 func (n *Node) endApply() {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
@@ -91,7 +91,8 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	})
 }
 
-// restoreSnapshot loads the saved snapshot into the state machine, as a service does after a restart.
+// restoreSnapshot loads the persisted snapshot into the state machine after a restart, and returns the snapshot's last
+// index. saved is false if no snapshot was loaded.
 func (n *Node) restoreSnapshot() (index int, saved bool) {
 	if len(n.cluster.clients) > 0 {
 		return 0, false // a key-value service has its own snapshot format
@@ -103,10 +104,12 @@ func (n *Node) restoreSnapshot() (index int, saved bool) {
 	return index, ok
 }
 
+// encodeSnapshot serializes a state machine: its last applied index, and the hash of all commands up to that index.
 func encodeSnapshot(index int, hash uint64) []byte {
 	return binary.AppendUvarint(binary.AppendVarint(nil, int64(index)), hash)
 }
 
+// decodeSnapshot returns a snapshot's last index and its hash of all commands. ok is false if data is malformed.
 func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 	i, n := binary.Varint(data)
 	if n <= 0 {
@@ -116,7 +119,7 @@ func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 	return int(i), mix.Hash(h), k > 0
 }
 
-// entryApplied records and checks an entry that a state machine has applied.
+// entryApplied records and checks that n has applied command at index. hash covers all commands up to index.
 func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) {
 	c.record(trace.Event{
 		Kind:    trace.Applied,
@@ -146,7 +149,8 @@ func (c *cluster) snapshotTaken(n *Node, index int) {
 	})
 }
 
-// snapshotApplied records and checks a snapshot that has replaced a state machine.
+// snapshotApplied records and checks that n has installed a snapshot ending at index. hash is the snapshot's hash of
+// all commands up to index.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 	c.record(trace.Event{
 		Kind:   trace.SnapshotApplied,

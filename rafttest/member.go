@@ -11,10 +11,10 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// member is a member of the cluster. It persists across crashes and restarts.
+// member is the identity and disk of one cluster member. Unlike its Node and Raft, it survives crashes and restarts.
 type member struct {
 	id int
-	// node and raft belong to the current incarnation. raft is nil while the member is down or starting.
+	// node and raft are replaced at each restart. raft is nil while the member is down or starting.
 	node *Node
 	raft Raft
 	// state and snapshot hold the contents of the disk while the member is down.
@@ -22,7 +22,7 @@ type member struct {
 	incarnation     int
 }
 
-// boot starts a new incarnation of a member from its saved state, unless it is running.
+// boot starts or restarts m from its persisted state. It does nothing if m is running.
 func (c *cluster) boot(m *member) {
 	if m.node != nil {
 		return
@@ -65,7 +65,7 @@ func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	}
 }
 
-// crash stops a member. What it has not saved is lost.
+// crash stops m, which keeps only its persisted state. It does nothing if m is down.
 func (c *cluster) crash(m *member) {
 	if m.node == nil {
 		return
@@ -99,7 +99,7 @@ func (m *member) hasSaved() bool {
 	return len(state) > 0
 }
 
-// diskHash returns a hash of the saved state.
+// diskHash returns a hash of the member's persisted Raft state, to detect whether an RPC handler has written to disk.
 func (m *member) diskHash() uint64 {
 	var h mix.Hash
 	state, _ := m.persistedState()
@@ -141,6 +141,7 @@ func (c *cluster) newArgumentsFor(method string) any {
 	return nil
 }
 
+// newArguments returns a pointer to a zero value of the argument type of the RPC handler f.
 func newArguments(f reflect.Value) reflect.Value {
 	t := f.Type().In(0)
 	if t.Kind() == reflect.Pointer {
@@ -149,8 +150,8 @@ func newArguments(f reflect.Value) reflect.Value {
 	return reflect.New(t)
 }
 
-// handle calls the member's RPC handler. It returns the reply as a value and encoded, or nil if there is none.
-// Package failure recognizes this method's name in stack traces.
+// handle calls the RPC handler for method with the gob-encoded arguments in data. It returns the reply both as a value
+// and gob-encoded, or nils on failure. Package failure recognizes this method's name in stack traces.
 func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 	f, ok := m.findHandler(method)
 	if !ok {

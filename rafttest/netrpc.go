@@ -20,16 +20,18 @@ type clientCodec struct {
 	closed  chan struct{}
 }
 
+// codecReply is a net/rpc response header with its gob-encoded body.
 type codecReply struct {
 	rpc.Response
 	data []byte
 }
 
+// newClientCodec returns a net/rpc codec for calls from n to member peer.
 func newClientCodec(n *Node, peer int) *clientCodec {
 	return &clientCodec{node: n, peer: peer, replies: make(chan codecReply), closed: make(chan struct{})}
 }
 
-// WriteRequest sends a request. Requests do not wait for each other.
+// WriteRequest implements rpc.ClientCodec. It sends the request in a new goroutine, so that calls can overlap.
 func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
 	data, err := gobEncode(args)
 	if err != nil {

@@ -19,16 +19,17 @@ type rpcCall struct {
 	from, to int
 	method   string
 	args     []byte
-	// caller is the incarnation that sent the request.
+	// caller is the Node that sent the request. If the sender restarts, caller remains the old, crashed Node.
 	caller  *Node
 	result  chan rpcResult
 	request message.Message
-	// decoded holds the arguments and the reply, for the trace.
+	// decoded holds the gob-decoded arguments (index 0) and reply (index 1), to be shown in the trace.
 	decoded     [2]any
 	isDuplicate bool
 	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
 	diskHashOnArrival uint64
-	// operation is set if the caller is a client. receiverTerm is then the member's term when the request arrived.
+	// operation is the client operation for which the RPC was sent, or nil between members. If operation is set,
+	// receiverTerm is the receiving member's term when the request arrived.
 	operation    *clients.Operation
 	receiverTerm int
 }
@@ -51,19 +52,22 @@ type handledCall struct {
 type network struct {
 	callCount int
 	seedHash  mix.Hash
-	// linkCounts counts the random streams of each link, so that a change on one link does not affect the others.
+	// linkCounts counts the calls of newRNG per link. Each generator is seeded with its link's count, so that an
+	// extra message on one link does not change the random choices on other links.
 	linkCounts    map[link]uint64
 	plannedFaults []faults.Fault
 	activeFaults  []*activeFault
-	// staleRequests are kept for faults.ReplayStale.
+	// staleRequests are early requests that the fault ReplayStale redelivers once their term has passed.
 	staleRequests []*rpcCall
 }
 
+// link is one direction between two nodes, for either requests or replies. Each link has its own random choices.
 type link struct {
 	from, to int
 	reply    bool
 }
 
+// compareCalls orders RPCs by sender, receiver, method and arguments, which is independent of goroutine scheduling.
 func compareCalls(a, b *rpcCall) int {
 	return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.method, b.method),
 		bytes.Compare(a.args, b.args))
@@ -87,7 +91,8 @@ func (n *network) newRNG(l link) func() float64 {
 	}
 }
 
-// callEncoded sends a request and waits for the reply. Arguments and reply are streams of encoding/gob.
+// callEncoded sends an RPC to member peer and waits for the reply. args and reply are gob-encoded. ok is false if no
+// reply arrived.
 func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
 	c := &rpcCall{from: n.id, to: peer, method: method, args: args, caller: n, result: make(chan rpcResult, 1)}
 	n.cluster.mu.Lock()

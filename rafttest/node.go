@@ -37,7 +37,7 @@ type Node struct {
 	id      int
 	// pendingCalls maps the requests that the member is still handling to their arrival times.
 	pendingCalls map[*rpcCall]time.Duration
-	// The rest is guarded by the cluster's mutex. raft is nil until the member has started.
+	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
 	raft    Raft
 	crashed bool
 	// appliesInFlight counts the calls of Apply that have not returned.

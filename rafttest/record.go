@@ -12,23 +12,23 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// recorder collects the trace of a run. To keep the event loop fast, messages are only described at the end.
+// recorder collects the trace of a run. To keep the event loop fast, messages are formatted only after the run.
 type recorder struct {
 	hash    mix.Hash
 	events  []recordedEvent
 	faults  []trace.Fault
 	finding *trace.Finding
-	// stream, if set, receives each event and fault immediately.
+	// stream, if set, is called with each event and fault as it is recorded, so that the trace survives a panic.
 	stream func(workerRecord)
 }
 
-// recordedEvent is an event of the trace. If call is set, describe derives most of the fields from it.
+// recordedEvent is an event of the trace. For a message, only At, Kind and call are set until fillFromCall is called.
 type recordedEvent struct {
 	trace.Event
 	call *rpcCall
 }
 
-// record adds an event at the current time to the trace and to the hash.
+// record appends e to the trace at the current virtual time, and mixes it into the hash that identifies the run.
 func (c *cluster) record(e trace.Event) {
 	e.At = c.now()
 	c.recorder.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
@@ -45,7 +45,7 @@ func (c *cluster) record(e trace.Event) {
 func (s *recorder) addEvent(t recordedEvent) {
 	s.events = append(s.events, t)
 	if s.stream != nil {
-		t.describe()
+		t.fillFromCall()
 		s.stream(workerRecord{Event: &t.Event})
 	}
 }
@@ -75,7 +75,7 @@ func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
 	c.recorder.addEvent(recordedEvent{trace.Event{At: at, Kind: kind}, call})
 }
 
-// proposalAccepted records and checks a command that a leader has appended to its log.
+// proposalAccepted records and checks that node, as leader, has appended command at index in term.
 func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 	if node.crashed {
 		return
@@ -85,7 +85,7 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 		Text: fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
 	})
 	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
-	if c.measuredTimeout == 0 { // no readable message has revealed the leader
+	if c.measuredTimeout == 0 { // the leader's messages could not be parsed, so assume a typical election timeout
 		c.measuredTimeout = 300 * time.Millisecond
 		c.scheduleFaults()
 	}
@@ -103,7 +103,7 @@ func (c *cluster) buildTrace() *trace.Run {
 		Finding: c.recorder.finding,
 	}
 	for _, t := range c.recorder.events {
-		t.describe()
+		t.fillFromCall()
 		run.Events = append(run.Events, t.Event)
 	}
 	if len(c.clients) > 0 {
@@ -117,8 +117,8 @@ func (c *cluster) formatHash() string {
 	return fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1))
 }
 
-// describe fills in the fields of a message's event from its call.
-func (t *recordedEvent) describe() {
+// fillFromCall sets a message event's sender, receiver, term and text from its RPC. Other events are unchanged.
+func (t *recordedEvent) fillFromCall() {
 	if t.call == nil {
 		return
 	}
@@ -144,7 +144,8 @@ func (t *recordedEvent) describe() {
 	t.Fields = formatFields(value)
 }
 
-// formatRequest describes a request, with its sender as the implied subject.
+// formatRequest describes request r for the trace, as a phrase that follows the sender's name: "asks member 2 for its
+// vote…".
 func formatRequest(c *rpcCall, r *message.Message) string {
 	switch r.Class {
 	case trace.RequestVote:
@@ -166,7 +167,8 @@ func formatRequest(c *rpcCall, r *message.Message) string {
 	return fmt.Sprintf("calls %s of member %d", c.method, c.to)
 }
 
-// formatReply describes a reply, with its sender as the implied subject.
+// formatReply describes reply for the trace, as a phrase that follows the sender's name: "votes for member 1 in term
+// 3".
 func formatReply(c *rpcCall, reply *message.Message) string {
 	own := ""
 	if reply.Term != 0 {

@@ -15,12 +15,13 @@ import (
 
 // recoveryPhase is the last part of a run: all faults have ended, and the cluster must make progress.
 type recoveryPhase struct {
-	// start is when the phase began, or 0 if it has not.
+	// start is the virtual time at which all faults ended, or 0 before then.
 	start time.Duration
-	// firstCommand is the first command proposed in this phase. targetIndex is the lowest index at which it or a
-	// later one was applied, or math.MaxInt.
+	// firstCommand is the first command (they are consecutive integers) proposed after all faults ended. targetIndex
+	// is the lowest log index at which such a command was applied, or math.MaxInt if none was yet.
 	firstCommand, targetIndex int
-	// waitingFor holds the members that have not reached targetIndex, or the clients that have not finished.
+	// waitingFor holds the IDs of the members that have not applied targetIndex yet or, for a key-value service, of
+	// the clients that have not finished their operations. The run ends when it is empty.
 	waitingFor map[int]bool
 }
 
@@ -44,7 +45,7 @@ func (c *cluster) startRecovery() {
 			continue
 		}
 		c.recovery.waitingFor[i] = true
-		c.after(stagger(i), func() { c.boot(m) })
+		c.after(startDelay(i), func() { c.boot(m) })
 	}
 	if len(c.clients) > 0 { // a service's progress is visible only to its clients
 		clear(c.recovery.waitingFor)
@@ -58,7 +59,8 @@ func (c *cluster) startRecovery() {
 	}
 }
 
-// trackRecovery ends the run once all members have applied a command that was proposed in the recovery phase.
+// trackRecovery notes that member id has applied the log up to index; command is empty for a snapshot. It ends the run
+// once all members have applied a command that was proposed after all faults ended.
 func (c *cluster) trackRecovery(id, index int, command string) {
 	if c.recovery.start == 0 {
 		return
@@ -102,8 +104,8 @@ func (c *cluster) proposeCommands() {
 	c.after(time.Duration((0.1+0.5*rng())*float64(c.electionTimeout())), c.proposeCommands)
 }
 
-// leadershipClaimed handles a member that claims to be the leader but assigns no index to commands. That is the state
-// after the first part of the course's lab, so only elections can be tested.
+// leadershipClaimed handles a member that claims to lead term but assigns no index to commands. A Raft behaves like
+// that after the first part of MIT's lab, when only elections can be tested.
 func (c *cluster) leadershipClaimed(node *Node, term int) {
 	if node.crashed {
 		return
@@ -123,17 +125,17 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 func (c *cluster) replayStaleRequests() {
 	for i, call := range c.network.staleRequests {
 		if call.request.Term < c.checker.Term(call.to) {
-			c.after(stagger(i), func() {
+			c.after(startDelay(i), func() {
 				copied := *call
 				copied.isDuplicate = true
 				c.deliverRequest(&copied)
 			})
 		}
 	}
-	c.after(c.timeouts(0.2), c.replayStaleRequests)
+	c.after(c.electionTimeouts(0.2), c.replayStaleRequests)
 }
 
-// keepForReplay keeps the first request of each class to each receiver, for replayStaleRequests.
+// keepForReplay saves sent for replayStaleRequests, if it is the first request of its RPC type to its receiver.
 func (c *cluster) keepForReplay(sent *rpcCall) {
 	same := func(old *rpcCall) bool { return old.to == sent.to && old.request.Class == sent.request.Class }
 	eligible := c.replayStale && c.recovery.start == 0 && sent.request.Readable
@@ -155,23 +157,24 @@ func (c *cluster) reportNoLeader() {
 	c.finish(f)
 }
 
-// oldestStuckCall returns the oldest request whose handler has been blocked for a long time, or nil.
-func (c *cluster) oldestStuckCall() (first *rpcCall, at time.Duration) {
-	at = c.now() - recoveryTimeout/2
+// oldestStuckCall returns the oldest request whose handler has been blocked for more than half of recoveryTimeout, and
+// its arrival time. It returns nil if there is none.
+func (c *cluster) oldestStuckCall() (oldest *rpcCall, arrivalTime time.Duration) {
+	arrivalTime = c.now() - recoveryTimeout/2
 	for _, m := range c.members {
 		if m.node == nil {
 			continue
 		}
 		for pending, arrived := range m.node.pendingCalls {
-			if arrived < at || arrived == at && first != nil && pending.number < first.number {
-				first, at = pending, arrived
+			if arrived < arrivalTime || arrived == arrivalTime && oldest != nil && pending.number < oldest.number {
+				oldest, arrivalTime = pending, arrived
 			}
 		}
 	}
-	return first, at
+	return oldest, arrivalTime
 }
 
-// explainNoProgress returns the finding for a cluster that has not recovered in time.
+// explainNoProgress diagnoses a cluster that has not made progress within recoveryTimeout after all faults ended.
 func (c *cluster) explainNoProgress() *trace.Finding {
 	if f := c.checkHistory(); f != nil {
 		return f

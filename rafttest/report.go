@@ -14,10 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// maxReportedMessages is the number of messages that the output shows before a finding.
+// maxReportedMessages is how many of the last messages before a failure are printed in the test's output.
 const maxReportedMessages = 12
 
-// reportFailure fails the test with the run's finding. plannedFaults is the number of faults before shrinking.
+// reportFailure prints the failure of run, saves its HTML report and fails t. plannedFaults is the number of faults
+// before shrinking.
 func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	t.Helper()
 	run.Test = t.Name()
@@ -40,7 +41,7 @@ func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 	return seedtest.SaveReport(t, ".html", b.Bytes())
 }
 
-// formatFailure describes a run with a finding, for the test's output.
+// formatFailure describes a failed run for the test's output. plannedFaults is the number of faults before shrinking.
 func formatFailure(run *trace.Run, plannedFaults int) string {
 	var b strings.Builder
 	f := run.Finding
@@ -101,7 +102,8 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 	return b.String()
 }
 
-// formatLastMessages returns one line for each of the last messages and applied entries up to end.
+// formatLastMessages returns one line each for the last maxReportedMessages messages and applied entries up to virtual
+// time end.
 func formatLastMessages(run *trace.Run, end time.Duration) (list []string) {
 	for _, e := range slices.Backward(run.Events) {
 		if e.At > end || e.Kind != trace.RequestSent && e.Kind != trace.ReplySent && e.Kind != trace.Applied {

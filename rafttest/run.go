@@ -16,6 +16,7 @@ import (
 // Option configures Run.
 type Option func(*settings)
 
+// settings holds the values of the Options passed to Run.
 type settings struct {
 	members, seeds int
 	noCrashes      bool

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// seedsPerWorker is small because the goroutines that a Raft leaks accumulate in its process.
+	// seedsPerWorker is the number of seeds that one child process runs. It is small because goroutines leaked by the
+	// Raft under test accumulate in the process.
 	seedsPerWorker = 20
 	// seedsAfterDeviation is how many more seeds are tried after a deviation from Figure 2, to find a real violation.
 	seedsAfterDeviation = 100
@@ -37,13 +38,15 @@ type seedSearch struct {
 
 	mu   sync.Mutex
 	runs int
-	// firstViolation and firstDeviation are the runs with the lowest seeds that have such a finding.
+	// firstViolation is the lowest-seeded run that violated a property, and firstDeviation the lowest-seeded run that
+	// only deviated from Figure 2. Either can be nil.
 	firstViolation, firstDeviation *trace.Run
 	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
 	electionsOnly bool
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
-	// noReentrancy is set after a deadlock in Apply, so that later seeds avoid it and can find other mistakes.
+	// noReentrancy is set after a deadlock in Apply. In later seeds, state machines then don't call back into the
+	// Raft, so that other mistakes can be found.
 	noReentrancy bool
 	dataRace     *trace.Finding
 	setupError   string
@@ -109,7 +112,8 @@ func (s *seedSearch) runBatch(t workerTask) {
 	}
 }
 
-// addFailure records a run with a finding, and cancels the seeds that no longer matter. The caller holds s.mu.
+// addFailure records a failed run, and cancels higher seeds, since only the lowest failing seed is reported. The
+// caller holds s.mu.
 func (s *seedSearch) addFailure(run *trace.Run) {
 	if run.Finding.DeviationOnly {
 		s.noReentrancy = s.noReentrancy || run.Hash == "" // a deadlocked run has no hash
@@ -154,7 +158,8 @@ func (s *seedSearch) newResultFile() string {
 	return filepath.Join(s.dir, fmt.Sprint(s.fileCount))
 }
 
-// shrink removes the faults that are not needed to violate the same property.
+// shrink reruns the failed run found with fewer and fewer faults, and returns the smallest run that still violates the
+// same property.
 func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 	plan := faults.Generate(found.Seed, s.settings.members)
 	best := found
@@ -162,7 +167,8 @@ func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 	if stream {
 		best = cmp.Or(s.rerun(found.Seed, &plan, true), found)
 	}
-	// Start with the faults that were injected. Others may have been disabled on purpose, and would change the run.
+	// Start with only the faults that the failing run injected. The rest of the plan may have been disabled by
+	// NoReentrancy, and would change the run.
 	needed := slices.DeleteFunc(plan.Faults, func(f faults.Fault) bool {
 		return !slices.ContainsFunc(best.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
 	})
@@ -193,7 +199,8 @@ func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 	return best
 }
 
-// rerun runs a seed with a different plan. It returns nil if the run has no finding.
+// rerun runs seed with the faults of plan in a child process, and returns the trace, or nil if the run passes. stream
+// makes the trace survive a crash of that process.
 func (s *seedSearch) rerun(seed uint64, plan *faults.Plan, stream bool) *trace.Run {
 	r := s.spawnWorker(workerTask{From: seed, To: seed + 1, Plan: plan, Stream: stream})
 	if len(r.failures) == 0 {
@@ -204,7 +211,7 @@ func (s *seedSearch) rerun(seed uint64, plan *faults.Plan, stream bool) *trace.R
 
 var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
 
-// writeJSON appends the result to the file that -castaway.json names, if any.
+// writeJSON appends the test's result to the file that -castaway.json names, if any. found is the failed run, or nil.
 func (s *seedSearch) writeJSON(found *trace.Run) {
 	if *jsonFlag == "" {
 		return

@@ -25,7 +25,7 @@ type workerTask struct {
 	Members  int
 	// NoCrashes isolates members instead of crashing them.
 	NoCrashes bool
-	// Plan replaces the plan of the seed, if it is set.
+	// Plan, if set, overrides the fault plan that is generated from the seed. Shrinking uses it.
 	Plan *faults.Plan
 	// ResultFile receives a workerRecord when each run starts, and another when it ends.
 	ResultFile string
@@ -40,14 +40,14 @@ type workerTask struct {
 // SetupError is set, it marks the end of a run.
 type workerRecord struct {
 	Seed uint64
-	// StartedMembers marks the start of a run, and is the size of its cluster.
+	// StartedMembers is the cluster size. It is set only in the record that marks the start of a run.
 	StartedMembers int `json:",omitempty"`
-	// Event and Fault are written only with workerTask.Stream.
+	// Event and Fault carry one item of the run's trace. They are written only if workerTask.Stream is set.
 	Event *trace.Event `json:",omitempty"`
 	Fault *trace.Fault `json:",omitempty"`
-	// Stall explains why the run will never end.
+	// Stall is set if virtual time has stopped advancing, and diagnoses the deadlock, busy loop or blocking I/O.
 	Stall *trace.Finding `json:",omitempty"`
-	// Run is the full trace, if the run has a finding.
+	// Run is the full trace. It is set only if the run failed.
 	Run *trace.Run `json:",omitempty"`
 	// ElectionsOnly is set if replication was not tested, and Undecided if the linearizability checker gave up.
 	ElectionsOnly bool `json:",omitempty"`
@@ -56,7 +56,8 @@ type workerRecord struct {
 	SetupError string `json:",omitempty"`
 }
 
-// taskFromEnv returns this process's task, if it is a worker for the named test.
+// taskFromEnv returns the task that the parent process passed in the environment, and whether this process is a worker
+// for the named test.
 func taskFromEnv(test string) (workerTask, bool) {
 	var t workerTask
 	err := json.Unmarshal([]byte(os.Getenv(taskEnv)), &t)
@@ -146,7 +147,7 @@ func readRecords(name string) (list []workerRecord, err error) {
 
 // workerResults summarizes the runs of one child process.
 type workerResults struct {
-	// runs counts the runs that ended or crashed. failures are those with a finding.
+	// runs counts the runs that ended or crashed. failures holds the traces of the runs that failed.
 	runs     int
 	failures []*trace.Run
 	// nextSeed is the first seed that was not run.
@@ -161,7 +162,8 @@ type workerResults struct {
 	dataRace *trace.Finding
 }
 
-// collectResults summarizes a worker's records. If its last run did not end, its output explains the crash.
+// collectResults summarizes the lines of a worker's result file. If the worker died during a run, the cause is taken
+// from output, its stdout and stderr.
 func collectResults(t workerTask, lines []workerRecord, output []byte) workerResults {
 	r := workerResults{nextSeed: t.From}
 	var run *trace.Run // the run in progress

@@ -20,10 +20,12 @@ import (
 // simulated one has only one. So each uses a slot: a simulated client named c1, c1/2, c1/3 and so on.
 type clientSlots struct {
 	count int
-	// free lists the numbers of the unused slots in ascending order.
+	// free lists, in ascending order, the numbers of the simulated clients (slots) without a request or watch in
+	// flight.
 	free []int
 }
 
+// slotName returns the name of the number-th simulated client that acts for the real client: "c1", "c1/2", "c1/3".
 func slotName(client string, number int) string {
 	if number == 1 {
 		return client
@@ -31,7 +33,7 @@ func slotName(client string, number int) string {
 	return fmt.Sprintf("%s/%d", client, number)
 }
 
-// Join adds a client to the world, so that faults can target it before its first request.
+// Join adds the named client to the simulation, so that faults can target it before its first request.
 func (c *Cluster) Join(client string) error {
 	joined := make(chan error, 1)
 	c.submit(input{client: client, schedule: func(unit.Time) {
@@ -53,7 +55,8 @@ func (c *Cluster) Join(client string) error {
 	}
 }
 
-// acquireSlot returns the number of a client's lowest free slot, and adds a slot if there is none.
+// acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client name, adding one if
+// all are busy. It returns the slot's number, from 1.
 func (c *Cluster) acquireSlot(name string) (int, error) {
 	x := c.clients[name]
 	if x == nil {
@@ -73,7 +76,8 @@ func (c *Cluster) acquireSlot(name string) (int, error) {
 	return x.count, nil
 }
 
-// expandToSlots replaces a fault of a client by the same fault for each of its slots. Other actions are unchanged.
+// expandToSlots turns a pause or disconnect of a real client into one action for each simulated client (slot) that
+// acts for it. Other actions are returned unchanged.
 func (c *Cluster) expandToSlots(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.PauseClient:
@@ -90,7 +94,7 @@ func (c *Cluster) expandToSlots(a action.Action) (list []action.Action) {
 	return list
 }
 
-// slotNames returns the names of all slots of a client.
+// slotNames returns the names of all simulated clients (slots) that act for the real client.
 func (c *Cluster) slotNames(client string) []string {
 	list := []string{client}
 	if x := c.clients[client]; x != nil {
@@ -101,7 +105,8 @@ func (c *Cluster) slotNames(client string) []string {
 	return list
 }
 
-// startInSlot schedules an action in a free slot of a client, subscribes to that slot's events, and returns its name.
+// startInSlot reserves an idle simulated client (slot) for the real client, schedules command(name) for it at time at,
+// and routes its events to sub. It returns the simulated client's name.
 func (c *Cluster) startInSlot(
 	client string, at unit.Time, sub subscriber, command func(name string) action.Action,
 ) (string, error) {
@@ -118,14 +123,15 @@ func (c *Cluster) startInSlot(
 	return name, nil
 }
 
-// subscription is a subscriber together with the slot that it occupies.
+// subscription is a request or watch in flight, with its real client and the number of the simulated client (slot)
+// that executes it.
 type subscription struct {
 	subscriber
 	client string
 	slot   int
 }
 
-// unsubscribe removes the subscriber of the named slot and frees the slot.
+// unsubscribe stops routing the events of the named simulated client, and frees that client for another request.
 func (c *Cluster) unsubscribe(name string) {
 	if x := c.subscriptions[name]; x != nil {
 		delete(c.subscriptions, name)
@@ -133,6 +139,7 @@ func (c *Cluster) unsubscribe(name string) {
 	}
 }
 
+// releaseSlot marks the real client's simulated client (slot) with the given number as idle.
 func (c *Cluster) releaseSlot(client string, number int) {
 	x := c.clients[client]
 	i, _ := slices.BinarySearch(x.free, number)
@@ -141,14 +148,15 @@ func (c *Cluster) releaseSlot(client string, number int) {
 
 // Keys of gRPC metadata that a client can send with a request.
 const (
-	// LabelKey orders otherwise identical requests that a client sends at the same instant.
+	// LabelKey is the metadata key for a label that deterministically orders requests which one client sends at the
+	// same instant.
 	LabelKey = "castaway-label"
-	// CallKey gives a request an ID for Cluster.OpForCall.
+	// CallKey is the metadata key for a request ID, by which Cluster.OpForCall finds the simulated operation.
 	CallKey = "castaway-call"
 )
 
-// OpForCall returns the number of the world's operation for the request with the given CallKey. It returns false if
-// that request never reached the cluster.
+// OpForCall returns the simulator's operation number for the request whose CallKey metadata was call. It returns false
+// if that request never reached the cluster.
 func (c *Cluster) OpForCall(call string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -156,7 +164,8 @@ func (c *Cluster) OpForCall(call string) (int, bool) {
 	return op, ok
 }
 
-// identifyClient returns the client's name and the LabelKey from the context of a request.
+// identifyClient returns the name of the client that sent a gRPC request, and the request's ordering label (see
+// LabelKey).
 func identifyClient(ctx context.Context) (client, label string) {
 	client = metadataValue(ctx, server.ClientKey)
 	if p, ok := peer.FromContext(ctx); ok && client == "" {
@@ -168,6 +177,7 @@ func identifyClient(ctx context.Context) (client, label string) {
 // requiresLeader reports whether the client used clientv3.WithRequireLeader.
 func requiresLeader(ctx context.Context) bool { return metadataValue(ctx, "hasleader") == "true" }
 
+// metadataValue returns the first value of key in ctx's incoming gRPC metadata, or "".
 func metadataValue(ctx context.Context, key string) string {
 	if list := metadata.ValueFromIncomingContext(ctx, key); len(list) > 0 {
 		return list[0]

@@ -17,7 +17,7 @@ import (
 
 // Cluster is a simulated cluster for real clients. Its methods can be called from several goroutines.
 type Cluster struct {
-	// epoch is the clock time that corresponds to the world's time 0.
+	// epoch is the value of time.Now that corresponds to time 0 of the simulation.
 	epoch time.Time
 	// inputReady wakes the run loop when an input has been queued.
 	inputReady chan struct{}
@@ -31,9 +31,9 @@ type Cluster struct {
 	inputs  []input
 	members map[raft.ID]*Member
 	clients map[string]*clientSlots
-	// subscriptions holds the requests and watches in flight, by slot name.
+	// subscriptions holds the requests and watches in flight, by the name of the simulated client that executes each.
 	subscriptions map[string]*subscription
-	// opsByCallID maps the CallKey of a request to the number of its operation in the world.
+	// opsByCallID maps a request's ID, from its CallKey metadata, to its operation number in the simulator's history.
 	opsByCallID map[string]int
 	// requestTimeout is the time after which a request fails with an unknown outcome.
 	requestTimeout unit.Time
@@ -45,12 +45,13 @@ type Cluster struct {
 	waiters []conditionWaiter
 }
 
-// input is a request or action on its way into the world. Inputs with the same time are sorted by their other fields.
+// input is a client request or a fault that is queued for the simulation. Inputs with the same time are ordered by
+// member, client, label and content, for determinism.
 type input struct {
 	at                     time.Duration
 	member                 raft.ID
 	client, label, content string
-	// schedule adds the input to the world. It is called with the cluster's mutex held.
+	// schedule adds the request or action to the simulation, at virtual time at. It is called with Cluster.mu held.
 	schedule func(at unit.Time)
 }
 
@@ -58,12 +59,12 @@ type input struct {
 type subscriber interface {
 	// handleEvent processes an event. It returns false to end the subscription.
 	handleEvent(*trace.Event) bool
-	// fail is called if the cluster stops or the run ends first.
+	// fail ends the request or watch with an error, if the cluster stops or the simulation ends before it completes.
 	fail(error)
 }
 
-// Start takes ownership of a world and advances it in step with the clock, until Close. If observe is not nil, it is
-// called for each event, and must not call the cluster.
+// Start takes ownership of the simulation w and advances it in step with time.Now, until Close. If observe is not nil,
+// it is called for each event, and must not call the Cluster's methods.
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
 		epoch:          time.Now().Add(-time.Duration(w.Now())),
@@ -118,7 +119,7 @@ func (c *Cluster) Do(a action.Action) error {
 	}
 }
 
-// submit queues an input for the run loop.
+// submit timestamps a request or fault and queues it for the goroutine that runs the simulation.
 func (c *Cluster) submit(a input) {
 	c.mu.Lock()
 	a.at = time.Since(c.epoch)
@@ -130,7 +131,7 @@ func (c *Cluster) submit(a input) {
 	}
 }
 
-// run keeps the world in step with the clock until the cluster is closed.
+// run advances the simulation in step with time.Now, until the cluster is closed.
 func (c *Cluster) run() {
 	defer close(c.done)
 	defer c.stop()
@@ -147,7 +148,8 @@ func (c *Cluster) run() {
 	}
 }
 
-// advance schedules the queued inputs, runs the world up to the current time, and returns how long it can then sleep.
+// advance schedules the queued requests and faults, runs the simulation up to the current time, and returns the delay
+// until it must be called again.
 func (c *Cluster) advance() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -176,8 +178,8 @@ func (c *Cluster) advance() time.Duration {
 	return time.Hour // the world is idle
 }
 
-// takeInputs removes and returns the inputs from before now, sorted. Those of the current instant stay, because more
-// may follow.
+// takeInputs dequeues the requests and faults submitted before now, in deterministic order. Inputs submitted exactly
+// at now stay queued, because more may arrive in the same instant.
 func (c *Cluster) takeInputs(now time.Duration) []input {
 	if unit.Time(now) <= c.world.Now() {
 		return nil // the clock has not moved since the last call
@@ -194,7 +196,8 @@ func (c *Cluster) takeInputs(now time.Duration) []input {
 	return list
 }
 
-// dispatch passes an event to the observer, its client's subscriber, the connections and the waiters.
+// dispatch passes the simulator event e to the onEvent callback and to the request or watch that it belongs to. It
+// then updates the connections, and wakes the Await calls whose conditions are met.
 func (c *Cluster) dispatch(e *trace.Event) {
 	if c.onEvent != nil {
 		c.onEvent(e)
@@ -218,7 +221,8 @@ type conditionWaiter struct {
 	met       chan struct{}
 }
 
-// Await returns when a condition holds. The condition must not change the world, nor call the cluster.
+// Await blocks until condition returns true, or returns an error if ctx or the cluster ends first. condition must
+// neither modify the simulation nor call the Cluster's methods.
 func (c *Cluster) Await(ctx context.Context, condition func(*raftsim.World) bool) error {
 	x := conditionWaiter{condition, make(chan struct{})}
 	c.mu.Lock()
@@ -248,7 +252,7 @@ func (c *Cluster) stop() {
 	}
 }
 
-// failAll ends all subscriptions with an error.
+// failAll fails all requests and watches in flight with err.
 func (c *Cluster) failAll(err error) {
 	for _, sub := range c.subscriptions {
 		sub.fail(err)

@@ -83,6 +83,8 @@ func (x *serverConn) Close() error {
 	return x.sever()
 }
 
+// sever closes the underlying connection and unblocks paused reads and writes. It is idempotent, and does not take
+// Cluster.mu.
 func (x *serverConn) sever() (err error) {
 	x.once.Do(func() {
 		close(x.severed)
@@ -140,7 +142,8 @@ func (c *Cluster) updateConn(x *serverConn) {
 
 var errRefused = errors.New("connection refused")
 
-// accept registers a client's connection. If the member is down, it closes the connection instead.
+// accept wraps the named client's connection raw so that it is subject to crashes and pauses. If the member is down,
+// it closes raw and returns errRefused.
 func (m *Member) accept(raw net.Conn, client string) (*serverConn, error) {
 	x := &serverConn{Conn: raw, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
 	m.cluster.mu.Lock()
@@ -203,6 +206,7 @@ func (m *Member) Listener() net.Listener {
 	return &inProcessListener{m, make(chan struct{}), sync.Once{}}
 }
 
+// inProcessListener is a net.Listener for the in-memory connections that Member.Dial creates.
 type inProcessListener struct {
 	member *Member
 	closed chan struct{}

@@ -14,7 +14,7 @@ import (
 
 // Fault is a pair of actions in the scenario language that begin and end a fault. End is "" if none is needed.
 type Fault struct {
-	// Number identifies the fault within its seed. The first one is 1.
+	// Number is the fault's position, from 1, in the sequence of faults that a seed generates.
 	Number     int
 	Begin, End string
 }
@@ -57,16 +57,19 @@ var faultGenerators = []func(r *faultRNG) Fault{
 	},
 }
 
-// faultRNG chooses the parameters of a fault.
+// faultRNG is a random source with helpers that choose the members, clients and durations of a fault.
 type faultRNG struct {
 	*rand.Rand
 	members, clients int
 }
 
+// member returns the name of a random member, such as "S2".
 func (r *faultRNG) member() string { return fmt.Sprint("S", 1+r.IntN(r.members)) }
 
+// client returns the name of a random client, such as "c1".
 func (r *faultRNG) client() string { return fmt.Sprint("c", 1+r.IntN(max(1, r.clients))) }
 
+// writeKind returns "put" or "txn" at random.
 func (r *faultRNG) writeKind() string { return []string{"put", "txn"}[r.IntN(2)] }
 
 func (r *faultRNG) shuffledMembers() (list []string) {
@@ -80,11 +83,12 @@ func (r *faultRNG) shuffledMembers() (list []string) {
 // could coincide with a client's periodic timer, and their order would not be deterministic.
 func (r *faultRNG) formatJittered(ms int) string { return unit.Time(r.jittered(ms)).String() }
 
+// jittered returns ms milliseconds plus a random fraction of a millisecond.
 func (r *faultRNG) jittered(ms int) time.Duration {
 	return time.Duration(ms)*time.Millisecond + time.Duration(r.IntN(int(time.Millisecond)))
 }
 
-// minority chooses fewer than half of the members, but at least one.
+// minority returns the space-separated names of a random minority of the members, but at least one.
 func (r *faultRNG) minority() string {
 	return strings.Join(r.shuffledMembers()[:max(1, r.IntN((r.members+1)/2))], " ")
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Member is the server.Backend of one simulated member.
+// Member is one simulated member. It implements server.Backend, so that etcd's API can be served from it.
 type Member struct {
 	cluster *Cluster
 	id      raft.ID
@@ -76,14 +76,15 @@ func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error
 	}
 }
 
-// pendingCall is the subscriber that waits for the response to one request.
+// pendingCall is a request in flight. It turns the simulator's events for that request into a response on reply.
 type pendingCall struct {
 	cluster *Cluster
-	// callID is the request's CallKey metadata, or "".
+	// callID is the ID that the client sent in the request's gRPC metadata under CallKey, or "".
 	callID string
 	reply  chan replica.Reply
 }
 
+// handleEvent delivers the response or error if e ends the request. It reports whether the request is still pending.
 func (c *pendingCall) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.OpInvoked:
@@ -103,6 +104,7 @@ func (c *pendingCall) handleEvent(e *trace.Event) bool {
 	return false
 }
 
+// fail ends the request with err.
 func (c *pendingCall) fail(err error) { c.reply <- replica.Reply{Err: err} }
 
 // definiteError translates the simulator's error for a rejected request into the one that etcd would return.
@@ -129,7 +131,8 @@ func indeterminateError(cause trace.Cause) error {
 	return status.Error(codes.Unavailable, "connection error: "+cause.Describe("the member"))
 }
 
-// State implements server.Backend.
+// State implements server.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the
+// member is down.
 func (m *Member) State(context.Context) (state *machine.Machine, err error) {
 	err = server.ErrStopped
 	m.withReplica(func(r *replica.Replica) { state, err = r.Machine().Clone(), nil })
@@ -165,6 +168,7 @@ func (m *Member) Identity() server.Identity {
 	return server.Identity{Cluster: clusterID, Member: uint64(m.id)}
 }
 
+// clusterID is the arbitrary cluster ID that simulated members put in etcd's response headers.
 const clusterID = 0xca57a3a7
 
 // advertise sets the client URLs that Members reports for this member.
@@ -174,7 +178,7 @@ func (m *Member) advertise(urls ...string) {
 	m.urls = urls
 }
 
-// Members implements server.ClusterBackend.
+// Members implements server.ClusterBackend. It lists all members that have not been removed.
 func (m *Member) Members() (list []server.Member) {
 	m.cluster.Observe(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
@@ -190,7 +194,8 @@ func (m *Member) Members() (list []server.Member) {
 	return list
 }
 
-// MoveLeader implements server.ClusterBackend.
+// MoveLeader implements server.ClusterBackend. It transfers leadership from m to member to, and waits until that
+// member leads.
 func (m *Member) MoveLeader(ctx context.Context, to uint64) error {
 	if m.Status().Leader != uint64(m.id) {
 		return status.Error(codes.FailedPrecondition, "etcdserver: not leader")

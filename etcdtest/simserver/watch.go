@@ -14,42 +14,43 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// watchStream implements server.WatchStream. Each of its watchers is a separate watch in the world, so that the trace
-// shows what each received. The cluster's mutex guards all fields.
+// watchStream implements server.WatchStream. Each of its watchers is a separate simulated watch, so that the trace
+// shows which events each watcher received. Cluster.mu guards all fields.
 type watchStream struct {
 	member        *Member
 	client, label string
 	requireLeader bool
 
 	responses chan watch.Response
-	// queue holds what does not fit into responses.
+	// queue buffers watch responses while the responses channel is full.
 	queue    []watch.Response
 	watchers map[watch.ID]*watcher
 	nextID   watch.ID
 	// progressPending counts the watchers that have yet to respond to RequestProgress. minProgress is the lowest
-	// revision that the others have reported.
+	// revision in the responses so far.
 	progressPending int
 	minProgress     kv.Revision
 	ended           bool
 	err             error
 }
 
-// watcher is the subscriber for one watch of a stream.
+// watcher is one watch of a watchStream. It forwards the simulator's events for that watch to the stream.
 type watcher struct {
 	stream *watchStream
 	id     watch.ID
 	create watch.CreateRequest
-	// slotName is the simulated client that runs the watch.
+	// slotName is the name of the simulated client, such as "c1/2", that runs this watch on behalf of the real
+	// client.
 	slotName string
-	// progressPending is set while the stream waits for this watcher's progress. idle means no events since the last
-	// Tick.
+	// progressPending is set until this watcher has responded to the stream's RequestProgress. idle is set if it has
+	// received no events since the last Tick, so a periodic progress notification is due.
 	progressPending, idle bool
 }
 
 // responseBuffer is the capacity of a stream's response channel.
 const responseBuffer = 16
 
-// Watch implements server.Backend.
+// Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	s := &watchStream{
 		member:        m,
@@ -61,7 +62,8 @@ func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	return s
 }
 
-// submit queues an input for the world. It is skipped if the stream has ended by then.
+// submit queues schedule to be called by the simulation's goroutine, unless the stream has ended by then. content is a
+// sort key that orders simultaneous requests.
 func (s *watchStream) submit(content string, schedule func(at unit.Time)) {
 	s.member.cluster.submit(input{
 		member: s.member.id, client: s.client, label: s.label, content: content,
@@ -83,19 +85,20 @@ func (s *watchStream) Err() error {
 	return s.err
 }
 
-// Next implements server.WatchStream.
+// Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
 func (s *watchStream) Next() {
 	s.member.cluster.mu.Lock()
 	defer s.member.cluster.mu.Unlock()
 	s.flush()
 }
 
-// send passes a response to the reader.
+// send queues r for the Responses channel, without blocking.
 func (s *watchStream) send(r watch.Response) {
 	s.queue = append(s.queue, r)
 	s.flush()
 }
 
+// flush moves queued responses into the Responses channel until it is full.
 func (s *watchStream) flush() {
 	for len(s.queue) > 0 && !s.ended {
 		select {
@@ -107,7 +110,7 @@ func (s *watchStream) flush() {
 	}
 }
 
-// finish ends the stream.
+// finish closes the Responses channel and makes Err return err. Later calls have no effect.
 func (s *watchStream) finish(err error) {
 	if !s.ended {
 		s.ended, s.err = true, err
@@ -124,6 +127,7 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	})
 }
 
+// create validates r, assigns a watch ID if r has none, and starts the simulated watch at virtual time at.
 func (s *watchStream) create(r watch.CreateRequest, at unit.Time) (err error) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
@@ -162,12 +166,13 @@ func (s *watchStream) Cancel(id watch.ID) {
 	})
 }
 
-// stopWatcher removes a watcher from the stream and stops its watch in the world.
+// stopWatcher removes x from the stream, and stops its simulated watch at virtual time at.
 func (s *watchStream) stopWatcher(x *watcher, at unit.Time) {
 	delete(s.watchers, x.id)
 	s.schedule(at, action.StopWatch{Client: x.slotName})
 }
 
+// revision returns the current revision of the member's store, or 0 if the member is down.
 func (s *watchStream) revision() kv.Revision {
 	if r := s.member.cluster.world.Replica(s.member.id); r != nil {
 		return r.Store().Revision()
@@ -189,7 +194,8 @@ func (s *watchStream) RequestProgress() {
 	})
 }
 
-// Tick implements server.WatchStream.
+// Tick implements server.WatchStream. It requests a progress notification for each ProgressNotify watcher that has had
+// no events since the last Tick.
 func (s *watchStream) Tick() {
 	s.submit("tick", func(at unit.Time) {
 		for _, id := range s.sortedIDs() {
@@ -202,6 +208,7 @@ func (s *watchStream) Tick() {
 	})
 }
 
+// sortedIDs returns the IDs of the stream's watchers in ascending order.
 func (s *watchStream) sortedIDs() []watch.ID {
 	return slices.Sorted(maps.Keys(s.watchers))
 }
@@ -210,7 +217,8 @@ func (s *watchStream) requestWatcherProgress(x *watcher, at unit.Time) {
 	s.schedule(at, action.RequestProgress{Client: x.slotName})
 }
 
-// schedule adds an action to the world. That fails only after the end of the run, which also ends the stream.
+// schedule makes the simulation execute a at virtual time at. It ignores errors, which occur only after the
+// simulation, and so the stream, has ended.
 func (s *watchStream) schedule(at unit.Time, a action.Action) {
 	_ = s.member.cluster.world.Schedule(action.Scheduled{At: at, Action: a})
 }
@@ -225,7 +233,7 @@ func (s *watchStream) Close() {
 	})
 }
 
-// handleEvent implements subscriber.
+// handleEvent forwards the watch response in e, if any, to the stream. It reports whether the watch is still open.
 func (x *watcher) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.WatchDelivered:
@@ -241,7 +249,7 @@ func (x *watcher) handleEvent(e *trace.Event) bool {
 	return true
 }
 
-// fail implements subscriber.
+// fail ends the watcher's whole stream with err.
 func (x *watcher) fail(err error) { x.stream.finish(err) }
 
 // forward sends a response of the simulated watch to the stream, under the client's watch ID.

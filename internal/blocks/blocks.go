@@ -27,5 +27,5 @@ var ErrDamaged = errors.New("damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// headerSize is the size of the header of a block.
+// headerSize is the size in bytes of a block's header: its length and its checksum.
 const headerSize = 8

@@ -8,9 +8,8 @@ import (
 	"io"
 )
 
-// Reader reads what a Writer wrote. After the first error, every read returns the zero
-// value and Err stays the same. So callers can check Err once, after a loop whose condition
-// includes it.
+// Reader reads and verifies a stream of checksummed blocks from a Writer. Errors are sticky: after the first, every
+// read returns the zero value, so callers need to check Err only in loop conditions and at the end.
 type Reader struct {
 	in   io.Reader
 	kind string
@@ -20,13 +19,15 @@ type Reader struct {
 	buffer   []byte
 	blockLen uint32
 	crc      uint32
-	// blockNumber counts the blocks from 1. offset is where the current one ends in the stream.
+	// blockNumber is the number of the current block, from 1. offset is the byte offset in the stream at which that
+	// block ends.
 	blockNumber, offset int64
 	ended               bool
 	err                 error
 }
 
-// NewReader returns a reader for a stream of a certain kind and version.
+// NewReader returns a reader for in. The reader fails unless the stream's header has the format name kind and the
+// given version.
 func NewReader(in io.Reader, kind string, version byte) *Reader {
 	r := &Reader{in: in, kind: kind}
 	magic := make([]byte, len(kind)+2)
@@ -53,7 +54,7 @@ func (r *Reader) Fail(format string, args ...any) {
 	}
 }
 
-// Uvarint reads an integer that is at most limit.
+// Uvarint reads a variable-length integer. A value above limit fails the reader.
 func (r *Reader) Uvarint(limit uint64) uint64 {
 	var buffer [binary.MaxVarintLen64]byte
 	for i := range buffer {
@@ -98,8 +99,8 @@ func (r *Reader) Text(limit int) string {
 		r.block = r.block[length:]
 		return s
 	}
-	// The rest of a long string is in the next blocks. Memory is allocated only for bytes
-	// that exist.
+	// The string continues in the next blocks. Grow the buffer as they are read, so that a corrupt length can't cause
+	// a huge allocation.
 	var parts []byte
 	for len(parts) < length && r.fill() {
 		n := min(length-len(parts), len(r.block))
@@ -112,7 +113,8 @@ func (r *Reader) Text(limit int) string {
 	return string(parts)
 }
 
-// Close reads the end mark. It fails if there is unread data before it.
+// Close reads the end-of-stream marker and returns the reader's first error. Unread data before the marker is an
+// error.
 func (r *Reader) Close() error {
 	if r.err == nil && len(r.block) > 0 {
 		r.Fail("%d bytes more than expected", len(r.block))
@@ -123,7 +125,8 @@ func (r *Reader) Close() error {
 	return r.err
 }
 
-// fill makes sure that the block has unread bytes.
+// fill loads the next block if the current block is used up, and reports whether there are bytes to read. Reaching the
+// end of the stream is an error.
 func (r *Reader) fill() bool {
 	if r.err != nil {
 		return false
@@ -170,7 +173,7 @@ func (r *Reader) nextBlock() bool {
 	return !r.ended
 }
 
-// read fills b from the stream.
+// read fills b from the underlying stream, and returns the number of bytes read. A short read sets r.err.
 func (r *Reader) read(b []byte) int {
 	if r.err != nil {
 		return 0

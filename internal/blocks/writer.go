@@ -6,22 +6,23 @@ import (
 	"io"
 )
 
-// Writer writes values as blocks. After the first error of the stream it writes nothing
+// Writer writes integers and strings as a stream of checksummed blocks. After the first write error it writes nothing
 // more, and Close returns that error.
 type Writer struct {
 	out io.Writer
-	// block begins with space for its header, and grows up to BlockSize after it.
+	// block is the block being filled: headerSize bytes reserved for its header, then up to BlockSize bytes of
+	// contents.
 	block []byte
 	crc   uint32
 	err   error
 }
 
-// initialCapacity is the initial capacity of a block, because most streams in a simulated run are
-// short.
+// initialCapacity is the initial size in bytes of a Writer's buffer. It is far below BlockSize because most streams in
+// a simulated run are short.
 const initialCapacity = 512
 
-// NewWriter returns a writer for a stream of a certain kind, such as "castaway store", and
-// version.
+// NewWriter writes a header with the format name kind, such as "castaway store", and version to out, and returns a
+// writer for the contents.
 func NewWriter(out io.Writer, kind string, version byte) *Writer {
 	w := &Writer{out: out, block: make([]byte, headerSize, initialCapacity)}
 	magic := append([]byte(kind), '\n', version)
@@ -42,7 +43,7 @@ func (w *Writer) Text(s string) {
 	write(w, s)
 }
 
-// Close writes the remaining data and the end mark. It does not close the stream.
+// Close writes the buffered data and the end-of-stream marker. It does not close the underlying io.Writer.
 func (w *Writer) Close() error {
 	if len(w.block) > headerSize {
 		w.flush()
@@ -51,6 +52,7 @@ func (w *Writer) Close() error {
 	return w.err
 }
 
+// write appends the bytes of s to w, flushing each block that becomes full.
 func write[T string | []byte](w *Writer, s T) {
 	for len(s) > 0 && w.err == nil {
 		n := min(len(s), headerSize+BlockSize-len(w.block))
@@ -61,6 +63,7 @@ func write[T string | []byte](w *Writer, s T) {
 	}
 }
 
+// flush writes the current block with its length and checksum. An empty block is the end-of-stream marker.
 func (w *Writer) flush() {
 	if w.err != nil {
 		return

@@ -16,12 +16,14 @@ type List[T any] struct {
 	// height is the number of levels above the leaves.
 	height int
 	n      int
-	// owner marks the nodes that no clone shares. Only those may be modified in place.
+	// owner is the token that this list puts on the nodes it has created since the last Clone. Only nodes with this
+	// token may be modified in place.
 	owner *listOwner
-	// tail is the last leaf, if the list owns it.
+	// tail caches the last leaf for Append. It is nil if that leaf may be shared with a clone.
 	tail *listNode[T]
 }
 
+// listNode is a node of a List's tree. Only the list with the same owner token may modify it in place.
 type listNode[T any] struct {
 	owner *listOwner
 	// An inner node has children, a leaf has values.
@@ -29,7 +31,8 @@ type listNode[T any] struct {
 	values   []T
 }
 
-// listOwner is not empty, because pointers to different empty structs can be equal.
+// listOwner is a token whose address identifies the List that may modify a node in place. It has a field because
+// pointers to zero-size values can be equal.
 type listOwner struct{ _ int }
 
 // Len returns the number of values.
@@ -56,7 +59,7 @@ func (l *List[T]) Append(x T) {
 	l.n++
 }
 
-// grow makes tail a leaf that the list owns, with room for the next value.
+// grow points l.tail to an unshared leaf with room for the next value, adding a tree level if needed.
 func (l *List[T]) grow() {
 	if l.root != nil && l.n == fanout<<(l.height*fanoutBits) {
 		l.root = &listNode[T]{children: []*listNode[T]{l.root}}
@@ -99,8 +102,8 @@ func truncateSlice[E any](list []E, n int) []E {
 	return list[:n]
 }
 
-// ownedLeaf returns the leaf of value i, which may be the next one to be added. The list owns
-// the leaf and all nodes above it.
+// ownedLeaf returns the leaf for index i ≤ Len, ready to be modified. It copies the nodes on the path that are shared
+// with a clone, and creates missing nodes.
 func (l *List[T]) ownedLeaf(i int) *listNode[T] {
 	if l.owner == nil {
 		l.owner = &listOwner{}
@@ -123,7 +126,8 @@ func (l *List[T]) ownedLeaf(i int) *listNode[T] {
 	}
 }
 
-// own returns a node that the list can change: the node itself, a copy, or a new one.
+// own returns a version of n that l may modify: n itself if no clone shares it, otherwise a copy, or a new node if n
+// is nil.
 func (l *List[T]) own(n *listNode[T]) *listNode[T] {
 	switch {
 	case n == nil:

@@ -6,7 +6,7 @@ import (
 	"github.com/google/btree"
 )
 
-// degree of the B-tree under a Map: nodes of up to 63 entries.
+// degree is the degree of a Map's B-tree, whose nodes then hold up to 63 entries.
 const degree = 32
 
 // Map is an ordered map with cheap clones. It is a B-tree that copies a shared node when it
@@ -15,6 +15,7 @@ type Map[K, V any] struct {
 	tree *btree.BTreeG[pair[K, V]]
 }
 
+// pair is a key and its value, as stored in a Map's B-tree.
 type pair[K, V any] struct {
 	key   K
 	value V

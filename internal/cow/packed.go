@@ -36,13 +36,14 @@ type cachedBlock[T any] struct {
 	values []T
 }
 
-// Codec converts values to a block and back. It must not keep the list.
+// Codec converts the values of a Packed list to a Block and back. Pack must not retain its argument.
 type Codec[T any] interface {
 	Pack(values []T) Block
 	Unpack(b Block) []T
 }
 
-// Block contains values as bytes, and separately the parts that can't be encoded.
+// Block is the packed form of consecutive values of a Packed list. Bytes is their encoding, and Rest holds any parts
+// that the Codec can't encode as bytes.
 type Block struct {
 	Bytes string
 	Rest  []any
@@ -65,6 +66,7 @@ func (p *Packed[T, C]) At(i int) T {
 	return p.block(k)[i%blockSize]
 }
 
+// block returns the unpacked values of block k, from the cache if possible.
 func (p *Packed[T, C]) block(k int) []T {
 	if p.cache[0].number != k+1 {
 		p.cache[0], p.cache[1] = p.cache[1], p.cache[0]
@@ -88,7 +90,7 @@ func (p *Packed[T, C]) Append(x T) {
 	h.values = append(h.values, x)
 }
 
-// pack turns the first buffer into a block and makes room for the next values.
+// pack encodes the older of the two buffers of recent values as a block, to make room for more values.
 func (p *Packed[T, C]) pack() {
 	first := p.recent[0]
 	p.blocks.Append(p.codec.Pack(first.values))

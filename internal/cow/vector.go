@@ -20,22 +20,23 @@ import (
 // after a clone is cheap, large enough that the list of chunks is short.
 const chunkSize = 128
 
-// Vector is a list of values. The zero Vector is empty and ready for use.
+// Vector is a list of values with cheap copy-on-write clones. The zero Vector is empty and ready for use.
 //
 // Only Set overwrites a slot that Append has filled. So slices returned by Slice stay valid
 // as long as Set is never used.
 type Vector[T any] struct {
 	chunks [][]T
-	// owned reports which chunks no clone shares. Only these can be changed. It is ignored
-	// while shared is set.
+	// owned[k] is set if no clone shares chunk k, so it may be modified in place. owned is ignored while shared is
+	// set.
 	owned []bool
-	// shared means that a clone may share the slices chunks and owned, so they must be copied before a write.
+	// shared is set if a clone may share the backing arrays of v.chunks and v.owned, which must then be copied before
+	// a write.
 	shared bool
-	// used is the number of slots of the last chunk that any of the vectors sharing it has
-	// filled. It matters only while the chunk is not owned. It is nil if unknown.
+	// used is the greatest length to which any vector that shares the last chunk has filled it, or nil if unknown. A
+	// vector whose chunk has exactly that length may append without copying.
 	used *atomic.Int64
 	n    int
-	// discarded is the number of discarded slots in the first chunk.
+	// discarded is the number of values at the start of the first chunk that Discard has removed.
 	discarded int
 }
 
@@ -66,8 +67,8 @@ func (v *Vector[T]) Extend(list []T) {
 	}
 }
 
-// reserve makes sure that the last chunk has free slots, n of them if possible, and returns
-// its index.
+// reserve prepares the last chunk for appending n values, which must fit in it, and returns the chunk's index. It adds
+// a chunk if the last is full, and copies the chunk if a clone has appended to it.
 func (v *Vector[T]) reserve(n int) int {
 	v.detach()
 	k := (v.discarded + v.n) / chunkSize
@@ -92,7 +93,8 @@ func (v *Vector[T]) Set(i int, x T) {
 	v.chunks[i/chunkSize][i%chunkSize] = x
 }
 
-// Truncate keeps the first n values. The slots after them are not used again.
+// Truncate keeps the first n values. The removed values are never overwritten in place, so earlier results of Slice
+// stay valid.
 func (v *Vector[T]) Truncate(n int) {
 	if n >= v.n {
 		return
@@ -140,7 +142,7 @@ func (v *Vector[T]) Clone() Vector[T] {
 	return *v
 }
 
-// detach copies the lists if a clone shares them.
+// detach gives v its own slice of chunks if a clone shares that slice. The chunks themselves remain shared.
 func (v *Vector[T]) detach() {
 	if v.shared {
 		v.chunks = append(make([][]T, 0, len(v.chunks)+1), v.chunks...)

@@ -3,7 +3,7 @@ package markup
 import (
 	"cmp"
 	_ "embed" // for pageStyle
-) // for pageStyle
+)
 
 //go:embed page.css
 var pageStyle string

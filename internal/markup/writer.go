@@ -14,7 +14,7 @@ type Writer struct {
 	text strings.Builder
 }
 
-// Printf writes a constant format with its arguments, which are numbers or text.
+// Printf appends formatted HTML. format must be a trusted constant; args are HTML-escaped.
 func (w *Writer) Printf(format string, args ...any) {
 	for i, a := range args {
 		switch a := a.(type) {
@@ -28,10 +28,10 @@ func (w *Writer) Printf(format string, args ...any) {
 	fmt.Fprintf(&w.text, format, args...)
 }
 
-// Style writes a constant style sheet, which is not a format.
+// Style appends a style element with sheet, which must be a trusted constant because it is not escaped.
 func (w *Writer) Style(sheet string) { w.text.WriteString("<style>" + sheet + "</style>\n") }
 
-// JSON writes data for other programs into an element with the given ID, which no browser runs.
+// JSON embeds data as JSON in a non-executable script element with the given id, for other programs to read.
 func (w *Writer) JSON(id string, data any) error {
 	text, err := json.Marshal(data) // escapes <, > and &
 	if err != nil {
@@ -72,7 +72,7 @@ func Escape(s string) string {
 	return escapes.Replace(s)
 }
 
-// Clip shortens text to a number of characters.
+// Clip truncates s to n characters, and appends an ellipsis if anything was cut.
 func Clip(s string, n int) string {
 	k := 0
 	for i := range s {

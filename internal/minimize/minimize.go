@@ -3,8 +3,8 @@ package minimize
 
 import "slices"
 
-// List removes elements from a list as long as ok accepts the rest. It tries ever smaller pieces from the end to the
-// beginning, as in Zeller's ddmin. ok must accept the list itself.
+// List returns a sublist of list for which ok still returns true. It tries to remove ever smaller pieces, from the end
+// to the beginning, as in Zeller's ddmin. ok(list) must be true.
 func List[T any](list []T, ok func([]T) bool) []T {
 	for size := len(list); size > 0; size /= 2 {
 		for end := len(list); end > 0; end -= size {

@@ -19,13 +19,13 @@ func Bits(x uint64) uint64 {
 // Hash is a running hash of a sequence of words. The zero Hash is ready for use.
 type Hash uint64
 
-// Word adds one word.
+// Word mixes the 64-bit word x into the hash.
 func (h *Hash) Word(x uint64) { *h = Hash(Bits(uint64(*h) + goldenGamma ^ Bits(x+goldenGamma))) }
 
-// String adds a string and its length.
-func (h *Hash) String(s string) { h.Bytes([]byte(s)) } // copies nothing
+// String mixes the length and the bytes of s into the hash.
+func (h *Hash) String(s string) { h.Bytes([]byte(s)) } // the conversion does not allocate
 
-// Bytes adds a byte slice and its length. It is equivalent to String.
+// Bytes mixes the length and the contents of b into the hash, exactly as String does.
 func (h *Hash) Bytes(b []byte) {
 	h.Word(uint64(len(b)))
 	for len(b) >= 8 {

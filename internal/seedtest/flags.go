@@ -30,10 +30,12 @@ func SingleSeed() (seed uint64, ok bool) {
 	return *seedFlag, ok
 }
 
-// Members returns the value of -castaway.members if it is set, and otherwise configured.
+// Members returns the cluster size to test: the value of -castaway.members if that is set, and otherwise the argument
+// configured.
 func Members(configured int) int { return cmp.Or(max(*membersFlag, 0), configured) }
 
-// FaultEnabled reports whether -castaway.faults allows a fault of a seed. Faults are numbered from 1.
+// FaultEnabled reports whether the fault with the given number, from 1, should be injected in seed's run. It is false
+// only if -castaway.seed selects seed and -castaway.faults omits number.
 func FaultEnabled(seed uint64, number int) bool {
 	selected, ok := SingleSeed()
 	return !ok || selected != seed || faultsFlag == nil || slices.Contains(faultsFlag, number)

@@ -41,14 +41,15 @@ func NewQueue(t testing.TB, count int) *Queue {
 	return q
 }
 
-// StopAt cancels seed and all higher seeds. It does not interrupt those that have been handed out.
+// StopAt cancels seed and all higher seeds. It does not interrupt seeds that a worker has already taken.
 func (q *Queue) StopAt(seed uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.end = min(q.end, seed)
 }
 
-// End returns the lowest seed that need not be tested. It lets a worker skip the canceled part of its batch.
+// End returns the exclusive upper bound of the seeds to test, which StopAt lowers. It lets a worker skip the canceled
+// part of its batch.
 func (q *Queue) End() uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Command returns the shell command that runs only the named test, with the flags of this process and the given ones.
+// Command returns the go test command line that reruns only the named test, with this process's own flags plus flags.
 func Command(test string, flags ...string) string {
 	words := []string{"go test -run", "'" + runPattern(test) + "'"}
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -44,8 +44,8 @@ func runPattern(test string) string {
 	return strings.ReplaceAll(strings.Join(parts, "/"), "'", ".") // Command puts the pattern in single quotes
 }
 
-// inheritFlags returns the flags of this process followed by overrides. It omits the flags of go test itself, the
-// overridden ones, and those that name output files, which a repetition must not overwrite.
+// inheritFlags returns the command-line flags for rerunning a test: this process's flags, followed by overrides. It
+// omits -test.* flags, overridden flags, and flags that name output files, which a rerun must not overwrite.
 func inheritFlags(overrides []string) []string {
 	omit := []string{"castaway.report", "castaway.page", "castaway.json"}
 	for _, f := range overrides {
@@ -83,6 +83,8 @@ func SaveReport(t testing.TB, suffix string, data []byte) string {
 	return file.Name()
 }
 
+// createReport creates the file for a failure report: the file that -castaway.report names, if it is still unused, or
+// else a new temporary file ending in suffix.
 func createReport(t testing.TB, suffix string) (*os.File, error) {
 	if *reportFlag != "" && !reportFileUsed.Swap(true) {
 		return os.OpenFile(*reportFlag, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

@@ -64,8 +64,8 @@ var (
 	repositoryPath = regexp.MustCompile(`^(docs|` + strings.Join(layers, "|") + `)/[a-z0-9_./*-]+$`)
 )
 
-// deadReferences returns the local links of a page whose file, anchor or Go declaration does not exist, and likewise the
-// paths in its code spans.
+// deadReferences returns the local links of a page whose file, anchor or Go declaration does not exist, and likewise
+// the paths in its code spans.
 func deadReferences(files fs.FS, name string, p page) (dead []string) {
 	for _, l := range p.links {
 		if !strings.Contains(l.destination, ":") && !resolves(files, name, l) {

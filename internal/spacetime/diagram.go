@@ -11,7 +11,7 @@ import (
 
 // Diagram is the input for a space-time diagram of a run.
 type Diagram struct {
-	// End is the end of the run.
+	// End is the virtual time at which the run ends.
 	End        time.Duration
 	Members    []Member
 	Spans      []Span
@@ -21,7 +21,8 @@ type Diagram struct {
 	Operations []Operation
 	// Clients are the names of the clients, in the order of their lanes.
 	Clients []string
-	// VisibleClasses selects the messages to draw. HideOperationText draws operations as bare bars.
+	// VisibleClasses selects the kinds of messages to draw. HideOperationText draws client operations as bars without
+	// labels or tooltips.
 	VisibleClasses    ClassSet
 	HideOperationText bool
 }
@@ -36,29 +37,30 @@ const (
 	rowHeight    = 15
 	axisHeight   = 18
 	charWidth    = 7
-	// maxRows and maxLanes limit the rows of faults and the lanes of clients in a strip.
+	// maxRows limits the rows of fault labels, and maxLanes the client lanes, in one SVG strip of the diagram.
 	maxRows  = 4
 	maxLanes = 16
 )
 
-// stripRenderer renders one strip: the diagram of the period from..to.
+// stripRenderer renders one strip: the SVG image of a diagram's time range from..to.
 type stripRenderer struct {
 	*Diagram
 	*markup.Writer
 	from, to time.Duration
-	// top is where the members' lanes begin, and bottom where the clients' lanes begin.
+	// top is the y coordinate at which the members' lanes begin, and bottom the y coordinate at which they end.
 	top, bottom int
 	lanes       []string
 	labels      []label
 }
 
-// label is the name of a fault, in a row above the lanes.
+// label is the caption of a fault, in one of the rows above the lanes. The fault spans the x coordinates x to until.
 type label struct {
 	x, until, row int
 	text          string
 }
 
-// Draw draws the period as a strip, with the names of its lanes, which stay visible while scrolling.
+// Draw writes the time range from..to of the diagram to out as SVG, with a column of lane names that stays visible
+// while scrolling.
 func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	v := &stripRenderer{Diagram: p, Writer: &markup.Writer{}, from: from, to: to}
 	v.lanes = v.visibleClients()
@@ -88,22 +90,24 @@ func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	out.Printf("</svg></div>\n")
 }
 
-// x returns the position of a time in pixels, and x10 in tenths of a pixel.
+// x returns the x coordinate of time t in pixels.
 func (v *stripRenderer) x(t time.Duration) int { return v.x10(t) / 10 }
+
+// x10 returns the x coordinate of time t in tenths of a pixel.
 func (v *stripRenderer) x10(t time.Duration) int {
 	return int((t - v.from) * 10 * stripWidth / (v.to - v.from))
 }
 
-// clampedX returns the x coordinate of a time, clamped to the strip.
+// clampedX returns the x coordinate of time t, clamped to the time range being drawn.
 func (v *stripRenderer) clampedX(t time.Duration) int { return v.x(min(max(t, v.from), v.to)) }
 
-// overlaps reports whether a period is partly visible.
+// overlaps reports whether the period from..to overlaps the time range being drawn.
 func (v *stripRenderer) overlaps(from, to time.Duration) bool { return from < v.to && to >= v.from }
 
-// laneY returns the middle of the lane of the i-th member.
+// laneY returns the y coordinate of the middle of the i-th member's lane.
 func (v *stripRenderer) laneY(i int) int { return v.top + i*memberHeight + memberHeight/2 }
 
-// memberY returns the middle of a member's lane.
+// memberY returns the y coordinate of the middle of member id's lane.
 func (v *stripRenderer) memberY(id int) int { return v.laneY(v.laneIndex(id)) }
 
 // laneIndex returns the number of a member's lane, or -1 if it has none.
@@ -111,7 +115,7 @@ func (v *stripRenderer) laneIndex(id int) int {
 	return slices.IndexFunc(v.Members, func(m Member) bool { return m.ID == id })
 }
 
-// visibleClients returns the clients with operations in this strip.
+// visibleClients returns the names of up to maxLanes clients with operations in the time range being drawn.
 func (v *stripRenderer) visibleClients() []string {
 	var list []string
 	for _, name := range v.Clients {
@@ -123,7 +127,8 @@ func (v *stripRenderer) visibleClients() []string {
 	return list
 }
 
-// layoutLabels assigns a row to the label of each band and of each cluster-wide mark. It returns the number of rows.
+// layoutLabels places the captions of cluster-wide faults and events in rows, so that they don't overlap. It returns
+// the number of rows used.
 func (v *stripRenderer) layoutLabels() (rows int) {
 	free := make([]int, maxRows)
 	add := func(x, until int, text string) {
@@ -150,9 +155,10 @@ func (v *stripRenderer) layoutLabels() (rows int) {
 	return rows
 }
 
+// contains reports whether t is in the time range being drawn.
 func (v *stripRenderer) contains(t time.Duration) bool { return t >= v.from && t < v.to }
 
-// beginsBand reports whether a band already shows this action.
+// beginsBand reports whether the event m is the start of a fault that is already drawn as a shaded period (Band).
 func (v *stripRenderer) beginsBand(m Mark) bool {
 	return slices.ContainsFunc(v.Bands, func(b Band) bool { return b.From == m.At && b.Text == m.Text })
 }
@@ -188,18 +194,18 @@ func (v *stripRenderer) drawAxis(height int) {
 	}
 }
 
-// tickInterval returns a round interval that divides the given time into four to ten parts.
-func tickInterval(all time.Duration) time.Duration {
+// tickInterval returns a round distance between axis ticks that divides total into four to ten parts.
+func tickInterval(total time.Duration) time.Duration {
 	for step := time.Microsecond; ; step *= 10 {
 		for _, k := range []time.Duration{1, 2, 5} {
-			if k*step*10 >= all {
+			if k*step*10 >= total {
 				return k * step
 			}
 		}
 	}
 }
 
-// drawMembers draws the states of the members.
+// drawMembers draws each member's lane, with a colored bar for each period in one role and term.
 func (v *stripRenderer) drawMembers() {
 	for i := range v.Members {
 		v.Printf(`<line class="lane" x1="0" x2="%d" y1="%d" y2="%d"/>`, v.clampedX(v.End), v.laneY(i), v.laneY(i))
@@ -236,6 +242,7 @@ func (v *stripRenderer) drawStateLabels() {
 	}
 }
 
+// drawMarks draws the symbols of instantaneous events, such as crashes, on the members' lanes.
 func (v *stripRenderer) drawMarks() {
 	for _, m := range v.Marks {
 		if m.Sign != "" && v.laneIndex(m.Member) >= 0 && v.contains(m.At) {
@@ -245,7 +252,7 @@ func (v *stripRenderer) drawMarks() {
 	}
 }
 
-// drawClients draws the operations.
+// drawClients draws a lane for each client, with its operations as bars.
 func (v *stripRenderer) drawClients() {
 	for lane, name := range v.lanes {
 		y := v.bottom + lane*clientHeight
@@ -266,7 +273,8 @@ func (v *stripRenderer) drawClients() {
 	}
 }
 
-// drawOperation draws an operation. Its label may extend to the x coordinate labelEnd.
+// drawOperation draws o as a bar from its call to its return, at height y. Its label may extend to the x coordinate
+// labelEnd.
 func (v *stripRenderer) drawOperation(o *Operation, y, labelEnd int) {
 	from, to := v.clampedX(o.From), v.clampedX(o.To)
 	class := o.Class
@@ -297,14 +305,14 @@ func FormatTime(t time.Duration) string {
 	return text + " s"
 }
 
-// StateLegend explains the colours of states.
+// StateLegend writes an HTML legend for the colors of member states, such as leader and down.
 func StateLegend(w *markup.Writer) {
 	for _, s := range []State{Leader, Follower, Candidate, Down} {
 		w.Printf(`<span><svg class="key"><rect class="s%d" width="26" height="12"/></svg>%s</span>`, int(s), s)
 	}
 }
 
-// MessageLegend explains the colours of the selected classes of messages.
+// MessageLegend writes an HTML legend for the line styles of the message kinds in classes.
 func MessageLegend(w *markup.Writer, classes ClassSet) {
 	for c := range NumClasses {
 		if classes[c] {

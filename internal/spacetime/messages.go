@@ -2,8 +2,8 @@ package spacetime
 
 import "fmt"
 
-// drawMessages draws messages as lines between the lanes. Each class is a single path, so
-// that thousands of messages still give a small file. A lost message ends in a cross.
+// drawMessages draws messages as lines between the members' lanes. Messages of one style share an SVG path, so that
+// thousands still give a small file. A lost message ends in a cross.
 func (v *stripRenderer) drawMessages() {
 	var paths [NumClasses]svgPath
 	var crosses svgPath
@@ -21,7 +21,7 @@ func (v *stripRenderer) drawMessages() {
 		x1, x2 := v.x10(m.Sent), v.x10(ended)
 		if m.Status == Dropped {
 			const stub = 80
-			if x2 == x1 { // it was never sent
+			if x2 == x1 { // dropped at the sender: draw a short stub
 				x2 = x1 + stub
 				to = from + (to-from)/3
 			}
@@ -67,16 +67,19 @@ func (v *stripRenderer) drawMessage(m *Message, x1, y1, x2, y2 int) {
 // svgPath is the data of an SVG path.
 type svgPath struct{ text []byte }
 
+// line appends a straight line from (x1, y1) to (x2, y2).
 func (p *svgPath) line(x1, y1, x2, y2 int) {
 	p.text = fmt.Appendf(p.text, "M%d %dL%d %d", x1, y1, x2, y2)
 }
 
+// cross appends an × centered at (x, y).
 func (p *svgPath) cross(x, y int) {
 	const arm = 30
 	p.text = fmt.Appendf(p.text, "M%d %dl%d %dm0 -%dl-%d %d", x-arm, y-arm, 2*arm, 2*arm, 2*arm, 2*arm, 2*arm)
 }
 
-// arrowhead adds the arrowhead of a line. Its size is not exact, because that would take floating point.
+// arrowhead appends an arrowhead at the end (x2, y2) of a line from (x1, y1). Its size is approximate, to avoid
+// floating point.
 func (p *svgPath) arrowhead(x1, y1, x2, y2 int) {
 	dx, dy := x2-x1, y2-y1
 	long, short := max(abs(dx), abs(dy)), min(abs(dx), abs(dy))

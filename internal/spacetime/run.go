@@ -13,10 +13,10 @@ type Member struct {
 	Name string
 }
 
-// State is the state of a member.
+// State is a member's Raft role, or the reason why the member is not running.
 type State uint8
 
-// The states that the picture shows.
+// The member states that a diagram distinguishes.
 const (
 	Follower State = iota
 	PreCandidate
@@ -28,6 +28,7 @@ const (
 	Removed
 )
 
+// stateLabels describes each State as a phrase that follows a member's name.
 var stateLabels = [...]string{
 	"follows", "is a pre-candidate", "is a candidate", "leads", "is paused", "is down",
 	"is dead: its identity is lost", "was removed",
@@ -36,7 +37,7 @@ var stateLabels = [...]string{
 // String returns the state in words: "leads".
 func (s State) String() string { return stateLabels[s] }
 
-// Forever is later than the end of every run. It marks what has not ended.
+// Forever is the end time of a period that has not ended. It is later than the end of every run.
 const Forever = time.Duration(1 << 62)
 
 // Span is a period during which a member kept its state and term.
@@ -47,11 +48,11 @@ type Span struct {
 	Term     uint64
 }
 
-// Class is a group of message kinds that are drawn alike. If there are too many messages to
-// draw all, the first classes are kept.
+// Class is a group of message kinds, such as votes or heartbeats, that are drawn alike. If there are too many messages
+// to draw, the classes with the lowest values are kept.
 type Class uint8
 
-// The classes of messages.
+// The message classes, from most to least important to draw.
 const (
 	Votes Class = iota
 	Snapshots
@@ -63,11 +64,12 @@ const (
 	NumClasses
 )
 
+// classLabels holds the legend text for each Class of messages.
 var classLabels = [NumClasses]string{
 	"votes", "snapshots", "forwarded requests", "read rounds", "entries", "replies", "heartbeats",
 }
 
-// classStyle is the name of each class in the style sheet.
+// classStyle holds the CSS class name for each Class of messages.
 var classStyle = [NumClasses]string{"votes", "snapshots", "forwards", "reads", "entries", "replies", "beats"}
 
 // String returns the name of a class in the legend: "heartbeats".
@@ -76,7 +78,7 @@ func (c Class) String() string { return classLabels[c] }
 // ClassSet is a set of message classes.
 type ClassSet [NumClasses]bool
 
-// AllClasses selects all classes.
+// AllClasses returns the set of all message classes, for drawing every message.
 func AllClasses() ClassSet {
 	var all ClassSet
 	for c := range all {
@@ -115,11 +117,12 @@ type Band struct {
 // Mark is an event at a single moment, such as a crash.
 type Mark struct {
 	At time.Duration
-	// Member is the ID of a member. If no member has it, the mark is a labelled line across all lanes.
+	// Member is the ID of the member on whose lane the event is drawn. With an unknown ID, the event is a labeled
+	// line across all lanes.
 	Member int
-	// Sign is a character for the member's lane, or "".
+	// Sign is the symbol, such as "✕", that is drawn on the member's lane, or "" for none.
 	Sign string
-	// Class is an additional CSS class for the sign.
+	// Class is an additional CSS class for the event's symbol.
 	Class string
 	Text  string
 }
@@ -134,18 +137,18 @@ type Operation struct {
 	// Request and Outcome are the formatted request and its result.
 	Request, Outcome string
 	Member           string
-	// Place is the operation's place in the linearization order, from 1, or 0 if it has none.
-	// At is the time when it takes effect.
+	// Place is the operation's position in the linearization order, from 1, or 0 if it has none. At is its
+	// linearization point.
 	Place int
 	At    time.Duration
-	// Conflict reports whether the operation is part of a contradiction.
+	// Conflict is set if the operation is one of those that together violate linearizability.
 	Conflict bool
 }
 
-// MaxTitle is the length to which requests and responses are shortened, in characters.
+// MaxTitle is the maximum length, in characters, of a request or response in a tooltip.
 const MaxTitle = 120
 
-// title returns the full description of an operation.
+// title returns the operation's tooltip: its client, member, request, result and position in the linearization.
 func (o *Operation) title() string {
 	text := fmt.Sprintf("operation %d: %s at %s\n%s\n→ %s",
 		o.Number, o.Client, o.Member, markup.Clip(o.Request, MaxTitle), markup.Clip(o.Outcome, MaxTitle))

@@ -31,7 +31,9 @@ type offsetError struct {
 func (e *offsetError) Unwrap() error { return e.error }
 
 // Column converts a byte offset in a line to a column, counting characters from 1.
-func Column(line string, at int) int { return utf8.RuneCountInString(line[:min(at, len(line))]) + 1 }
+func Column(line string, offset int) int {
+	return utf8.RuneCountInString(line[:min(offset, len(line))]) + 1
+}
 
 // Quote returns s in quotes for an error, shortened if it is long.
 func Quote(s string) string {
@@ -55,7 +57,7 @@ func UnknownWord(kind, found string, valid []string) error {
 	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(found), OneOf(valid))
 }
 
-// OneOf returns a list of words for a sentence: "a, b or c".
+// OneOf joins words as alternatives for an error message: "a, b or c".
 func OneOf(words []string) string {
 	if len(words) == 1 {
 		return words[0]
@@ -64,7 +66,8 @@ func OneOf(words []string) string {
 	return strings.Join(words[:last], ", ") + " or " + words[last]
 }
 
-// Nearest returns the valid word that found was probably meant to be, or "".
+// Nearest returns the word in valid with the smallest edit distance to the misspelled word found, or "" if none is
+// close.
 func Nearest(found string, valid []string) string {
 	const maxLength = 32
 	if len(found) > maxLength {
@@ -84,12 +87,12 @@ func Nearest(found string, valid []string) string {
 	return best
 }
 
-// OffsetOf returns the byte offset that [ErrorAt] attached to err, or at if there is none.
-func OffsetOf(err error, at int) int {
+// OffsetOf returns the byte offset that [ErrorAt] attached to err, or fallback if there is none.
+func OffsetOf(err error, fallback int) int {
 	if pos := (*offsetError)(nil); errors.As(err, &pos) {
 		return pos.at
 	}
-	return at
+	return fallback
 }
 
 // WithoutOffset strips the byte offset from err. Use it after parsing a quoted word, whose offsets do not refer to the

@@ -10,7 +10,7 @@ import (
 // VALUE and --NAME=VALUE call Set. Only a Repeated option can be given more than once.
 type Option struct {
 	Name string
-	// Short is the name after a single dash, or "".
+	// Short is the option's short form without its dash, such as "w" for -w, or "".
 	Short    string
 	Flag     *bool
 	Set      func(text string) error
@@ -20,14 +20,14 @@ type Option struct {
 // OptionSet describes the options and arguments of a command.
 type OptionSet struct {
 	Options []Option
-	// Stops are words that end the command after its first argument.
+	// Stops are keywords at which Parse stops reading, once it has read at least one positional argument.
 	Stops []string
 	// Dashes allows arguments that begin with a single dash, such as negative numbers.
 	Dashes bool
 }
 
-// Parse reads the options of a command, which can be anywhere, and returns its arguments.
-// The word `--` ends the options.
+// Parse reads a command's options and positional arguments from r, in any order. It applies the options and returns
+// the arguments. The word `--` ends the options.
 func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 	seen := map[string]bool{}
 	for !r.Done() {
@@ -51,10 +51,13 @@ func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 	return args, nil
 }
 
+// isArgument reports whether w is a positional argument rather than an option.
 func (x *OptionSet) isArgument(w Word) bool {
 	return w.Literal || len(w.Text) < 2 || w.Text[0] != '-' || x.Dashes && w.Text[1] != '-'
 }
 
+// takeOption applies the option that the word text names, reading its value from r if needed. seen tracks the options
+// given so far, to reject duplicates.
 func takeOption(text string, options []Option, seen map[string]bool, r *Reader) error {
 	name, value, hasValue := strings.Cut(text, "=")
 	o, err := findOption(name, options)
@@ -83,6 +86,7 @@ func takeOption(text string, options []Option, seen map[string]bool, r *Reader) 
 	return nil
 }
 
+// findOption returns the option spelled name, including its dashes, or an error that suggests valid options.
 func findOption(name string, options []Option) (Option, error) {
 	var valid []string
 	for _, o := range options {

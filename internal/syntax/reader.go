@@ -15,11 +15,11 @@ type Reader struct {
 	Aliases map[string]string
 
 	remaining []Word
-	// at is the byte offset of the word that was read last, and end that of the end of the line.
+	// at is the byte offset of the most recently read word. end is the byte offset just after the line's last word.
 	at, end int
 }
 
-// NewReader returns a Reader for words. end is the byte offset to report if there are none.
+// NewReader returns a Reader for words. end is the byte offset at which errors are reported if words is empty.
 func NewReader(words []Word, end int) Reader {
 	if len(words) == 0 {
 		return Reader{at: end, end: end}
@@ -89,7 +89,7 @@ func (r *Reader) Choice(kind string, valid ...string) (string, error) {
 	return "", UnknownWord(kind, text, valid)
 }
 
-// NonEmpty reads one word that must not be empty.
+// NonEmpty reads one word, which must not be empty. expected describes it in errors, such as "a key".
 func (r *Reader) NonEmpty(expected string) (string, error) {
 	text, err := r.Next(expected)
 	if err == nil && text == "" {
@@ -98,7 +98,7 @@ func (r *Reader) NonEmpty(expected string) (string, error) {
 	return text, err
 }
 
-// Int reads an integer from low to high.
+// Int reads an integer in [low, high]. expected describes it in the error if the line ends first.
 func (r *Reader) Int(expected string, low, high int64) (int64, error) {
 	text, err := r.Next(expected)
 	if err != nil {
@@ -107,7 +107,7 @@ func (r *Reader) Int(expected string, low, high int64) (int64, error) {
 	return ParseInt(text, low, high)
 }
 
-// ParseInt reads an integer from low to high.
+// ParseInt parses text as a decimal integer in [low, high].
 func ParseInt(text string, low, high int64) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < low || n > high {

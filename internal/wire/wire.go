@@ -12,14 +12,15 @@ import (
 type Reader struct {
 	data   []byte
 	offset int
-	// source is data as a string, or empty; see NewStringReader.
+	// source is the input of NewStringReader, from which long strings are sliced without copying. It is empty for
+	// NewReader.
 	source string
 	// malformed is the sentinel that all errors wrap.
 	malformed error
 	err       error
 }
 
-// NewReader returns a Reader for data. Its errors wrap malformed and name the offset.
+// NewReader returns a Reader for data. Its errors wrap the sentinel error malformed and include the byte offset.
 func NewReader(data []byte, malformed error) Reader {
 	return Reader{data: data, malformed: malformed}
 }
@@ -30,7 +31,8 @@ func NewStringReader(data string, malformed error) Reader {
 	return Reader{data: []byte(data), source: data, malformed: malformed}
 }
 
-// minSharedLen is the length of the shortest string that is shared rather than copied.
+// minSharedLen is the minimum length in bytes at which a decoded string may share the input's memory instead of being
+// copied.
 const minSharedLen = 512
 
 // Err returns the first error.
@@ -46,7 +48,7 @@ func (r *Reader) Fail(format string, args ...any) {
 	}
 }
 
-// Uvarint reads an integer in its shortest form.
+// Uvarint reads a variable-length integer, and rejects encodings that are longer than necessary.
 func (r *Reader) Uvarint() uint64 {
 	if r.err != nil {
 		return 0
@@ -84,7 +86,7 @@ func (r *Reader) Text(length uint64) string {
 	return string(r.data[start:r.offset])
 }
 
-// End returns the first error. Unread bytes count as an error.
+// End finishes decoding and returns the first error, if any. Unread bytes count as an error.
 func (r *Reader) End() error {
 	if r.Remaining() > 0 {
 		r.Fail("%d bytes after its end", r.Remaining())

@@ -25,7 +25,7 @@ func archiveSuffix(path string) string {
 	return ""
 }
 
-// unpack extracts the regular files of an archive into dir. It skips links and special files.
+// unpack extracts the regular files of the archive called name into dir. It skips links and special files.
 func unpack(name, dir string) error {
 	root, err := os.OpenRoot(dir) // prevents path traversal
 	if err != nil {
@@ -39,6 +39,7 @@ func unpack(name, dir string) error {
 	return u.extractTar(name)
 }
 
+// unpacker extracts an archive below root, and fails once the files exceed remainingBytes.
 type unpacker struct {
 	root           *os.Root
 	remainingBytes int64

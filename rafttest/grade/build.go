@@ -15,7 +15,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/tail"
 )
 
-// defaultTest tests the Raft of the labs.
+// defaultTest is the source of the test file that is added to each submission unless -test is given. It tests the
+// function Make of MIT's labs; %s is the package name.
 const defaultTest = `package %s
 
 import (

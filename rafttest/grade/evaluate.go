@@ -56,7 +56,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	return g.runTest(ctx, program, dir)
 }
 
-// runTest runs a submission's test binary.
+// runTest runs program, a submission's test binary, with temporary files in dir, and returns the graded outcome.
 func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, error) {
 	temp := filepath.Join(dir, "temp")
 	if err := os.Mkdir(temp, 0o700); err != nil {
@@ -95,7 +95,8 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	return outcome{failureRow(r), text}, nil
 }
 
-// readResult sums up the output of -castaway.json. Because of -test.failfast, only the last test can have failed.
+// readResult merges the per-test results in the named file, which -castaway.json wrote. Because of -test.failfast,
+// only the last test can have failed.
 func readResult(name string) (all trace.Result, err error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -113,7 +114,7 @@ func readResult(name string) (all trace.Result, err error) {
 	}
 }
 
-// failureRow returns the row for a result with a finding.
+// failureRow returns the row of results.csv for r, whose Failure must be set.
 func failureRow(r trace.Result) row {
 	f := r.Failure.Finding
 	x := row{
@@ -131,12 +132,14 @@ func failureRow(r trace.Result) row {
 	return x
 }
 
-// buildFailure returns the outcome of a submission that can't be built or started.
+// buildFailure returns the outcome of a submission that can't be built or started. sentence summarizes why, and output
+// is the compiler's output, if any.
 func buildFailure(sentence, output string) outcome {
 	return fallbackOutcome(resultBuildFailed, 0, &trace.Finding{Summary: sentence}, []byte(output))
 }
 
-// timeoutOutcome returns the outcome of a submission that timed out. output has its stacks, if it was running.
+// timeoutOutcome returns the outcome of a submission that timed out. output holds the test's goroutine dump, or is nil
+// if the build timed out.
 func (g *grader) timeoutOutcome(output []byte) outcome {
 	f := failure.BusyLoop(output)
 	if f == nil {
@@ -145,10 +148,11 @@ func (g *grader) timeoutOutcome(output []byte) outcome {
 	return fallbackOutcome(resultTimedOut, 0, f, nil)
 }
 
-// fallbackOutcome returns an outcome with a simple report, for a test that did not write its own.
+// fallbackOutcome returns the outcome of a submission whose test wrote no HTML report, with a minimal report of f and
+// output. result is a value of the result column, such as resultTimedOut.
 func fallbackOutcome(result string, runs int, f *trace.Finding, output []byte) outcome {
 	r := row{Result: result, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary, Runs: runs}
-	return outcome{r, notice(r, f, output)}
+	return outcome{r, fallbackReport(r, f, output)}
 }
 
 // firstError returns the first line of a compiler's output that names an error.

@@ -15,14 +15,15 @@ import (
 type grader struct {
 	options
 	stdout io.Writer
-	// mu guards the table, the index and the output.
+	// mu guards table and done, and serializes writes to index.html and stdout.
 	mu    sync.Mutex
 	table *table
-	// started and done, the number of submissions graded since then, are used to estimate the remaining time.
+	// started is when grading began, and done counts the submissions graded since. They give the estimated time left.
 	started time.Time
 	done    int
 }
 
+// newGrader creates the output directory and opens its results.csv, keeping the rows of earlier sessions.
 func newGrader(o options, stdout io.Writer) (*grader, error) {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return nil, err
@@ -36,7 +37,7 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 	return &grader{options: o, stdout: stdout, table: t, started: time.Now()}, err
 }
 
-// gradeAll tests the submissions that are not in the table yet.
+// gradeAll tests, in parallel, the submissions that have no row in results.csv yet.
 func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 	todo := slices.DeleteFunc(submissions, func(s submission) bool {
 		return slices.ContainsFunc(g.table.rows, func(r row) bool { return r.ID == s.id })
@@ -69,7 +70,7 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	g.printf("\n%s\nSee %s\n", summary(g.table.rows), filepath.Join(g.out, "index.html"))
+	g.printf("\n%s\nSee %s\n", formatResultCounts(g.table.rows), filepath.Join(g.out, "index.html"))
 	return nil
 }
 
@@ -103,7 +104,8 @@ func (g *grader) gradeOne(ctx context.Context, s submission, todo int) error {
 	return g.recordRow(o.row, todo)
 }
 
-// recordRow adds a row to the table, the index and the output.
+// recordRow appends r to results.csv, rewrites index.html and prints a progress line. todo is the total number of
+// submissions to grade.
 func (g *grader) recordRow(r row, todo int) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -37,14 +37,14 @@ func main() {
 	}
 }
 
-// options are the flags.
+// options holds the values of the command-line flags.
 type options struct {
 	test, pkg, out string
 	runs, parallel int
 	timeout        time.Duration
 }
 
-// run grades the submissions in args.
+// run parses the command-line arguments args and grades the submissions that they name.
 func run(ctx context.Context, args []string, stdout io.Writer) error {
 	var o options
 	flags := flag.NewFlagSet("grade", flag.ContinueOnError)

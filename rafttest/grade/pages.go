@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// summary counts the results: "passed: 131, broken: 48, timed out: 2".
-func summary(rows []row) string {
+// formatResultCounts formats the number of submissions with each result: "passed: 131, broken: 48, timed out: 2".
+func formatResultCounts(rows []row) string {
 	var parts []string
 	for _, result := range []string{resultPassed, resultFailed, resultDeviates, resultBuildFailed, resultTimedOut} {
 		n := 0
@@ -29,36 +29,36 @@ func summary(rows []row) string {
 	return strings.Join(parts, ", ")
 }
 
-// topic is a mistake, and who made it.
-type topic struct {
+// mistakeGroup is a mistake, with the result rows of all submissions that made it.
+type mistakeGroup struct {
 	Name string
 	Rows []row
 }
 
-// topics returns what to explain again, the most frequent mistake first.
-func topics(rows []row) []topic {
+// groupByMistake groups the rows of failed submissions by mistake, the most frequent mistake first.
+func groupByMistake(rows []row) []mistakeGroup {
 	byName := map[string][]row{}
 	for _, r := range rows {
-		if name := r.topic(); name != "" {
+		if name := r.groupName(); name != "" {
 			byName[name] = append(byName[name], r)
 		}
 	}
-	var list []topic
+	var list []mistakeGroup
 	for name, rows := range byName {
-		list = append(list, topic{name, rows})
+		list = append(list, mistakeGroup{name, rows})
 	}
-	slices.SortFunc(list, func(a, b topic) int {
+	slices.SortFunc(list, func(a, b mistakeGroup) int {
 		return cmp.Or(cmp.Compare(len(b.Rows), len(a.Rows)), cmp.Compare(a.Name, b.Name))
 	})
 	return list
 }
 
-// writeIndex writes the overview.
+// writeIndex writes the HTML overview of all results to the named file.
 func writeIndex(name string, rows []row) error {
 	rows = slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Compare(a.ID, b.ID) })
 	w := markup.NewPage("Results", "table { width: 100%; } th, td { border-bottom: 1px solid var(--line); }")
-	w.Printf("<h1>%d submissions</h1>\n<p>%s</p>\n", len(rows), summary(rows))
-	if list := topics(rows); len(list) > 0 {
+	w.Printf("<h1>%d submissions</h1>\n<p>%s</p>\n", len(rows), formatResultCounts(rows))
+	if list := groupByMistake(rows); len(list) > 0 {
 		w.Printf("<h2>What to explain again</h2>\n<table><tr><th>Students<th>Mistake<th>Who\n")
 		for _, t := range list {
 			w.Printf("<tr><td>%d<td>%s<td>", len(t.Rows), t.Name)
@@ -93,8 +93,9 @@ func writeLink(w *markup.Writer, r row) {
 // maxOutputBytes limits the program output that a report shows.
 const maxOutputBytes = 10_000
 
-// notice returns a report for a submission whose test could not write one.
-func notice(r row, f *trace.Finding, output []byte) []byte {
+// fallbackReport returns a minimal HTML report of failure f and the program's output, for a submission whose test
+// wrote no report.
+func fallbackReport(r row, f *trace.Finding, output []byte) []byte {
 	if len(output) > maxOutputBytes {
 		output = append([]byte("…"), output[len(output)-maxOutputBytes:]...)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// submission is what one student has handed in: a directory or an archive.
+// submission is one student's solution: a directory or an archive at path. id names it in the results.
 type submission struct{ id, path string }
 
 // listSubmissions gives each path a unique ID: its base name or, if those collide, the name of its parent directory.
@@ -50,17 +50,17 @@ func listSubmissions(paths []string) ([]submission, error) {
 
 // raftPackage is the package of a submission that contains the Raft.
 type raftPackage struct {
-	// module is the directory of its go.mod.
+	// module is the directory that contains go.mod, and dir the directory of the package.
 	module, dir string
 	// name is the name in the package clause.
 	name string
 }
 
-// makeFuncPattern matches the function that students of MIT's labs write.
+// makeFuncPattern matches the declaration of Make, the Raft constructor in MIT's labs.
 var makeFuncPattern = regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`)
 
-// findRaft looks for the tested package below root. pkg is its directory, or empty for the one with the labs'
-// function Make.
+// findRaft locates the package to test in the submission at root. pkg is its directory relative to root; if pkg is
+// empty, findRaft searches for the Raft constructor Make of MIT's labs.
 func findRaft(root, pkg string) (raftPackage, error) {
 	files, err := goFiles(filepath.Join(root, pkg), false)
 	missing := "there is no Go file in " + pkg
@@ -96,7 +96,7 @@ func findRaft(root, pkg string) (raftPackage, error) {
 	}
 }
 
-// goFiles returns either the test files or the other Go files of a directory.
+// goFiles returns the paths of the _test.go files in dir if tests is set, and of the other Go files if not.
 func goFiles(dir string, tests bool) (files []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -107,7 +107,7 @@ func goFiles(dir string, tests bool) (files []string, err error) {
 	return files, err
 }
 
-// findFilesWithMake returns the files below root that have the labs' function Make.
+// findFilesWithMake returns the Go files below root that declare Make, the Raft constructor in MIT's labs.
 func findFilesWithMake(root string) (files []string, err error) {
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		name := entry.Name()

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// The values of the result column.
+// The values of the column "result" in results.csv.
 const (
 	resultPassed      = "passed"
 	resultFailed      = "broken"
@@ -25,9 +25,10 @@ const (
 // row is the line of results.csv for one submission.
 type row struct {
 	ID, Result string
-	// Property, Mistake and Sentence come from the finding, if there is one.
+	// Property is the violated property, Mistake its likely cause, and Sentence a summary of the failure. All are
+	// empty if the submission passed.
 	Property, Mistake, Sentence string
-	// Seed and Faults repeat the run with the flags -castaway.seed and -castaway.faults.
+	// Seed and Faults are the values of -castaway.seed and -castaway.faults that reproduce the failing run.
 	Seed, Faults string
 	Runs         int
 	Seconds      float64
@@ -35,8 +36,10 @@ type row struct {
 	Page string
 }
 
+// columns is the header row of results.csv.
 var columns = []string{"id", "result", "property", "mistake", "sentence", "seed", "faults", "runs", "seconds", "page"}
 
+// fields returns r as a CSV record, in the order of columns.
 func (r *row) fields() []string {
 	return []string{
 		r.ID,
@@ -51,8 +54,9 @@ func (r *row) fields() []string {
 	}
 }
 
-// topic returns the heading under which the index groups this row, or "" if the submission passed.
-func (r *row) topic() string {
+// groupName returns the heading under which index.html groups this row: usually the likely mistake, or "" if the
+// submission passed.
+func (r *row) groupName() string {
 	switch {
 	case r.Result == resultPassed:
 		return ""
@@ -73,7 +77,8 @@ func (r *row) formatResult() string {
 	return r.Result + ": " + cmp.Or(r.Mistake, r.Sentence)
 }
 
-func readRow(fields []string) (r row, err error) {
+// parseRow parses one record of results.csv.
+func parseRow(fields []string) (r row, err error) {
 	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Mistake, &r.Sentence, &r.Seed, &r.Faults} {
 		*f = fields[i]
 	}
@@ -111,7 +116,7 @@ func openTable(name string) (*table, error) {
 		if i == 0 {
 			continue
 		}
-		r, err := readRow(line)
+		r, err := parseRow(line)
 		if err != nil {
 			return nil, fmt.Errorf("%s: row %d: %w", name, i+1, err)
 		}

@@ -6,7 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 )
 
-// Applied checks an entry that a member passes to its state machine.
+// Applied records that member id has applied command at index, and checks the order of applies and State Machine
+// Safety.
 func (c *Checker) Applied(id, index int, command string) {
 	m := c.members[id]
 	if m.applyStarted && index < m.nextApply {
@@ -47,7 +48,7 @@ func (c *Checker) Applied(id, index int, command string) {
 	}
 }
 
-// reportReapplied reports that a state machine has received an entry that it already has.
+// reportReapplied records a violation: m has applied the entry at index, which its state machine already included.
 func (c *Checker) reportReapplied(m *memberModel, index int) {
 	if m.justRestored {
 		c.violate("ApplyOrder",
@@ -59,8 +60,8 @@ func (c *Checker) reportReapplied(m *memberModel, index int) {
 	}
 }
 
-// checkSkipped checks an entry that a member did not apply. Only entries without a command, such as no-ops, may be
-// skipped.
+// checkSkipped checks that m was allowed to apply entry index without applying the earlier entry skipped. Only entries
+// without a command, such as no-ops, may be skipped.
 func (c *Checker) checkSkipped(m *memberModel, skipped, index int) {
 	_, applied := c.committed[skipped]
 	e, ok := m.log.entries[skipped]
@@ -75,11 +76,12 @@ func (c *Checker) checkSkipped(m *memberModel, skipped, index int) {
 // isProposed reports whether text is a command that the test proposed, and not an internal or re-encoded one.
 func (c *Checker) isProposed(text string) bool { return c.proposals[text] != nil }
 
-// checkAppliedOnce checks that a proposed command is applied once, at the index that the leader returned.
+// checkAppliedOnce checks that the command text, which member id has applied at index, was applied at no other index,
+// and that Propose had returned this index.
 func (c *Checker) checkAppliedOnce(id, index int, text string) {
 	known, ok := c.proposals[text]
 	switch {
-	case !ok: // the implementation's own entry
+	case !ok: // not proposed by the test: an internal entry, such as a no-op
 		return
 	case known.appliedIndex != noIndex:
 		c.violate("AppliedOnce",
@@ -102,13 +104,14 @@ func (c *Checker) reportAppliedPastCommit(m *memberModel, index int) {
 	}
 }
 
-// SnapshotTaken records that a member may delete the entries up to index from its log.
+// SnapshotTaken records that member id may compact its log up to index.
 func (c *Checker) SnapshotTaken(id, index int) {
 	l := &c.members[id].log
 	l.snapshotIndex = max(l.snapshotIndex, index)
 }
 
-// SnapshotApplied checks a snapshot that replaces a member's state machine.
+// SnapshotApplied records that member id has installed a snapshot ending at index, and checks that its state machine
+// has not moved backward.
 func (c *Checker) SnapshotApplied(id, index int) {
 	m := c.members[id]
 	if m.applyStarted && index < m.nextApply-1 {

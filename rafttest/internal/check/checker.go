@@ -10,23 +10,26 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Checker checks one run. Create it with New.
+// Checker verifies Raft's safety properties during one run, from the members' messages and applied entries. Create it
+// with New.
 type Checker struct {
 	members []*memberModel
 	// now is the time of the current event.
 	now time.Duration
-	// leaders has the first known leader of each term.
+	// leaders maps each term to the ID of the member that was seen leading it.
 	leaders map[int]int
 	// entryCommands holds the command of each entry seen in a message, and prevTerms the term of its predecessor.
 	entryCommands map[position]string
 	prevTerms     map[position]int
 	// committed holds the entries that any member has applied, by index.
 	committed map[int]committedEntry
-	// skippedBy maps an index to a member that applied a later entry without applying this one.
+	// skippedBy maps a log index to a member that skipped it, by applying a later entry without the entry at that
+	// index.
 	skippedBy map[int]int
-	// proposals holds the commands that leaders have accepted.
+	// proposals maps each command that a leader has accepted to its assigned and applied log indices.
 	proposals map[string]*proposal
-	// indexOffset converts indices in messages to those of Propose and Apply. It is valid if offsetKnown is set.
+	// indexOffset is added to log indices in RPCs to get the indices of Propose and Apply; some Rafts count one from
+	// 0 and the other from 1. It is valid if offsetKnown is set.
 	indexOffset int
 	offsetKnown bool
 
@@ -34,26 +37,27 @@ type Checker struct {
 	votesReadable bool
 	// logsUnreadable is set once a replication message could not be parsed. The models of the logs are then unreliable.
 	logsUnreadable bool
-	// replyDelayed is set while checking a reply whose handler took time, so the member may have moved on since.
+	// replyDelayed is set while checking a reply whose handler blocked for some virtual time. The member's state may
+	// have changed since it computed the reply.
 	replyDelayed bool
 
 	violation  *trace.Finding
 	deviations []deviation
 }
 
-// deviation is a departure from Figure 2. A hint is uncertain or harmless by itself, and is reported only as the
-// likely cause of a later violation.
+// deviation is behavior that contradicts Figure 2 of the Raft paper. If hint is set, it is uncertain or harmless by
+// itself, and is reported only as the likely cause of a later violation.
 type deviation struct {
 	trace.Finding
 	hint bool
 }
 
-// position identifies an entry: two logs that have the same one are equal up to it.
+// position identifies a log entry by its index and term.
 type position struct{ index, term int }
 
 // committedEntry is an entry that some state machine has applied.
 type committedEntry struct {
-	// Term is 0 if it isn't known.
+	// Entry.Term is 0 if the entry's term is unknown.
 	message.Entry
 	// member was the first to apply the entry. maxCommitTerm is the highest term that it had seen by then, so the
 	// entry was committed in that term or earlier.
@@ -67,8 +71,8 @@ type proposal struct{ assignedIndex, appliedIndex int }
 // memberModel is the state that a member must have according to Figure 2.
 type memberModel struct {
 	id int
-	// term is the member's current term according to its messages. maxReceivedTerm is the highest in any request to
-	// it.
+	// term is the member's current term according to the messages that it has sent. maxReceivedTerm is the highest
+	// term in any request that it has received.
 	term, maxReceivedTerm int
 	leader                bool
 	// campaignTerm is the last term in which the member has requested votes since its restart.
@@ -77,12 +81,13 @@ type memberModel struct {
 	pendingRequests map[*message.Message]time.Duration
 	// votes holds the member's vote in each term.
 	votes map[int]vote
-	// votesReceived holds, for each term, the members whose votes have reached this one.
+	// votesReceived holds, for each term, the set of voters whose granted votes have reached this member.
 	votesReceived map[int]map[int]bool
 	log           logModel
 	// commit is the highest index that the member may apply.
 	commit int
-	// nextApply is the index that must be applied next, if applyStarted is set.
+	// nextApply is the log index that the member must apply next. It is valid once applyStarted is set, by the first
+	// entry or snapshot.
 	nextApply    int
 	applyStarted bool
 	// justRestored is set if the state machine was loaded from a snapshot and has applied nothing since.
@@ -92,6 +97,7 @@ type memberModel struct {
 	termBeforeRestart int
 }
 
+// vote records for which candidate a member voted, and at what virtual time.
 type vote struct {
 	candidate int
 	at        time.Duration
@@ -119,7 +125,7 @@ func New(members int) *Checker {
 	return c
 }
 
-// SetTime sets the time of the events that follow.
+// SetTime sets the virtual time at which subsequently reported events are recorded.
 func (c *Checker) SetTime(now time.Duration) { c.now = now }
 
 // Violation returns the first violation of a property, with its likely cause, or nil.
@@ -134,7 +140,8 @@ func (c *Checker) Deviation() *trace.Finding {
 	return &c.deviations[i].Finding
 }
 
-// likelyCause returns the deviation that best explains a violation at this point, or nil.
+// likelyCause returns the recorded deviation from Figure 2 that best explains a violation: the first certain one, or
+// else the first hint, or nil.
 func (c *Checker) likelyCause() *trace.Finding {
 	if len(c.deviations) == 0 {
 		return nil
@@ -142,7 +149,7 @@ func (c *Checker) likelyCause() *trace.Finding {
 	return cmp.Or(c.Deviation(), &c.deviations[0].Finding)
 }
 
-// Leader returns the apparent leader with the highest term, or -1.
+// Leader returns the ID of the member that acts as leader in the highest term, or -1 if there is none.
 func (c *Checker) Leader() int {
 	best := -1
 	for _, m := range c.members {
@@ -153,33 +160,34 @@ func (c *Checker) Leader() int {
 	return best
 }
 
-// Term returns a member's term according to its messages.
+// Term returns the current term of member id, as inferred from its messages.
 func (c *Checker) Term(id int) int { return c.members[id].term }
 
-// IsLeader reports whether a member acts as the leader of its current term.
+// IsLeader reports whether member id acts as the leader of its current term.
 func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
 
-// Restarted records a member's restart. If it has saved a snapshot, its state machine resumes from that index.
-func (c *Checker) Restarted(id int, snapshot int, saved bool) {
+// Restarted records the restart of member id. If hasSnapshot is set, its state machine resumes after snapshotIndex.
+func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m := c.members[id]
 	m.restartedAt, m.termBeforeRestart = c.now, m.term
 	m.leader, m.campaignTerm, m.votesReceived = false, 0, map[int]map[int]bool{}
-	m.applyStarted, m.nextApply, m.justRestored = saved, snapshot+1, saved
-	if !saved {
-		snapshot = noIndex
+	m.applyStarted, m.nextApply, m.justRestored = hasSnapshot, snapshotIndex+1, hasSnapshot
+	if !hasSnapshot {
+		snapshotIndex = noIndex
 	}
 	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
 		c.RequestAborted(id, r)
 	}
-	m.log.restart(snapshot, m.commit)
+	m.log.restart(snapshotIndex, m.commit)
 }
 
-// logIsKnown reports whether the model of a member's log is reliable. A pending request may already have changed it.
+// logIsKnown reports whether the checker's model of m's log is reliable. It is not while m is handling a request,
+// which may already have changed the real log.
 func (c *Checker) logIsKnown(m *memberModel) bool {
 	return c.offsetKnown && !c.logsUnreadable && len(m.pendingRequests) == 0
 }
 
-// violate records the first violation of a property, with its likely cause.
+// violate records a violation of property, with its likely cause, unless the run already has a violation.
 func (c *Checker) violate(property, summary string, steps ...trace.Step) {
 	if c.violation != nil {
 		return
@@ -188,7 +196,8 @@ func (c *Checker) violate(property, summary string, steps ...trace.Step) {
 	c.violation.AddCause(c.likelyCause())
 }
 
-// deviate records a deviation from Figure 2. If it is based on a delayed reply, it is only a hint.
+// deviate records a deviation from Figure 2 that is caused by mistake m. While a delayed reply is being checked, the
+// deviation is marked as uncertain (a hint).
 func (c *Checker) deviate(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, c.replyDelayed})
 }
@@ -198,7 +207,8 @@ func (c *Checker) hint(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, true})
 }
 
-// keepBestDeviation keeps one deviation per mistake. It prefers certain ones, then more steps, then the most recent.
+// keepBestDeviation stores d as the example of mistake m, unless a better example is stored. A certain deviation beats
+// a hint; then the longer explanation wins, then the more recent.
 func (c *Checker) keepBestDeviation(m Mistake, d deviation) {
 	d.Property, d.DeviationOnly = "Figure 2", true
 	m.Explain(&d.Finding)
@@ -218,7 +228,7 @@ func (c *Checker) hasDeviation(m Mistake) bool {
 	return slices.ContainsFunc(c.deviations, func(d deviation) bool { return d.Mistake == mistakeTexts[m].diagnosis })
 }
 
-// step formats one step of an explanation.
+// step returns one line of a failure's explanation: what member did at virtual time at.
 func step(at time.Duration, member int, format string, args ...any) trace.Step {
 	return trace.Step{At: at, Member: member, Text: fmt.Sprintf(format, args...)}
 }

@@ -1,6 +1,6 @@
 package check
 
-// maxCommittable returns the highest index that a leader can know to be committed.
+// maxCommittable returns the highest commit index that Raft's commit rule allows leader m, given the members' logs.
 func (c *Checker) maxCommittable(m *memberModel) int {
 	reached := m.commit
 	for index := m.commit + 1; index <= m.log.last; index++ {
@@ -12,7 +12,8 @@ func (c *Checker) maxCommittable(m *memberModel) int {
 	return reached
 }
 
-// checkCommit checks and records a leader's commit index.
+// checkCommit records that leader m has advanced its commit index to commit, and checks that the commit rule allows
+// it.
 func (c *Checker) checkCommit(m *memberModel, commit int) {
 	if commit <= m.commit {
 		return
@@ -23,7 +24,8 @@ func (c *Checker) checkCommit(m *memberModel, commit int) {
 	m.commit = commit
 }
 
-// reportEarlyCommit records why a leader was not yet allowed to commit an entry.
+// reportEarlyCommit records why leader m was not allowed to commit index commit: the entry is not on a majority, or is
+// of an earlier term.
 func (c *Checker) reportEarlyCommit(m *memberModel, commit int) {
 	e := m.log.entries[commit]
 	p := position{commit, e.Term}
@@ -42,7 +44,7 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commit int) {
 	}
 }
 
-// countReplicas counts the members that have an entry, the leader included.
+// countReplicas counts the members whose logs may contain entry p, including the leader.
 func (c *Checker) countReplicas(leader *memberModel, p position) int {
 	n := 1
 	for _, m := range c.members {

@@ -7,11 +7,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// checkVoteRequest checks a RequestVote that m sends.
+// checkVoteRequest checks the term, the self-vote and the last log entry in the RequestVote r that candidate m sends.
 func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	c.observeTerm(m, r.Term)
 	if r.Term <= m.campaignTerm {
-		return // sent to another member, or retried
+		return // this campaign was already checked, with an earlier request
 	}
 	m.campaignTerm = r.Term
 	c.checkSingleVote(m, m.id, r.Term)
@@ -20,8 +20,8 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	}
 }
 
-// checkSingleVote records a vote, which may be a candidate's for itself, and checks that it is the only one in its
-// term.
+// checkSingleVote records m's vote for candidate, which may be m itself, and checks that m has voted for no other
+// candidate in term.
 func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	earlier, ok := m.votes[term]
 	m.votes[term] = vote{candidate, c.now}
@@ -66,7 +66,7 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 	c.checkSingleVote(m, candidate, r.Term)
 }
 
-// checkLeader records that a member acts as the leader of a term, and checks ElectionSafety.
+// checkLeader records that m acts as the leader of term, and checks that the term has no other leader.
 func (c *Checker) checkLeader(m *memberModel, term int) {
 	c.observeTerm(m, term)
 	if term == m.term && !m.leader {
@@ -79,7 +79,8 @@ func (c *Checker) checkLeader(m *memberModel, term int) {
 	c.leaders[term] = m.id
 }
 
-// ClaimedLeadership checks ElectionSafety for a member whose State method says that it is the leader.
+// ClaimedLeadership records that Raft.State of member id reports it as leader of term, and checks that the term has no
+// other leader.
 func (c *Checker) ClaimedLeadership(id, term int) {
 	if other, ok := c.leaders[term]; ok && other != id {
 		c.violate("ElectionSafety", fmt.Sprintf("Members %d and %d have both led term %d.", other, id, term))
@@ -99,7 +100,8 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	}
 }
 
-// staleVoteSteps describes the latest vote that m received in an earlier term, which it has probably counted.
+// staleVoteSteps returns an explanation line about the latest vote that m received before term and has probably
+// miscounted, or nil.
 func (c *Checker) staleVoteSteps(m *memberModel, term int) []trace.Step {
 	for t := term - 1; t > 0; t-- {
 		for id := range c.members {
@@ -123,7 +125,8 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 	c.observeTerm(m, reply.Term)
 }
 
-// observeTerm records the term in a member's message, and checks that it has survived the last restart.
+// observeTerm records that m has sent a message with term, and checks that m has not fallen below its term from before
+// its last restart.
 func (c *Checker) observeTerm(m *memberModel, term int) {
 	if term < m.term { // within one incarnation, this is just a retry of an old message
 		if term < m.termBeforeRestart {
@@ -138,13 +141,15 @@ func (c *Checker) observeTerm(m *memberModel, term int) {
 	}
 }
 
-// truncationStep describes the request after which a member has probably truncated its log.
+// truncationStep returns an explanation line about the AppendEntries after which m has probably truncated its log by
+// mistake.
 func (c *Checker) truncationStep(m *memberModel) trace.Step {
 	return step(m.log.shortAppendTime, m.id,
 		"gets AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
 }
 
-// checkCandidateLog checks that a candidate's last entry is not older than the one that it must have.
+// checkCandidateLog checks that candidate m has lost no entries: the last entry in its RequestVote r must be at least
+// as up to date as the last entry in the model of its log.
 func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	l := &m.log
 	last, ok := c.lastEntry(m)
@@ -172,8 +177,8 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	l.truncate(r.Index + 1)
 }
 
-// lastEntry returns the last entry that a member must have. It is unknown if the log ends in a snapshot that the
-// member has not applied yet.
+// lastEntry returns the index and term of the last entry in the model of m's log. known is false if the model is
+// unreliable or empty, or ends in a snapshot that m has not applied yet.
 func (c *Checker) lastEntry(m *memberModel) (p position, known bool) {
 	l := &m.log
 	settled := l.last > l.snapshotIndex || l.last != noIndex && l.last < m.nextApply

@@ -6,22 +6,23 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 )
 
-// logModel is the log that a member must have. It lacks the entries that no message has revealed.
+// logModel is a member's log as inferred from its messages. Entries that no message has revealed are missing.
 type logModel struct {
 	entries map[int]logEntry
 	// last is the index of the last entry, and snapshotIndex the last compacted index. Both can be noIndex.
 	last, snapshotIndex int
-	// writeCount counts the entries that were written.
+	// writeCount counts the entries ever added to the log, to detect whether a request has changed it.
 	writeCount int
-	// shortAppendTime is when the member last accepted an AppendEntries that ended before its log does, at
-	// shortAppendEnd. A faulty Raft truncates its log there.
+	// shortAppendTime is when the member last accepted an AppendEntries that ended before the end of its log, and
+	// shortAppendEnd is the last index of that request. A faulty Raft truncates its log after that index.
 	shortAppendTime time.Duration
 	shortAppendEnd  int
 }
 
-// noIndex precedes the first index, which is 0 or 1.
+// noIndex stands for no log index. It is lower than the first index, whether a Raft counts from 0 or from 1.
 const noIndex = -1
 
+// logEntry is an entry in the model of a member's log, with the virtual time at which the member wrote it.
 type logEntry struct {
 	message.Entry
 	at time.Duration
@@ -34,7 +35,7 @@ func newLog() logModel {
 	return logModel{entries: map[int]logEntry{}, last: noIndex, snapshotIndex: noIndex}
 }
 
-// set writes one entry. If it conflicts with an existing one, the log is truncated first.
+// set stores e at index. If an entry of another term is there, the log is first truncated from index on.
 func (l *logModel) set(index int, e logEntry) {
 	if index <= l.snapshotIndex {
 		return
@@ -99,14 +100,15 @@ func (l *logModel) installSnapshot(index, term int, now time.Duration) {
 	l.snapshotIndex, l.last = index, max(l.last, index)
 }
 
-// mayContain reports whether the log contains an entry. Unknown entries get the benefit of the doubt.
+// mayContain reports whether the log may contain entry p. Compacted entries and entries of unknown term are assumed to
+// match.
 func (l *logModel) mayContain(p position) bool {
 	e, ok := l.entries[p.index]
 	return p.index < l.snapshotIndex || p.index <= l.last && (!ok || e.Term == p.term)
 }
 
-// restart resets the log to the saved snapshot index, or noIndex. It removes the uncommitted entries that the member
-// wrote as leader, which it need not have saved.
+// restart models a member's restart. snapshot is the last index of its persisted snapshot, or noIndex. Entries after
+// commit that it wrote as leader are removed, since it need not have persisted them.
 func (l *logModel) restart(snapshot, commit int) {
 	l.snapshotIndex = snapshot
 	for i := max(commit, l.snapshotIndex) + 1; i <= l.last; i++ {

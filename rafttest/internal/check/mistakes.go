@@ -26,16 +26,16 @@ const (
 	TimerAlwaysReset
 )
 
-// mistakeText holds the texts of the finding for a Mistake.
+// mistakeText holds the sentences with which a failure report explains a Mistake.
 type mistakeText struct {
 	diagnosis string
-	// rule is the requirement of Figure 2, and ruleSource the box that states it.
+	// rule is the requirement that the mistake violates, and ruleSource where the Raft paper states it.
 	rule, ruleSource string
-	// consequence is the harm that the mistake does. relatedBug names the gallery's bug with the same cause.
+	// consequence is the harm that the mistake does. relatedBug names the bug in raftsim/bugs with the same cause.
 	consequence, relatedBug string
 }
 
-// Explain fills in a finding's mistake, rule and consequence.
+// Explain sets m as the likely mistake of failure f, with the violated rule and its consequence.
 func (m Mistake) Explain(f *trace.Finding) {
 	text := mistakeTexts[m]
 	f.Mistake, f.Rule, f.RuleSource = text.diagnosis, text.rule, text.ruleSource

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// RequestSent checks a request at the moment a member sends it.
+// RequestSent checks request r against the model of member from, at the moment that member sends it.
 func (c *Checker) RequestSent(from int, r *message.Message) {
 	if !r.Readable {
 		c.logsUnreadable = c.logsUnreadable || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
@@ -30,8 +30,8 @@ func (c *Checker) RequestSent(from int, r *message.Message) {
 	}
 }
 
-// alignIndices converts a message's indices to those of Propose and Apply. It learns the offset from the first
-// proposed command that appears in a message.
+// alignIndices converts the log indices in r to the numbering of Propose and Apply, which may be off by a constant. It
+// learns that offset from the first proposed command that appears in a message.
 func (c *Checker) alignIndices(r *message.Message) {
 	for i, e := range r.Entries {
 		if known, ok := c.proposals[e.Command]; ok && !c.offsetKnown {
@@ -49,7 +49,7 @@ func (c *Checker) alignIndices(r *message.Message) {
 	}
 }
 
-// shiftIndices applies the offset to the state that was recorded before it was known.
+// shiftIndices adds indexOffset to the log and commit indices that were recorded before the offset was known.
 func (c *Checker) shiftIndices() {
 	if c.indexOffset == 0 {
 		return
@@ -68,7 +68,8 @@ func (c *Checker) shiftIndices() {
 	}
 }
 
-// Proposed checks the index and term that a leader has assigned to a command.
+// Proposed records that leader id has appended the command text at index in term, and checks that it overwrites no
+// committed entry and no entry of that term.
 func (c *Checker) Proposed(id, index, term int, text string) {
 	m := c.members[id]
 	c.checkLeader(m, term)
@@ -138,21 +139,22 @@ func (c *Checker) checkLogMatching(m *memberModel, p position, command string, p
 	}
 }
 
-// reportIncompleteLeader reports a leader that lacks a committed entry.
-func (c *Checker) reportIncompleteLeader(m *memberModel, index, term int, known committedEntry, instead string) {
+// reportIncompleteLeader records a violation of Leader Completeness: m leads term without the entry missing, which was
+// committed at index. evidence is a phrase for what m has at that index instead.
+func (c *Checker) reportIncompleteLeader(m *memberModel, index, term int, missing committedEntry, evidence string) {
 	e, ok := m.log.entries[index]
-	if ok && index <= m.log.last && e.Term == known.Term && e.Term != 0 && m.restartedAt > e.at {
+	if ok && index <= m.log.last && e.Term == missing.Term && e.Term != 0 && m.restartedAt > e.at {
 		c.deviate(LogNotSaved, "A member has forgotten entries.",
 			step(e.at, m.id, "has entry %d of term %d",
 				index, e.Term), step(m.restartedAt, m.id, "restarts with what it has saved"))
 	}
 	c.violate("LeaderCompleteness", fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.",
 		m.id, term, index),
-		step(known.at, known.member, "applies entry %d: “%s”", index, known.Command),
-		step(c.now, m.id, "leads term %d, and %s", term, instead))
+		step(missing.at, missing.member, "applies entry %d: “%s”", index, missing.Command),
+		step(c.now, m.id, "leads term %d, and %s", term, evidence))
 }
 
-// committedBefore returns the entry at a message's index, if it is known to have been committed before term.
+// committedBefore returns the committed entry at index, and whether it is known to have been committed before term.
 func (c *Checker) committedBefore(index, term int) (committedEntry, bool) {
 	known, ok := c.committed[index]
 	return known, ok && c.offsetKnown && known.maxCommitTerm < term

@@ -5,15 +5,15 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// RequestArrived records that a member starts to handle a request.
+// RequestArrived records that member id starts to handle request r.
 func (c *Checker) RequestArrived(id int, r *message.Message) {
 	m := c.members[id]
 	m.maxReceivedTerm = max(m.maxReceivedTerm, r.Term)
 	m.pendingRequests[r] = c.now
 }
 
-// RequestAborted records that a request will get no reply. The member may still have changed its log and commit
-// index.
+// RequestAborted records that member id will not reply to request r, although r may already have changed its log and
+// commit index.
 func (c *Checker) RequestAborted(id int, r *message.Message) {
 	m := c.members[id]
 	delete(m.pendingRequests, r)
@@ -33,7 +33,8 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	}
 }
 
-// RequestHandled checks a member's reply. saved is set if the member's disk has changed since the request arrived.
+// RequestHandled checks the reply of member id to request r, whose sender is from. saved is set if the member's
+// persisted state has changed since r arrived.
 func (c *Checker) RequestHandled(id, from int, r, reply *message.Message, saved bool) {
 	m := c.members[id]
 	c.replyDelayed = m.pendingRequests[r] < c.now
@@ -65,7 +66,8 @@ func (c *Checker) RequestHandled(id, from int, r, reply *message.Message, saved 
 	}
 }
 
-// checkVoteGranted checks a reply that grants a vote.
+// checkVoteGranted checks that m was allowed to grant candidate's RequestVote r, and has persisted the vote. saved is
+// set if m wrote to disk before replying.
 func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Message, saved bool) {
 	c.votesReadable = true
 	_, again := m.votes[r.Term]
@@ -77,7 +79,8 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 	}
 }
 
-// checkAppendAccepted checks a successful reply to AppendEntries, and updates the model of the log.
+// checkAppendAccepted checks that m was allowed to accept the AppendEntries r, whose sender is from, and updates the
+// model of m's log. saved is set if m wrote to disk before replying.
 func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Message, saved bool) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, "A member has accepted a request from the leader of a stale term.",
@@ -101,7 +104,8 @@ func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Messa
 	}
 }
 
-// checkAppendRejected checks a failed reply to AppendEntries. Rejecting a matching request suggests lost entries.
+// checkAppendRejected updates the model of m, which has rejected the AppendEntries r. If r should have matched m's
+// log, m has probably lost entries.
 func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message) {
 	if r.Index <= m.log.snapshotIndex || r.Index > m.log.last || r.Term < max(m.term, reply.Term) {
 		return
@@ -111,7 +115,7 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		m.log.truncate(r.Index) // the member may delete conflicting entries
 		return
 	}
-	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers advance it even though they reply false
+	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
 	if m.restartedAt > e.at {
 		c.hint(LogNotSaved, "A member has forgotten entries.",
 			step(e.at, m.id, "has entry %d of term %d", r.Index, e.Term),
@@ -120,7 +124,7 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 	}
 }
 
-// ReplyArrived records that a reply has reached member id, which sent the request.
+// ReplyArrived records that member id has received member from's reply to its request r.
 func (c *Checker) ReplyArrived(id, from int, r, reply *message.Message) {
 	if !r.Readable {
 		return

@@ -16,7 +16,7 @@ const (
 	TermChanged
 )
 
-// causeTexts holds the texts of the finding for each Cause.
+// causeTexts holds the sentences with which a failure report explains each Cause.
 var causeTexts = [...]struct{ diagnosis, rule, ruleSource, consequence, relatedBug string }{
 	unknownCause: {},
 	appliedTwice: {
@@ -67,7 +67,7 @@ var causeTexts = [...]struct{ diagnosis, rule, ruleSource, consequence, relatedB
 	},
 }
 
-// Explain adds the mistake to a finding.
+// Explain sets c as the likely mistake of failure f, with the violated rule and its consequence.
 func (c Cause) Explain(f *trace.Finding) {
 	text := causeTexts[c]
 	f.Mistake, f.Rule, f.RuleSource = text.diagnosis, text.rule, text.ruleSource

@@ -14,8 +14,8 @@ import (
 // call and its return.
 const Linearizability = "Linearizability"
 
-// IsDecided reports whether the checker reached a verdict within its budget. If not, a nil result of Check proves
-// nothing.
+// IsDecided reports whether the linearizability checker reaches a verdict on ops within its step budget. If not, a nil
+// result of Check proves nothing.
 func IsDecided(ops []*Operation) bool {
 	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result != linearize.Undecided
 }
@@ -25,16 +25,16 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	if !isViolation(ops) {
 		return nil
 	}
-	ops, wrong := shortestViolatingPrefix(ops)
-	cause, affected := diagnose(ops, wrong)
+	ops, violating := shortestViolatingPrefix(ops)
+	cause, affected := diagnose(ops, violating)
 	if cause == appliedTwice && snapshots {
 		cause = sessionsNotInSnapshot
 	}
 	if affected.Kind == Get {
-		wrong = affected
+		violating = affected
 	}
-	conflicting := conflictingOps(ops, affected, wrong)
-	f := &trace.Finding{Property: Linearizability, Summary: formatViolation(cause, affected, wrong, conflicting)}
+	conflicting := conflictingOps(ops, affected, violating)
+	f := &trace.Finding{Property: Linearizability, Summary: formatViolation(cause, affected, violating, conflicting)}
 	cause.Explain(f)
 	for _, o := range conflicting {
 		f.Steps = append(f.Steps, operationStep(o))
@@ -54,9 +54,9 @@ func isClearlyLinearizable(ops []*Operation) bool {
 		linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
 }
 
-// shortestViolatingPrefix returns the history up to the first response that makes it non-linearizable, and that
-// operation.
-func shortestViolatingPrefix(ops []*Operation) (short []*Operation, wrong *Operation) {
+// shortestViolatingPrefix returns the shortest prefix of the history ops that is not linearizable, and the operation
+// whose response ends that prefix.
+func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *Operation) {
 	var completed []*Operation
 	for _, o := range ops {
 		if o.Outcome == Completed {
@@ -68,9 +68,11 @@ func shortestViolatingPrefix(ops []*Operation) (short []*Operation, wrong *Opera
 	return historyAt(ops, completed[n].Return), completed[n]
 }
 
+// byReturn orders operations by their return time.
 func byReturn(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) }
 
-// historyAt returns the history as it was at a time: later operations are omitted, and those in flight are pending.
+// historyAt returns the history ops as of time now: operations called later are omitted, and operations in flight are
+// marked Pending.
 func historyAt(ops []*Operation, now time.Duration) []*Operation {
 	var known []*Operation
 	for _, o := range ops {
@@ -92,7 +94,8 @@ func modifiedCopy(o *Operation, change func(*Operation)) *Operation {
 	return &c
 }
 
-// conflictingOps returns the suspects, and a small set of operations that contradict each other.
+// conflictingOps returns the operations to show in a report: suspects, plus a small subset of ops whose responses
+// contradict each other.
 func conflictingOps(ops []*Operation, suspects ...*Operation) []*Operation {
 	history := toEvents(ops)
 	verdict := linearize.CheckModel(storeModel, history, linearize.Options{})

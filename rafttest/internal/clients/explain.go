@@ -8,35 +8,39 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// formatViolation describes in one sentence why the response to wrong is not linearizable.
-func formatViolation(cause Cause, affected, wrong *Operation, conflicting []*Operation) string {
-	name := Name(wrong.Client)
-	if wrong.Kind == Get {
+// formatViolation describes in one sentence why the response of the operation violating is not linearizable. cause and
+// affected are the results of diagnose.
+func formatViolation(cause Cause, affected, violating *Operation, conflicting []*Operation) string {
+	name := Name(violating.Client)
+	if violating.Kind == Get {
 		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affected.Kind == Append {
 			return fmt.Sprintf("Client %s has read %s, and %s is there twice. Client %s has appended it once.",
-				name, wrong.Key, formatValue(affected.Value), Name(affected.Client))
+				name, violating.Key, formatValue(affected.Value), Name(affected.Client))
 		}
-		if cause == resultOfOtherEntry && affected.Key != wrong.Key {
-			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.", name, wrong.Key, affected.Key)
+		if cause == resultOfOtherEntry && affected.Key != violating.Key {
+			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.",
+				name, violating.Key, affected.Key)
 		}
 		for _, o := range slices.Backward(conflicting) {
-			earlierWrite := o.Kind != Get && o.Outcome == Completed && o.Return < wrong.Call
-			if earlierWrite && !strings.Contains(wrong.Response.Value, o.Value) {
+			earlierWrite := o.Kind != Get && o.Outcome == Completed && o.Return < violating.Call
+			if earlierWrite && !strings.Contains(violating.Response.Value, o.Value) {
 				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.",
-					name, wrong.Key, formatValue(o.Value), Name(o.Client))
+					name, violating.Key, formatValue(o.Value), Name(o.Client))
 			}
 		}
 		for _, o := range conflicting {
-			if cause == readsWithoutLog && o.Kind == Get && o.Return < wrong.Call && o.Response != wrong.Response {
+			if cause == readsWithoutLog && o.Kind == Get && o.Return < violating.Call &&
+				o.Response != violating.Response {
 				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.",
-					name, wrong.Key, Name(o.Client))
+					name, violating.Key, Name(o.Client))
 			}
 		}
 	}
 	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.",
-		name, wrong, wrong.FormatResult())
+		name, violating, violating.FormatResult())
 }
 
+// operationStep describes o and its response, if any, as one line of a failure's explanation.
 func operationStep(o *Operation) trace.Step {
 	if o.Outcome != Completed {
 		return trace.Step{At: o.Call, Member: -1, Text: fmt.Sprintf("client %s begins: %v", Name(o.Client), o)}

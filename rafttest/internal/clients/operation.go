@@ -15,7 +15,7 @@ type Operation struct {
 	Client int
 	Kind   Kind
 	Key    string
-	// Value is what a write puts or appends. No two operations of a run have the same one.
+	// Value is the string that a write puts or appends. It is unique within a run.
 	Value string
 	// Version is the version that PutVersion expects, 0 for a missing key.
 	Version      uint64
@@ -24,21 +24,22 @@ type Operation struct {
 	Response     Response
 	// Attempts counts the requests that the client has sent for this operation.
 	Attempts int
-	// Member is the last member that replied, or -1. RepliedLocally is set if it did not wait for another member.
+	// Member is the ID of the last member that replied, or -1. RepliedLocally is set if that member replied
+	// instantly, without a round trip to any other member.
 	Member         int
 	RepliedLocally bool
 }
 
 // Response is the result of an operation.
 type Response struct {
-	// Value and Version are what Get has found. Version is 0 if the service doesn't have versions.
+	// Value and Version are the result of a Get. Version is 0 if the service has no key versions.
 	Value   string
 	Version uint64
 	// VersionMismatch is set if PutVersion found a different version and changed nothing.
 	VersionMismatch bool
 }
 
-// Kind is the type of an operation.
+// Kind is the type of a client operation: Get, Put, Append or PutVersion.
 type Kind int
 
 // The kinds of operations. PutVersion is a compare-and-swap on the key's version.
@@ -49,17 +50,18 @@ const (
 	PutVersion
 )
 
-// Outcome says whether an operation has returned.
+// Outcome is the status of a client operation: pending, completed, or returned without telling whether it took effect.
 type Outcome int
 
-// Indeterminate is the lab's ErrMaybe: the operation has returned, but may or may not have taken effect.
+// The outcomes of an operation. Indeterminate is ErrMaybe in MIT's lab: the operation has returned, but may or may
+// not have taken effect.
 const (
 	Pending Outcome = iota
 	Completed
 	Indeterminate
 )
 
-// Name returns the name of a client: a, b, c.
+// Name returns the display name of the client with the given index: "a" for 0, "b" for 1.
 func Name(client int) string { return string(rune('a' + client)) }
 
 // String describes the operation without its response: append “b7” to x.
@@ -94,7 +96,7 @@ func (o *Operation) FormatResult() string {
 	return formatValue(o.Response.Value)
 }
 
-// formatValue quotes the end of a value, which is where appended values differ.
+// formatValue quotes value for a report. Only the last words of a long value are kept, because appends change the end.
 func formatValue(value string) string {
 	const maxWords = 8
 	words := strings.Fields(value)

@@ -47,8 +47,9 @@ var storeModel = linearize.Model[keyState, *Operation, Response]{
 	Feasible: matchesObservedOrder,
 }
 
-// matchesObservedOrder returns a predicate that prunes the search. Each value is written once, so reads reveal the
-// order of appends. Without pruning, each pair of concurrent appends would double the states until the next read.
+// matchesObservedOrder returns a predicate that prunes the linearizability search: it rejects states whose last two
+// appends contradict the order that reads in ops observed. Without it, each pair of concurrent appends would double
+// the states until the next read.
 func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyState) bool {
 	const several = " "
 	next := map[string]string{}
@@ -70,7 +71,7 @@ func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyS
 	}
 }
 
-// splitLast separates the last of several values that end with a space each.
+// splitLast splits off the last word of a string of space-terminated words: "a1 b2 " gives "a1 " and "b2".
 func splitLast(values string) (rest, last string) {
 	values = strings.TrimSuffix(values, " ")
 	i := strings.LastIndexByte(values, ' ') + 1

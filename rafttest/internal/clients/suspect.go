@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// diagnose returns the mistake that best explains the response to wrong, and the operation that the mistake affected.
-func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
+// diagnose returns the mistake that best explains the non-linearizable response of the operation violating, and the
+// operation that the mistake affected, such as a write that was applied twice.
+func diagnose(ops []*Operation, violating *Operation) (Cause, *Operation) {
 	for _, o := range ops {
-		if o.Kind != Get && strings.Count(wrong.Response.Value, o.Value) > 1 {
+		if o.Kind != Get && strings.Count(violating.Response.Value, o.Value) > 1 {
 			return appliedTwice, o
 		}
 	}
-	if o := findWriteToOtherKey(ops, wrong); o != nil {
+	if o := findWriteToOtherKey(ops, violating); o != nil {
 		return resultOfOtherEntry, o
 	}
 	isLocalRead := func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }
@@ -21,12 +22,12 @@ func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
 	if o := findByRelaxing(ops, isLocalRead, allowStale); o != nil {
 		return readsWithoutLog, o
 	}
-	lost := findLostAppend(ops, wrong)
+	lost := findLostAppend(ops, violating)
 	if lost != nil && lost.RepliedLocally {
 		return ackBeforeCommit, lost
 	}
 	for _, o := range ops {
-		retriedWrite := o.Kind != Get && o.Key == wrong.Key && o.Attempts > 1
+		retriedWrite := o.Kind != Get && o.Key == violating.Key && o.Attempts > 1
 		duplicate := modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate })
 		if retriedWrite && isClearlyLinearizable(append(slices.Clip(ops), duplicate)) {
 			return appliedTwice, o
@@ -35,11 +36,11 @@ func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
 	if lost != nil {
 		return resultOfOtherEntry, lost
 	}
-	return unknownCause, wrong
+	return unknownCause, violating
 }
 
-// findLostAppend returns an append that completed before read but is missing from it, although no put can have
-// overwritten it.
+// findLostAppend returns an append that completed before read began but is missing from read's result, although no put
+// can have overwritten it. It returns nil if there is none.
 func findLostAppend(ops []*Operation, read *Operation) *Operation {
 	var put time.Duration // when the last put returned
 	for _, o := range ops {
@@ -59,8 +60,9 @@ func findLostAppend(ops []*Operation, read *Operation) *Operation {
 	return nil
 }
 
-// findByRelaxing applies relax to all matching operations. If the history is then linearizable, it restores them one
-// by one, and returns the one that brings the violation back.
+// findByRelaxing tests a hypothesis: it weakens, with relax, copies of all operations that matches selects. If the
+// history becomes linearizable, it restores them one by one and returns the operation that brings the violation back.
+// Otherwise it returns nil.
 func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(*Operation)) *Operation {
 	other := slices.Clone(ops)
 	for i, o := range ops {
@@ -79,7 +81,8 @@ func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(
 	return nil
 }
 
-// findWriteToOtherKey returns a write to a different key whose value read has returned, or nil.
+// findWriteToOtherKey returns a write whose value appears in read's result although it was written to another key, or
+// nil.
 func findWriteToOtherKey(ops []*Operation, read *Operation) *Operation {
 	for _, o := range ops {
 		if read.Kind == Get && o.Kind != Get && o.Key != read.Key && strings.Contains(read.Response.Value, o.Value) {

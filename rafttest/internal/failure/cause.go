@@ -6,7 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// deadlockCause is the reason why a goroutine can't acquire a lock. The first ones would deadlock in real time too.
+// deadlockCause is the reason why a goroutine can't acquire a lock. Lower values are more certain to be deadlocks in
+// real time too, and are reported first.
 type deadlockCause int
 
 const (
@@ -20,9 +21,10 @@ const (
 	notReleased
 )
 
-// explanation holds the texts of the finding for a deadlockCause.
-type explanation struct {
-	// summaryFormat takes two function names: the holder of the lock, and the one that waits for it.
+// deadlockText holds the sentences with which a failure report explains a deadlockCause.
+type deadlockText struct {
+	// summaryFormat is a Printf format for two function names: the lock's holder, then its waiter. mistake names the
+	// likely mistake.
 	summaryFormat, mistake        string
 	rule, ruleSource, consequence string
 }
@@ -32,7 +34,7 @@ const (
 	lockingAdviceSource = "not in Figure 2; raft-locking.txt of MIT's course 6.5840, rule 4"
 )
 
-var explanations = map[deadlockCause]explanation{
+var deadlockTexts = map[deadlockCause]deadlockText{
 	takenTwice: {
 		"%[1]s takes a lock that its own goroutine already holds, so it waits forever.",
 		"the lock is taken twice by the same goroutine",
@@ -85,9 +87,9 @@ var explanations = map[deadlockCause]explanation{
 	},
 }
 
-// explain returns the finding for a blocked goroutine.
+// explain describes the deadlock for the failure report, with the functions and source lines involved.
 func (b lockWait) explain(s *sourceCache) *trace.Finding {
-	e := explanations[b.cause]
+	e := deadlockTexts[b.cause]
 	f := &trace.Finding{
 		Property:    "Liveness",
 		Mistake:     e.mistake,
@@ -109,9 +111,10 @@ func (b lockWait) explain(s *sourceCache) *trace.Finding {
 	return f
 }
 
-// explainLeak adds to f the function that returned without releasing the lock, if the source reveals it.
+// explainLeak adds to f the function that returned without releasing the lock wanted, if the source reveals it. waiter
+// is the stack frame that is blocked on the lock.
 func (s *sourceCache) explainLeak(f *trace.Finding, wanted lockRef, waiter stackFrame) {
-	if s.file(waiter.File) == nil { // another goroutine may hold it after all
+	if s.file(waiter.File) == nil { // without the source, a leak can't be told from an unknown holder
 		*f = trace.Finding{
 			Property:  f.Property,
 			Summary:   waiter.displayName() + " waits for a lock forever.",

@@ -31,9 +31,11 @@ func Crash(output []byte) *trace.Finding {
 	return f
 }
 
+// panicLine matches the start of the Go runtime's message for a panic or fatal error.
 var panicLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): `)
 
-// lastPanic returns the message of the panic that has ended a process, and the stacks after it.
+// lastPanic finds the last panic in text, a process's output, and returns its message and the stack traces that
+// follow. ok is false if there is no panic.
 func lastPanic(text string) (message, stacks string, ok bool) {
 	places := panicLine.FindAllStringIndex(text, -1)
 	for i := len(places) - 1; i >= 0; i-- {
@@ -108,6 +110,7 @@ func lastLine(text string) string {
 	return shorten(last)
 }
 
+// shorten truncates text to 200 bytes, marking the cut with an ellipsis.
 func shorten(text string) string {
 	const maxBytes = 200
 	if len(text) > maxBytes {

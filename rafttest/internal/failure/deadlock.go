@@ -13,7 +13,7 @@ import (
 // waiter is a blocked goroutine, with the locks that it holds and wants.
 type waiter struct {
 	goroutine
-	// userFrame is the index of the innermost frame of the code under test, or -1.
+	// userFrame is the index in Frames of the innermost stack frame of the code under test, or -1.
 	userFrame int
 	held      []lockRef
 	// wanted is the lock that the goroutine waits for. wantedAddress is that lock's address, or 0 if unknown.
@@ -21,9 +21,9 @@ type waiter struct {
 	wantedAddress uint64
 }
 
-// Deadlock explains a stall of virtual time by a goroutine that waits for a lock whose holder is itself blocked. It
-// returns nil if no goroutine waits for a lock. certain is set if all goroutines of the bubble are blocked, so that
-// the stall is permanent.
+// Deadlock looks in the goroutine dump stacks for a lock wait that has stalled virtual time, and diagnoses it. It
+// returns nil if no goroutine waits for a lock. certain is set if all goroutines of the synctest bubble are blocked,
+// so that the stall is permanent.
 func Deadlock(stacks []byte) (f *trace.Finding, certain bool) {
 	certain = true
 	src := newSourceCache()
@@ -46,6 +46,7 @@ func Deadlock(stacks []byte) (f *trace.Finding, certain bool) {
 	return slices.MinFunc(found, compareLockWaits).explain(src), certain
 }
 
+// newWaiter infers from g's stack and source code which locks g holds and which lock it waits for.
 func (s *sourceCache) newWaiter(g goroutine) *waiter {
 	w := &waiter{goroutine: g, userFrame: g.firstUserFrame()}
 	if w.userFrame < 0 {
@@ -88,7 +89,8 @@ func (w *waiter) waitsForLock() bool {
 	return i >= 0 && w.Frames[i].isUserCode()
 }
 
-// ownerAddress returns the address of the struct that contains a lock, or 0 if unknown.
+// ownerAddress returns the address of the struct that contains lock l, taken from a method receiver on w's stack, or 0
+// if unknown.
 func (w *waiter) ownerAddress(l lockRef) uint64 {
 	for _, f := range w.Frames {
 		if l.typ != "" && f.isUserCode() && strings.Contains(f.Function, "(*"+l.typ+").") && f.receiverAddress() != 0 {
@@ -98,7 +100,8 @@ func (w *waiter) ownerAddress(l lockRef) uint64 {
 	return 0
 }
 
-// findHolder returns the goroutine that most likely holds the lock that w waits for, or nil.
+// findHolder returns the goroutine in all that most likely holds the lock that w waits for, and its acquisition of
+// that lock. holder is nil if there is none.
 func (w *waiter) findHolder(all []*waiter) (holder *waiter, held lockRef) {
 	best := uint64(math.MaxUint64)
 	for _, h := range all {
@@ -111,8 +114,9 @@ func (w *waiter) findHolder(all []*waiter) (holder *waiter, held lockRef) {
 	return holder, held
 }
 
-// holderDistance is smaller the more likely it is that l, held by h, is the lock that w waits for. All members' locks
-// have the same name, so it compares addresses: the struct that contains a lock starts closest before it.
+// holderDistance scores whether lock l, held by h, is the lock that w waits for: lower is more likely, and MaxUint64
+// is impossible. All members' locks have the same name, so the score is based on the distance from the address of l's
+// struct to the address of the wanted lock.
 func (w *waiter) holderDistance(h *waiter, l lockRef) uint64 {
 	const far = math.MaxUint64 / 4
 	own, owner := w.ownerAddress(w.wanted), h.ownerAddress(l)
@@ -139,7 +143,8 @@ func (w *waiter) holderDistance(h *waiter, l lockRef) uint64 {
 	return d
 }
 
-// calledFromApply reports whether w is blocked in a call from the state machine to its member.
+// calledFromApply reports whether w is blocked in a call that the state machine made back into the Raft, from
+// Node.Apply.
 func (w *waiter) calledFromApply() bool {
 	return slices.ContainsFunc(w.Frames, func(f stackFrame) bool {
 		return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply")
@@ -149,7 +154,7 @@ func (w *waiter) calledFromApply() bool {
 // lockWait describes a goroutine that can't acquire a lock.
 type lockWait struct {
 	cause deadlockCause
-	// waiter waits for a lock that holder has taken.
+	// waiter is blocked on a lock that holder has acquired. holder is nil if no goroutine appears to hold the lock.
 	waiter, holder *waiter
 	held           lockRef
 }
@@ -176,7 +181,8 @@ func (s *sourceCache) followWaitChain(w *waiter, all []*waiter) lockWait {
 	}
 }
 
-// classifyHolder returns what a goroutine is blocked on while it holds a lock. Waiting for any lock gives takenTwice.
+// classifyHolder returns what w is blocked on while it holds the lock held, such as an RPC or a sleep. If w waits for
+// any lock, the result is takenTwice.
 func (s *sourceCache) classifyHolder(w *waiter, held lockRef) deadlockCause {
 	for _, f := range w.Frames[:held.frame] {
 		switch {
@@ -201,16 +207,18 @@ func (s *sourceCache) classifyHolder(w *waiter, held lockRef) deadlockCause {
 	}
 }
 
-// sortKey orders goroutines by their stacks, so that the diagnosis does not depend on goroutine IDs.
+// sortKey returns the goroutine's stack as text. Sorting by it makes the diagnosis independent of goroutine IDs.
 func (w *waiter) sortKey() string { return fmt.Sprint(w.Frames) }
 
-// compareLockWaits sorts the most certain cause first, and then the one with the most source locations.
+// compareLockWaits orders candidate diagnoses of a deadlock, best first: by certainty of the cause, then by number of
+// source locations.
 func compareLockWaits(a, b lockWait) int {
 	return cmp.Or(cmp.Compare(a.cause, b.cause), cmp.Compare(len(b.locations()), len(a.locations())),
 		slices.Compare(a.locations(), b.locations()))
 }
 
-// locations lists where the holder is blocked, where it acquired the lock, and where the waiter wants it.
+// locations returns the source lines at which the lock's holder is blocked, at which it acquired the lock, and at
+// which the waiter is blocked.
 func (b lockWait) locations() []string {
 	var code []string
 	if b.holder != nil {

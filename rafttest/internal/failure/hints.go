@@ -6,18 +6,19 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// panicHint maps a message of the Go runtime to the likely mistake.
+// panicHint maps a panic message of the Go runtime to the mistake that usually causes it in a Raft.
 type panicHint struct {
 	message *regexp.Regexp
-	// source matches the lines that led to the panic and the names of their functions. It is nil if they don't matter.
+	// source, if not nil, must match the source lines or function names at the top of the panicking stack.
 	source *regexp.Regexp
-	// senderOnly excludes panics in RPC handlers.
+	// senderOnly restricts the hint to panics outside RPC handlers.
 	senderOnly bool
-	// property is empty for a plain panic.
+	// property overrides the name of the violated property. If it is empty, the name remains NoPanic.
 	property                               string
 	mistake, rule, ruleSource, consequence string
 }
 
+// explain copies the hint's mistake, rule and consequence into the failure description f.
 func (h panicHint) explain(f *trace.Finding) {
 	f.Mistake, f.Rule, f.RuleSource, f.Consequence = h.mistake, h.rule, h.ruleSource, h.consequence
 	if h.property != "" {
@@ -28,7 +29,7 @@ func (h panicHint) explain(f *trace.Finding) {
 // IndexBeforeLog is the mistake behind a panic with a negative index into the log.
 const IndexBeforeLog = "an index lies before the first entry of the log"
 
-// StaleIndices is the mistake behind a panic of a leader that prepares a request.
+// StaleIndices is the diagnosis for an index-out-of-range panic in a leader that is building an AppendEntries.
 const StaleIndices = "nextIndex and matchIndex are not reset after an election"
 
 var (
@@ -42,7 +43,7 @@ var (
 	}
 )
 
-// panicHints are tried in order; the first match wins.
+// panicHints lists the known panics and their likely causes. The first match wins.
 var panicHints = []panicHint{
 	{
 		message: regexp.MustCompile(`out of range \[(-|:-)`), source: regexp.MustCompile(`(?i)log|entr`),

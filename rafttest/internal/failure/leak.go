@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// findLeak searches the package of near for a function that returns without releasing the wanted lock.
+// findLeak searches the package of the stack frame near for a function that returns without releasing the lock wanted.
+// It returns the location of that return, and whether it found one.
 func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, ok bool) {
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(near.File), "*.go"))
 	for _, name := range files {
@@ -34,10 +35,10 @@ func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, o
 	return f, false
 }
 
-// leakingReturn returns the line at which f returns with the lock still held, or 0.
+// leakingReturn returns the first line at which f returns while still holding the lock wanted, or 0.
 func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
 	ends := []int{s.line(f.body.Rbrace)}
-	released := false // by defer
+	released := false // whether a deferred call may release the lock
 	ast.Inspect(f.body, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncLit, *ast.GoStmt:
@@ -60,9 +61,9 @@ func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
 	slices.Sort(ends)
 	for _, line := range ends {
 		first := 0 // negative if f only releases its caller's lock temporarily
-		s.visitLockCalls(f, line, func(l lockRef, by int) {
+		s.visitLockCalls(f, line, func(l lockRef, delta int) {
 			if first == 0 && l.mayAlias(wanted) {
-				first = by
+				first = delta
 			}
 		})
 		if first > 0 && slices.ContainsFunc(s.locksHeldAt(f, line, 0, nil), wanted.mayAlias) {

@@ -17,7 +17,8 @@ type lockRef struct {
 	conditional bool
 }
 
-// mayAlias reports whether l and m can be the same lock. A wrapper such as rf.lock() hides the field.
+// mayAlias reports whether l and m can be the same lock. An unknown type or field, as with a wrapper such as
+// rf.lock(), matches any.
 func (l lockRef) mayAlias(m lockRef) bool {
 	return (l.typ == m.typ || l.typ == "" || m.typ == "") && (l.field == m.field || l.field == "" || m.field == "")
 }
@@ -48,18 +49,18 @@ func (s *sourceCache) heldLocks(g *goroutine) []lockRef {
 
 // locksHeldAt returns the locks held when f reaches line, given those held on entry. frame is f's index in the stack.
 func (s *sourceCache) locksHeldAt(f funcSource, line, frame int, held []lockRef) []lockRef {
-	s.visitLockCalls(f, line, func(l lockRef, by int) {
+	s.visitLockCalls(f, line, func(l lockRef, delta int) {
 		if l.line == line {
 			return // this call is still in progress
 		}
-		if by < 0 && l.conditional {
+		if delta < 0 && l.conditional {
 			for i := range held {
 				held[i].conditional = held[i].conditional || held[i].mayAlias(l)
 			}
 			return
 		}
 		held = slices.DeleteFunc(held, l.mayAlias)
-		if by > 0 {
+		if delta > 0 {
 			l.frame = frame
 			held = append(held, l)
 		}
@@ -67,10 +68,10 @@ func (s *sourceCache) locksHeldAt(f funcSource, line, frame int, held []lockRef)
 	return held
 }
 
-// wantedLock returns the lock that a frame is about to acquire.
+// wantedLock returns the lock that is being acquired on the source line of stack frame f.
 func (s *sourceCache) wantedLock(f stackFrame) (wanted lockRef) {
-	s.visitLockCalls(s.enclosingFunc(f), f.Line, func(l lockRef, by int) {
-		if l.line == f.Line && by > 0 {
+	s.visitLockCalls(s.enclosingFunc(f), f.Line, func(l lockRef, delta int) {
+		if l.line == f.Line && delta > 0 {
 			wanted = l
 		}
 	})
@@ -79,7 +80,7 @@ func (s *sourceCache) wantedLock(f stackFrame) (wanted lockRef) {
 
 // visitLockCalls calls do for each Lock (+1) and Unlock (-1) on the path from the start of f up to and including
 // line.
-func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, by int)) {
+func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, delta int)) {
 	if f.body == nil {
 		return
 	}
@@ -116,7 +117,8 @@ func (f funcSource) resolveLock(x ast.Expr) lockRef {
 	return l
 }
 
-// exitsEarly reports whether a block ends by leaving the function, or a loop that the line is in.
+// exitsEarly reports whether block ends with a return, a panic, or a break or continue in a loop that contains line.
+// stack holds block's ancestors in the syntax tree.
 func (s *sourceCache) exitsEarly(block ast.Node, stack []ast.Node, line int) bool {
 	var list []ast.Stmt
 	switch b := block.(type) {
@@ -143,6 +145,7 @@ func (s *sourceCache) exitsEarly(block ast.Node, stack []ast.Node, line int) boo
 	}
 }
 
+// isBranch reports whether n is an if statement, or a case of a switch or select.
 func isBranch(n ast.Node) bool {
 	switch n.(type) {
 	case *ast.IfStmt, *ast.CaseClause, *ast.CommClause:

@@ -42,7 +42,8 @@ func (f stackFrame) isUserCode() bool {
 var (
 	// funcLiteralSuffix matches the end of a name that the compiler gives to a function literal.
 	funcLiteralSuffix = regexp.MustCompile(`(\.func\d+|\.\d+|-range\d+)+$`)
-	// declaredName matches the last function in a frame's name. Any before it are callers into which it was inlined.
+	// declaredName matches the last function name in a stack frame's symbol. Earlier names in the symbol are callers
+	// into which the function was inlined.
 	declaredName = regexp.MustCompile(`(\(\*[^)]*\)\.)?[^.()]+$`)
 )
 
@@ -94,8 +95,8 @@ func (g *goroutine) firstUserFrame() int {
 	return found
 }
 
-// inNewestBubble returns the goroutines of the newest bubble, or all if there is none. Older bubbles are left over
-// from earlier runs.
+// inNewestBubble returns the goroutines of the newest synctest bubble, or all goroutines if there is no bubble. Older
+// bubbles are left over from earlier runs.
 func inNewestBubble(all []goroutine) []goroutine {
 	bubble := 0
 	for _, g := range all {

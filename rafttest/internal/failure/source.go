@@ -20,6 +20,7 @@ func newSourceCache() *sourceCache {
 	return &sourceCache{token.NewFileSet(), map[string]*ast.File{}, map[string][]string{}}
 }
 
+// file returns the syntax tree of the named Go file, or nil if the file can't be read.
 func (s *sourceCache) file(name string) *ast.File {
 	if _, ok := s.files[name]; !ok {
 		s.files[name] = nil
@@ -53,7 +54,8 @@ type funcSource struct {
 	receiver, typ string
 }
 
-// enclosingFunc finds the function that a frame is in. Its body is nil if there is no source.
+// enclosingFunc returns the function declaration or literal that contains stack frame f. The result's body is nil if
+// the source is unavailable.
 func (s *sourceCache) enclosingFunc(f stackFrame) (found funcSource) {
 	file := s.file(f.File)
 	if file == nil {
@@ -77,6 +79,7 @@ func (s *sourceCache) enclosingFunc(f stackFrame) (found funcSource) {
 	return found
 }
 
+// newFuncSource extracts the body and the receiver of the function declaration d.
 func newFuncSource(d *ast.FuncDecl) funcSource {
 	f := funcSource{body: d.Body}
 	if d.Recv != nil && len(d.Recv.List) == 1 {

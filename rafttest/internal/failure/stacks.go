@@ -15,13 +15,14 @@ import (
 // goroutine is one goroutine in the output of runtime.Stack, or of a process that has panicked.
 type goroutine struct {
 	ID int
-	// State is "running", "runnable", or what it waits for: "sync.Mutex.Lock", "chan send (durable)".
+	// State is "running", "runnable", or the runtime's wait reason, such as "sync.Mutex.Lock" or "chan send
+	// (durable)".
 	State string
 	// Bubble is the ID of the goroutine's synctest bubble, or 0.
 	Bubble int
-	// Frames lists the calls, innermost first.
+	// Frames is the goroutine's call stack, innermost call first.
 	Frames []stackFrame
-	// Creator is the go statement that started it.
+	// Creator is the location of the go statement that started the goroutine.
 	Creator stackFrame
 }
 
@@ -31,11 +32,12 @@ type stackFrame struct {
 	Function string
 	File     string
 	Line     int
-	// Args are the words of the arguments, such as "0xc000012008, 0x3". A question mark follows those that may be
-	// wrong.
+	// Args holds the arguments as the runtime prints them: "0xc000012008, 0x3". A question mark follows a value that
+	// may be inaccurate.
 	Args string
 }
 
+// goroutineHeader matches the first line of a goroutine's stack trace, and captures its ID and state.
 var goroutineHeader = regexp.MustCompile(`^goroutine (\d+) (?:[^\[]* )?\[(.*)\]:$`)
 
 // parseStacks parses all goroutine stacks in text, and skips everything else.
@@ -78,11 +80,11 @@ func parseHeader(line string) (g goroutine, ok bool) {
 	return g, true
 }
 
-// addFrame parses the two lines of a frame and adds it to g.
+// addFrame parses one frame of a stack trace, given as its function line and its file:line line, and adds it to g.
 func (g *goroutine) addFrame(call, location string) {
-	if by, ok := strings.CutPrefix(call, "created by "); ok {
-		by, _, _ = strings.Cut(by, " in goroutine ")
-		g.Creator, _ = parseFrame(by, location)
+	if creator, ok := strings.CutPrefix(call, "created by "); ok {
+		creator, _, _ = strings.Cut(creator, " in goroutine ")
+		g.Creator, _ = parseFrame(creator, location)
 	} else if f, ok := parseFrame(call, location); ok {
 		g.Frames = append(g.Frames, f)
 	}

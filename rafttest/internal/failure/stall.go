@@ -8,8 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// BusyLoop explains a stall of virtual time by a goroutine that never blocks. It returns nil if no running goroutine
-// is in a loop. Correct programs run loops too, so call it only after a long time without progress.
+// BusyLoop looks in the goroutine dump stacks for a loop that stalls virtual time by never blocking. It returns nil if
+// no running goroutine is in a loop. Correct programs run loops too, so call it only after a long time without
+// progress.
 func BusyLoop(stacks []byte) *trace.Finding {
 	src := newSourceCache()
 	var loops []stackFrame
@@ -34,7 +35,8 @@ func BusyLoop(stacks []byte) *trace.Finding {
 	}
 }
 
-// enclosingLoop returns the innermost loop that a goroutine is in. It ignores counting loops, which terminate.
+// enclosingLoop returns the location of the innermost for loop that g is in, and whether there is one. It ignores
+// range and counting loops, which terminate.
 func (s *sourceCache) enclosingLoop(g *goroutine) (f stackFrame, ok bool) {
 	for _, f := range g.Frames {
 		if !f.isUserCode() {
@@ -59,8 +61,8 @@ func (s *sourceCache) enclosingLoop(g *goroutine) (f stackFrame, ok bool) {
 	return f, false
 }
 
-// BlockedOnIO explains a stall of virtual time by a goroutine that waits for something outside the process. Such a
-// stall may end at any time. It returns nil if there is no such goroutine, or if any is running.
+// BlockedOnIO looks in the goroutine dump stacks for I/O or a system call that stalls virtual time. Such a stall may
+// end at any time. It returns nil if there is none, or if any goroutine is running.
 func BlockedOnIO(stacks []byte) *trace.Finding {
 	var found *trace.Finding
 	for _, g := range inNewestBubble(parseStacks(stacks)) {

@@ -8,12 +8,13 @@ import "fmt"
 // the first leader.
 type Fault struct {
 	Number int
-	// After is when the fault is armed. It is injected at the next occurrence of the trigger When.
+	// After is the earliest time of the fault, in election timeouts. The fault is injected at the first event of kind
+	// When from then on.
 	After  float64
 	When   Trigger
 	Action Action
 	Target Target
-	// For is the fault's duration.
+	// For is the fault's duration, in election timeouts.
 	For float64
 	// Strength scales the drop rate or the maximum delay of messages.
 	Strength float64
@@ -22,7 +23,7 @@ type Fault struct {
 // Trigger is a point in the protocol at which a fault is most likely to expose a mistake.
 type Trigger int
 
-// Each trigger occurs at a member, and most involve a peer.
+// The events that can trigger a fault. Each occurs at one member, and most involve a second member, the peer.
 const (
 	Immediately Trigger = iota
 	// OnCampaign and OnElected fire when a member first requests votes, or first acts as leader, in a term.
@@ -39,7 +40,7 @@ const (
 // Action is the kind of a fault.
 type Action int
 
-// The partitions come first, up to IsolateExceptOne.
+// The kinds of faults. Code relies on the partitions coming first, with IsolateExceptOne the last of them.
 const (
 	// Isolate partitions the targets from all others. IsolateOutbound and IsolateInbound are one-way partitions.
 	Isolate Action = iota
@@ -51,7 +52,8 @@ const (
 	Crash
 	// CrashAll stops all members.
 	CrashAll
-	// DelayRequests, DelayReplies and DelayVoteRequests apply to all members.
+	// DelayRequests, DelayReplies and DelayVoteRequests delay those messages on all links, whatever the fault's
+	// target.
 	DelayRequests
 	DelayReplies
 	DelayVoteRequests
@@ -69,13 +71,15 @@ const (
 // Target selects the members that a fault affects.
 type Target int
 
-// Self is the member at which the trigger occurred, or the leader for Immediately. Peer is the other member involved.
+// The targets of a fault. Self is the member at which the triggering event occurred, or the leader for Immediately.
+// Peer is the second member in that event, such as the candidate that received a vote.
 const (
 	Self Target = iota
 	Peer
-	// Other is any member but Self.
+	// Other targets one member other than the member at which the fault was triggered.
 	Other
-	// Minority is Self and, in a cluster of more than three, one other member.
+	// Minority targets the member at which the fault was triggered and, in a cluster of more than three, a second
+	// member.
 	Minority
 )
 

@@ -6,16 +6,18 @@ import (
 	"slices"
 )
 
-// PhaseLength is the duration of the fault phase, in election timeouts.
+// PhaseLength is the length of the part of a run in which faults are injected, in election timeouts.
 const PhaseLength = 24
 
-// Plan is the cluster size and the faults of a seed. Delays of individual messages are chosen during the run.
+// Plan is the cluster size and the list of faults for one run. Delays of individual messages are chosen during the
+// run.
 type Plan struct {
 	Members int
 	Faults  []Fault
 }
 
-// Generate returns the plan of a seed. If members is 0, the seed also chooses the cluster size.
+// Generate derives a fault plan from seed, for a cluster of the given size. If members is 0, the seed also chooses the
+// size.
 func Generate(seed uint64, members int) Plan {
 	r := &rng{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // must be reproducible
 	p := Plan{Members: members}
@@ -49,10 +51,11 @@ func Generate(seed uint64, members int) Plan {
 	return p
 }
 
-// strategies generate faults that target particular mistakes. One that is listed twice is chosen twice as often.
+// strategies lists the fault generators, each aimed at particular mistakes. A generator that is listed twice is chosen
+// twice as often.
 var strategies = []struct {
 	generate func(*rng) []Fault
-	// prefersFive selects five members, unless the caller has chosen a size.
+	// prefersFive makes the cluster have five members, unless the caller of Generate has fixed its size.
 	prefersFive bool
 }{
 	{randomFaults, false},
@@ -72,7 +75,8 @@ var strategies = []struct {
 // rng adds helpers to a seeded random source.
 type rng struct{ *rand.Rand }
 
-func (r *rng) oneIn(in int) bool { return r.IntN(in) == 0 }
+// oneIn returns true with probability 1/n.
+func (r *rng) oneIn(n int) bool { return r.IntN(n) == 0 }
 
 // skewedBetween returns a number in [from, to), biased toward from.
 func (r *rng) skewedBetween(from, to float64) float64 {
@@ -80,6 +84,7 @@ func (r *rng) skewedBetween(from, to float64) float64 {
 	return from + (to-from)*x*x
 }
 
+// pick returns a uniformly random element of list.
 func pick[T any](r *rng, list ...T) T { return list[r.IntN(len(list))] }
 
 // randomFaults generates faults of all kinds at random times.
@@ -96,7 +101,8 @@ func randomFaults(r *rng) (list []Fault) {
 	return list
 }
 
-// crashAfterAck restarts members just after they have voted or accepted entries, while candidates compete for a term.
+// crashAfterAck generates faults that restart members just after they have voted or accepted entries, to expose state
+// that was not persisted.
 func crashAfterAck(r *rng) []Fault {
 	list := []Fault{{Action: DelayVoteRequests, For: PhaseLength, Strength: r.skewedBetween(0.2, 1.5)}}
 	if r.oneIn(2) {
@@ -122,7 +128,7 @@ func crashAfterAck(r *rng) []Fault {
 	return list
 }
 
-// staleLeaders isolates leaders and later reconnects them.
+// staleLeaders generates faults that isolate leaders and reconnect them after they may have been replaced.
 func staleLeaders(r *rng) (list []Fault) {
 	length := r.skewedBetween(1, 5)
 	for at := r.Float64(); at < PhaseLength; at += 0.5 + r.Float64()*length {
@@ -140,8 +146,8 @@ func staleLeaders(r *rng) (list []Fault) {
 	return list
 }
 
-// returningLeaders lets a leader replicate to only one member while the others elect a new leader. The first one may
-// then be elected again, with a log that has since been truncated.
+// returningLeaders generates faults that let a leader replicate to only one member while the rest elect a new leader.
+// The old leader may later be reelected, after its log has been truncated.
 func returningLeaders(r *rng) (list []Fault) {
 	for at := r.Float64(); at < PhaseLength; {
 		alone := 1.5 + 1.5*r.Float64()
@@ -155,7 +161,8 @@ func returningLeaders(r *rng) (list []Fault) {
 	return list
 }
 
-// figure8 repeatedly fails leaders whose entries are only partly replicated, as in Figure 8 of the paper.
+// figure8 generates faults that crash or isolate leaders whose entries are only partly replicated, as in Figure 8 of
+// the Raft paper.
 func figure8(r *rng) (list []Fault) {
 	fails := pick(r, Crash, Isolate)
 	for at := r.Float64(); at < PhaseLength; at += 0.6 + 1.2*r.Float64() {
@@ -175,7 +182,7 @@ func figure8(r *rng) (list []Fault) {
 	return list
 }
 
-// reorderedMessages delays and duplicates messages, so that they arrive out of order.
+// reorderedMessages generates faults that delay and duplicate messages, so that they arrive out of order.
 func reorderedMessages(r *rng) (list []Fault) {
 	late := r.skewedBetween(0.3, 4)
 	for range 1 + r.IntN(3) {
@@ -198,7 +205,7 @@ func reorderedMessages(r *rng) (list []Fault) {
 	return list
 }
 
-// laggingFollower disconnects a follower while the others continue, and forces an election when it returns.
+// laggingFollower generates faults that make a follower fall behind, and force an election when it returns.
 func laggingFollower(r *rng) (list []Fault) {
 	for at := r.Float64(); at < PhaseLength-3; at += 4 + 2*r.Float64() {
 		away := 2 + 2*r.Float64()

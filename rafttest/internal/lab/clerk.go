@@ -7,15 +7,15 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 )
 
-// Client hides the differences between the lab's Clerk types of different years.
+// Client is a client of a student's key-value service. It hides the differences between the Clerk types of different
+// years of MIT's lab.
 type Client interface {
 	// Do performs an operation and waits for its response.
 	Do(o *clients.Operation) (clients.Response, clients.Outcome)
 }
 
-// canMakeClerk reports whether the function MakeClerk can be called, and its result can be used. Until 2024, its
-// parameter is a list of ClientEnds. Since 2025, it is a Clnt, which contains them in a map, and the names of the
-// members.
+// canMakeClerk reports whether the student's MakeClerk has a supported signature, and sets l.versioned. Until 2024,
+// MakeClerk takes a list of ClientEnds; since 2025, it takes a *Clnt and the names of the members.
 func (l *ServiceAdapter) canMakeClerk() bool {
 	t := l.makeClerk.Type()
 	if t.NumOut() != 1 {
@@ -34,8 +34,8 @@ func (l *ServiceAdapter) canMakeClerk() bool {
 	return false
 }
 
-// isClnt reports whether t is a pointer to a struct with the field ends, a map from names to structs with the field
-// end.
+// isClnt reports whether t has the shape of the lab's *Clnt: a pointer to a struct whose field "ends" maps server
+// names to structs with a *ClientEnd in the field "end".
 func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
 	if !isPointerToStruct(t) {
 		return false
@@ -101,7 +101,7 @@ type appendClerk interface {
 	Append(key, value string)
 }
 
-// appendClient is the Client for an appendClerk.
+// appendClient implements Client for a Clerk with Get, Put and Append, as in MIT's labs until 2024.
 type appendClient struct{ appendClerk }
 
 func (c appendClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
@@ -117,7 +117,8 @@ func (c appendClient) Do(o *clients.Operation) (response clients.Response, outco
 	return response, clients.Completed
 }
 
-// versionedClient is the Client for the lab's Clerk since 2025, whose errors are strings.
+// versionedClient implements Client for a Clerk with versioned Get and Put, as in MIT's labs since 2025. It calls
+// those methods by reflection.
 type versionedClient struct{ get, put reflect.Value }
 
 func (c versionedClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {

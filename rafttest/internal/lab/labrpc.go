@@ -4,14 +4,15 @@ import (
 	"reflect"
 )
 
-// A ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. These fields have
-// had the same names in every year, and none is exported:
+// labrpc.ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. The following
+// unexported fields have had the same names in every year of the course:
 //
 //	ClientEnd  ch
 //	request    svcMeth, args, replyCh
 //	reply      ok, reply
 
-// isClientEnd reports whether t is a ClientEnd with these fields.
+// isClientEnd reports whether t has the unexported fields of labrpc.ClientEnd through which the adapter intercepts
+// RPCs.
 func isClientEnd(t reflect.Type) bool {
 	ch, ok := t.FieldByName("ch")
 	if !ok || ch.Type.Kind() != reflect.Chan || ch.Type.Elem().Kind() != reflect.Struct {
@@ -27,12 +28,13 @@ func isClientEnd(t reflect.Type) bool {
 		hasField[bool](reply, "ok") && hasField[[]byte](reply, "reply")
 }
 
+// hasField reports whether the struct type t has a field of type T with the given name.
 func hasField[T any](t reflect.Type, name string) bool {
 	f, ok := t.FieldByName(name)
 	return ok && f.Type == reflect.TypeFor[T]()
 }
 
-// newPeers makes a ClientEnd for each member.
+// newPeers returns the []*labrpc.ClientEnd through which m reaches each member over the simulated network.
 func (l *RaftAdapter) newPeers(m *raftMember) reflect.Value {
 	peers := reflect.MakeSlice(reflect.SliceOf(reflect.PointerTo(l.clientEndType)), m.node.Members(), m.node.Members())
 	for i := range peers.Len() {
@@ -45,7 +47,8 @@ func (l *RaftAdapter) newPeers(m *raftMember) reflect.Value {
 	return peers
 }
 
-// forwardRequests passes the requests for one peer to the simulated network, until the member is stopped.
+// forwardRequests passes each RPC from requests, the channel of peer's ClientEnd, to the simulated network, until m is
+// stopped.
 func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 	for {
 		request, _ := requests.Recv()
@@ -56,6 +59,8 @@ func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 	}
 }
 
+// forwardCall sends the labrpc request received to peer over the simulated network, and passes the result to the
+// request's reply channel.
 func (m *raftMember) forwardCall(peer int, received reflect.Value) {
 	request := reflect.New(received.Type()).Elem()
 	request.Set(received)

@@ -26,7 +26,7 @@ type Member interface {
 	PersistedState() (state, snapshot []byte)
 }
 
-// studentRaft has the methods of the lab's Raft that exist in every year.
+// studentRaft has the methods that a student's Raft has in every year's version of MIT's lab.
 type studentRaft interface {
 	Start(command any) (index, term int, leader bool)
 	GetState() (term int, leader bool)
@@ -37,11 +37,12 @@ type raftMember struct {
 	node Node
 	raft studentRaft
 	disk persister
-	// stopped is set by Stop. Goroutines that keep running then block in their next RPC, so they use no CPU.
+	// stopped is set by Stop. Any of the student's goroutines that keep running then block forever in their next RPC,
+	// so they use no CPU.
 	stopped atomic.Bool
 }
 
-// Start calls Make for a new incarnation of a member.
+// Start starts or restarts the member on n, by calling the student's Make with n's persisted state.
 func (l *RaftAdapter) Start(n Node) Member {
 	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
 	applied := reflect.MakeChan(l.applyChanType, 0)
@@ -73,6 +74,7 @@ func (m *raftMember) PersistedState() (state, snapshot []byte) {
 
 func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
+// snapshotter is a student's Raft that supports log compaction.
 type snapshotter interface {
 	Snapshot(index int, snapshot []byte)
 }
@@ -83,7 +85,8 @@ type snapshottingMember struct {
 	snapshotter
 }
 
-// forwardApplied passes the messages on applyCh to the state machine.
+// forwardApplied passes each ApplyMsg from applied, the Raft's applyCh, to the state machine, until the channel is
+// closed.
 func (m *raftMember) forwardApplied(applied reflect.Value) {
 	for {
 		message, open := applied.Recv()
@@ -119,8 +122,8 @@ func (m *raftMember) applyMessage(message reflect.Value) {
 	}
 }
 
-// shouldInstall calls CondInstallSnapshot, if the Raft has it. In 2021 and 2022, the state machine had to check that
-// the log had not overtaken the snapshot.
+// shouldInstall reports whether the state machine should install a snapshot that arrived on applyCh. It asks the
+// Raft's CondInstallSnapshot (labs of 2021 and 2022); without that method, the answer is true.
 func (m *raftMember) shouldInstall(term, index int, snapshot []byte) bool {
 	r, hasMethod := m.raft.(interface {
 		CondInstallSnapshot(term, index int, snapshot []byte) bool

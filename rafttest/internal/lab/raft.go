@@ -14,9 +14,11 @@ type RaftAdapter struct {
 	applyChanType reflect.Type // chan ApplyMsg
 }
 
+// makeSignature is the expected signature of the student's constructor, for error messages.
 const makeSignature = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft"
 
-// NewRaftAdapter returns an error unless makeRaft has the signature of the lab's Make, in any year's version.
+// NewRaftAdapter returns an adapter for makeRaft, or an error if makeRaft does not have the signature of Make in any
+// year's version of MIT's lab.
 func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	fn := reflect.ValueOf(makeRaft)
 	if fn.Kind() != reflect.Func || fn.IsNil() {
@@ -54,15 +56,18 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	}, nil
 }
 
+// isPeerList reports whether t has the shape of []*labrpc.ClientEnd.
 func isPeerList(t reflect.Type) bool {
 	return t.Kind() == reflect.Slice && isPointerToStruct(t.Elem()) && isClientEnd(t.Elem().Elem())
 }
 
+// isPersister reports whether t has the read and save methods of the lab's *Persister.
 func isPersister(t reflect.Type) bool {
 	return isPointerToStruct(t) && t.Implements(reflect.TypeFor[persister]()) &&
 		saveMethod(reflect.New(t.Elem()).Interface().(persister)) != nil
 }
 
+// isApplyChannel reports whether t has the shape of the lab's chan ApplyMsg, in any year's version.
 func isApplyChannel(t reflect.Type) bool {
 	if t.Kind() != reflect.Chan || t.ChanDir() != reflect.BothDir || t.Elem().Kind() != reflect.Struct {
 		return false
@@ -83,14 +88,14 @@ func isPointerToStruct(t reflect.Type) bool {
 	return t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct
 }
 
-// persister is the lab's Persister.
+// persister has the read methods of Persister, the in-memory disk of MIT's labs.
 type persister interface {
 	ReadRaftState() []byte
 	ReadSnapshot() []byte
 }
 
-// newPersister returns a new Persister with the given contents. Each incarnation gets its own, so that a stopped one
-// can't write to the disk of its successor.
+// newPersister returns a new Persister that holds state and snapshot. Each restart gets a new Persister, so that
+// leftover goroutines of a crashed member can't write to the disk.
 func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
 	disk := reflect.New(l.persisterType).Interface().(persister)
 	if state != nil || snapshot != nil {

@@ -10,7 +10,8 @@ import (
 type ServiceAdapter struct {
 	RaftAdapter
 	startServer, makeClerk reflect.Value
-	// Since 2025, StartKVServer has a group parameter, and writes are conditional on a version.
+	// Both flags are set for the lab's API since 2025: hasGroupParameter if StartKVServer takes a group ID, and
+	// versioned if Put is conditional on the key's version.
 	hasGroupParameter, versioned bool
 }
 
@@ -20,7 +21,8 @@ const (
 	clerkSignature = "func MakeClerk(servers []*labrpc.ClientEnd) rafttest.Clerk"
 )
 
-// NewServiceAdapter returns an error unless the functions have the signatures of the lab, in any year's version.
+// NewServiceAdapter returns an adapter for a student's key-value service, or an error if the two constructors match no
+// year's version of MIT's lab.
 func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	server, clerk := reflect.ValueOf(startKVServer), reflect.ValueOf(makeClerk)
 	if server.Kind() != reflect.Func || clerk.Kind() != reflect.Func || server.IsNil() || clerk.IsNil() {
@@ -57,7 +59,8 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	return l, nil
 }
 
-// isServer reports whether t is a list of services, or a server with its Raft in the field rf.
+// isServer reports whether t is a supported result type of StartKVServer: a slice of RPC services, or a pointer to a
+// struct with its Raft in the field rf.
 func isServer(t reflect.Type) bool {
 	if t.Kind() == reflect.Slice {
 		return t.Elem().Kind() == reflect.Interface
@@ -69,7 +72,7 @@ func isServer(t reflect.Type) bool {
 	return ok && rf.Type.Implements(reflect.TypeFor[studentRaft]())
 }
 
-// Server is a running member of the service.
+// Server is a running member of a student's key-value service.
 type Server struct {
 	*raftMember
 	adapter *ServiceAdapter
@@ -77,7 +80,8 @@ type Server struct {
 	services []any
 }
 
-// Start calls StartKVServer for a new incarnation of a member.
+// Start starts or restarts the member on n, by calling the student's StartKVServer. maxRaftState is the snapshot
+// threshold in bytes, or -1.
 func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
 	args := []reflect.Value{l.newPeers(m)}
@@ -94,8 +98,8 @@ func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 	return s
 }
 
-// servicesOf returns the services in the result of StartKVServer: since 2025 it is a list of them, and before that a
-// server with its Raft in the field rf.
+// servicesOf returns the RPC receivers, a key-value server and its Raft, from the result of StartKVServer. Since 2025
+// that result is a slice of both; before, it is the server, with its Raft in the field rf.
 func servicesOf(result reflect.Value) []any {
 	if result.Kind() != reflect.Slice {
 		return []any{result.Interface(), unexportedField(result.Elem(), "rf").Interface()}
@@ -120,14 +124,15 @@ func (s *Server) Stop() {
 	}
 }
 
-// kill calls Kill and ignores panics: the server may already have killed its Raft, and some panic the second time.
+// kill calls service.Kill and ignores panics. A server may already have killed its Raft, and some Rafts panic when
+// killed twice.
 func kill(service interface{ Kill() }) {
 	defer func() { _ = recover() }()
 	service.Kill()
 }
 
-// drainApplyChannels drains every chan ApplyMsg in a struct, and in those that it points to. It reads no other
-// fields, to avoid data races.
+// drainApplyChannels starts draining every chan ApplyMsg that is reachable from pointer through at most depth pointers
+// to structs. It reads no other fields, to avoid data races.
 func drainApplyChannels(pointer reflect.Value, depth int) {
 	if !hasApplyChannel(pointer.Type(), depth) || pointer.IsNil() {
 		return
@@ -163,7 +168,8 @@ func drain(channel reflect.Value) {
 	}
 }
 
+// Versioned reports whether the service's Put is conditional on the key's version, as in MIT's labs since 2025.
 func (s *Server) Versioned() bool { return s.adapter.versioned }
 
-// NewClient returns a client that sends its requests from n, which is not a member.
+// NewClient returns a client of the service that sends its requests from n, a network node outside the cluster.
 func (s *Server) NewClient(n Node) Client { return s.adapter.newClient(&raftMember{node: n}) }

@@ -6,16 +6,18 @@ import (
 	"sync"
 )
 
-// fieldPaths locates the paper's fields in a struct, as arguments for reflect.Value.FieldByIndex. Missing ones are
-// nil.
+// fieldPaths locates Raft's standard message fields in a user-defined struct, as arguments for
+// reflect.Value.FieldByIndex. The path of a missing field is nil.
 type fieldPaths struct {
 	term, index, entryTerm, commit, entries, ok, command []int
-	// preVote marks a pre-vote request, and done the last chunk of a snapshot.
+	// preVote is the path of the bool field that marks a pre-vote, and done the path of the bool field that marks a
+	// snapshot's last chunk.
 	preVote, done []int
 }
 
-var fieldPathCache sync.Map // reflect.Type → *fields
+var fieldPathCache sync.Map // reflect.Type → *fieldPaths
 
+// fieldPathsOf returns the locations of Raft's standard message fields in the struct type t. Results are cached.
 func fieldPathsOf(t reflect.Type) *fieldPaths {
 	for t != nil && t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -35,7 +37,8 @@ func fieldPathsOf(t reflect.Type) *fieldPaths {
 	return f
 }
 
-// classify infers a field's role from its name and type. The first field that matches a role gets it.
+// classify guesses from its type and its normalized name which Raft field, such as term or commit index, field is, and
+// stores its path in f. The first match for each Raft field wins.
 func (f *fieldPaths) classify(name string, field reflect.StructField) {
 	set := func(where *[]int) {
 		if *where == nil {
@@ -92,7 +95,7 @@ func (f *fieldPaths) classify(name string, field reflect.StructField) {
 	}
 }
 
-// hasTermField reports whether a struct looks like an entry of a log.
+// hasTermField reports whether the struct type t has a field with "term" in its name, and so looks like a log entry.
 func hasTermField(t reflect.Type) bool {
 	_, ok := t.FieldByNameFunc(func(name string) bool { return strings.Contains(normalizeName(name), "term") })
 	return ok

@@ -11,20 +11,21 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Message is a request or reply in the paper's terms. Missing fields are zero.
+// Message is an RPC request or reply, normalized to the fields of the Raft paper. Missing fields are zero.
 type Message struct {
 	Class trace.Class
 	Term  int
-	// Index and EntryTerm belong to the candidate's last entry, to the entry before Entries, or to the last one of a
-	// snapshot.
+	// Index and EntryTerm are lastLogIndex and lastLogTerm in RequestVote, prevLogIndex and prevLogTerm in
+	// AppendEntries, and lastIncludedIndex and lastIncludedTerm in InstallSnapshot.
 	Index, EntryTerm int
 	Entries          []Entry
 	Commit           int
 	// OK is a reply's voteGranted or success.
 	OK bool
-	// Aligned is set once Index and Commit use the state machine's numbering: some logs start at 0 but apply from 1.
+	// Aligned is set once Index and Commit have been converted to the indices that the state machine sees. Some Rafts
+	// count from 0 in messages, but apply from 1.
 	Aligned bool
-	// Readable is set if all the fields that the paper requires were found.
+	// Readable is set if reflection found all the fields that the Raft paper requires for this RPC.
 	Readable bool
 }
 
@@ -62,7 +63,7 @@ func Classify(method string, args any) trace.Class {
 	}
 	f := fieldPathsOf(reflect.TypeOf(args))
 	switch {
-	case f.ok != nil: // one type for all requests and replies
+	case f.ok != nil: // a request with a success field must be a type that requests and replies share
 		return trace.OtherRPC
 	case f.entries != nil && f.commit != nil:
 		return trace.AppendEntries
@@ -72,7 +73,7 @@ func Classify(method string, args any) trace.Class {
 	return trace.OtherRPC
 }
 
-// ReadRequest reads the arguments of an RPC.
+// ReadRequest extracts Raft's standard fields from args, the arguments of an RPC of type class.
 func ReadRequest(class trace.Class, args any) Message {
 	m, f := readMessage(class, args)
 	switch m.Class {
@@ -88,13 +89,15 @@ func ReadRequest(class trace.Class, args any) Message {
 	return m
 }
 
-// ReadReply reads the reply of an RPC.
+// ReadReply extracts the term and the success flag from reply, the reply to an RPC of type class.
 func ReadReply(class trace.Class, reply any) Message {
 	m, f := readMessage(class, reply)
 	m.Readable = f.ok != nil || class == trace.InstallSnapshot
 	return m
 }
 
+// readMessage extracts Raft's standard fields from a request or reply struct. The second result tells which fields
+// were found.
 func readMessage(class trace.Class, message any) (Message, *fieldPaths) {
 	v := reflect.ValueOf(message)
 	for v.Kind() == reflect.Pointer && !v.IsNil() {
@@ -120,6 +123,7 @@ func readMessage(class trace.Class, message any) (Message, *fieldPaths) {
 	return m, f
 }
 
+// readEntries extracts the term and command of each element of list, a slice of user-defined log entries.
 func readEntries(list reflect.Value) []Entry {
 	entries := make([]Entry, list.Len())
 	for i := range entries {
@@ -155,12 +159,12 @@ func FormatCommand(command any) string {
 	return fmt.Sprint(command)
 }
 
-// boolField returns a boolean, or false if the field is missing.
+// boolField returns the bool in struct v at the index path field, or false if field is nil.
 func boolField(v reflect.Value, field []int) bool {
 	return field != nil && v.FieldByIndex(field).Bool()
 }
 
-// intField returns an integer of any type, or 0 if the field is missing.
+// intField returns the integer, of any type, in struct v at the index path field, or 0 if field is nil.
 func intField(v reflect.Value, field []int) int {
 	if field == nil {
 		return 0

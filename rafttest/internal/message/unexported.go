@@ -23,8 +23,8 @@ func UnexportedFields(receiver any) []string {
 	return s.found
 }
 
-// BlameUnexportedFields makes the fields the likely mistake. It replaces any other, which is probably their
-// consequence.
+// BlameUnexportedFields names fields, the unexported fields of RPC types, as the likely mistake behind failure f. It
+// replaces any other diagnosis, which is probably just a consequence.
 func BlameUnexportedFields(f *trace.Finding, fields []string) {
 	if f.Mistake != "" {
 		f.Steps, f.Rule, f.RuleSource = nil, "", ""
@@ -35,11 +35,13 @@ func BlameUnexportedFields(f *trace.Finding, fields []string) {
 	f.Locations = slices.Compact(fields)
 }
 
+// unexportedFieldSearch collects the names of unexported struct fields while walking RPC types.
 type unexportedFieldSearch struct {
 	found []string
 	seen  map[reflect.Type]bool
 }
 
+// visit adds to s.found the unexported fields of t and of the types that t contains.
 func (s *unexportedFieldSearch) visit(t reflect.Type) {
 	if s.seen[t] || encodesItself(t) {
 		return

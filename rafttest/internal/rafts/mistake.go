@@ -2,13 +2,13 @@
 // They show that rafttest finds these mistakes, and reports nothing for a correct implementation.
 package rafts
 
-// Mistake is a common mistake in an implementation of Raft.
+// Mistake is a common bug in implementations of Raft, which can be injected into the sample Rafts.
 type Mistake string
 
 // None selects the correct implementation.
 const None Mistake = ""
 
-// The comments say how each mistake loses data or stops the cluster.
+// The bugs that can be injected into the sample Rafts. Each comment says how the bug loses data or stops the cluster.
 const (
 	// VoteNotSaved: a member votes, crashes and restarts, and votes for another candidate in the same term. Both lead.
 	VoteNotSaved Mistake = "VoteNotSaved"
@@ -20,34 +20,34 @@ const (
 	// LogNotSaved: a follower accepts an entry, which is committed, and crashes. After its restart, it elects a
 	// leader without the entry.
 	LogNotSaved Mistake = "LogNotSaved"
-	// OldVotes: a vote for term 2 arrives when the candidate already asks for votes in term 3, where its sender voted
-	// for another. Both lead.
+	// OldVotes: a candidate in term 3 counts a late vote from term 2, although the voter has chosen a rival in term
+	// 3. Both candidates become leader.
 	OldVotes Mistake = "OldVotes"
 	// OldTermCommit: a leader commits an entry of an earlier term because a majority has it, and crashes. A member
 	// with a later last term wins, and replaces the entry: Figure 8 of the paper.
 	OldTermCommit Mistake = "OldTermCommit"
-	// TruncateAlways: a delayed AppendEntries removes entries that the follower has accepted since. They were
-	// committed, and the follower elects a leader without them.
+	// TruncateAlways: a follower truncates its log after a delayed AppendEntries, losing committed entries. It can
+	// then vote for a leader that lacks them.
 	TruncateAlways Mistake = "TruncateAlways"
-	// StaleIndices: a member leads again, and its matchIndex for a follower is from before another leader shortened
-	// that follower's log. It commits an entry that no majority has. Or its nextIndex lies beyond the end of its own
-	// log.
+	// StaleIndices: a reelected leader keeps nextIndex and matchIndex from its earlier term, although logs have been
+	// truncated since. It commits an entry without a majority, or indexes past the end of its own log.
 	StaleIndices Mistake = "StaleIndices"
-	// TimerResetByEverything: an old leader sends heartbeats but gets no replies. The others refuse them because of
-	// their old term, and yet never elect another leader.
+	// TimerResetByEverything: members reset their election timers even for requests that they reject. Heartbeats of a
+	// stale term then prevent any election.
 	TimerResetByEverything Mistake = "TimerResetByEverything"
 	// LockHeldOverRPC: two candidates request each other's vote. Neither can reply before its own RPC returns.
 	LockHeldOverRPC Mistake = "LockHeldOverRPC"
-	// ApplyUnderLock: the state machine takes a snapshot while it applies an entry. It waits for the member, which
-	// waits for it.
+	// ApplyUnderLock: the Raft holds its lock while it applies an entry. If the state machine calls Snapshot during
+	// the apply, the two deadlock.
 	ApplyUnderLock Mistake = "ApplyUnderLock"
 	// SnapshotOffByOne: a member deletes the entry after its snapshot, too. After a restart, or at a follower that
 	// gets the snapshot, this entry is never applied.
 	SnapshotOffByOne Mistake = "SnapshotOffByOne"
-	// LogsNotCompared: a member with a long log of an old term wins, and replaces committed entries of a later term.
+	// LogsNotCompared: voters compare logs by length only. A candidate with a long log of an old term wins, and
+	// overwrites committed entries.
 	LogsNotCompared Mistake = "LogsNotCompared"
-	// CommitBeyondMatch: a heartbeat confirms the first entries of a follower, which then also applies a later one
-	// that a deposed leader left there.
+	// CommitBeyondMatch: a follower advances its commit index past the entries that AppendEntries has verified, and
+	// applies a stale entry of a deposed leader.
 	CommitBeyondMatch Mistake = "CommitBeyondMatch"
 )
 
@@ -57,7 +57,7 @@ type Expectation struct {
 	Diagnosis string
 }
 
-// Mistakes lists all mistakes.
+// Mistakes lists every injectable bug, with the diagnosis that rafttest must print for it.
 var Mistakes = []Expectation{
 	{VoteNotSaved, "the vote is not saved"},
 	{VoteForZeroLost, "the vote is not saved"},

@@ -24,7 +24,7 @@ var styles = []struct {
 	name  string
 	start func(rafts.Mistake) rafttest.Start
 }{
-	{"mutex", func(m rafts.Mistake) rafttest.Start { return rafttest.Labrpc(mutex.With(m)) }},
+	{"mutex", func(m rafts.Mistake) rafttest.Start { return rafttest.Labrpc(mutex.MakeWithMistake(m)) }},
 	{"channels", channels.Start},
 	{"peers", peers.Start},
 }
@@ -41,7 +41,7 @@ func TestRaft(t *testing.T) {
 
 // A Raft that does not save its vote is correct as long as there are no crashes.
 func TestNoCrashes(t *testing.T) {
-	rafttest.Run(t, rafttest.Labrpc(mutex.With(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(20))
+	rafttest.Run(t, rafttest.Labrpc(mutex.MakeWithMistake(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(20))
 }
 
 // A correct Raft with common extensions of the paper must not cause a finding.

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// spansOf returns the periods during which members kept their roles and terms, omitting those shorter than minLength.
-func spansOf(run *trace.Run, minLength time.Duration) []spacetime.Span {
+// roleSpans returns the periods during which members kept their roles and terms, omitting those shorter than minLength.
+func roleSpans(run *trace.Run, minLength time.Duration) []spacetime.Span {
 	var list []spacetime.Span
 	current := make([]spacetime.Span, run.Members)
 	for id := range current {
@@ -28,15 +28,16 @@ func spansOf(run *trace.Run, minLength time.Duration) []spacetime.Span {
 			if s.To = e.At; s.To-s.From >= minLength {
 				list = append(list, *s)
 			}
-			//nolint:gosec // nor here
+			//nolint:gosec // terms are not negative
 			*s = spacetime.Span{Member: id, From: e.At, To: spacetime.Forever, State: m.state, Term: uint64(m.term)}
 		}
 	}
 	return append(list, current...)
 }
 
-// diagramOf returns the run as a diagram without messages.
-func diagramOf(run *trace.Run, spans []spacetime.Span) *spacetime.Diagram {
+// newDiagram returns a space-time diagram of run with its faults, crashes and the members' roles (spans), but no
+// messages.
+func newDiagram(run *trace.Run, spans []spacetime.Span) *spacetime.Diagram {
 	p := &spacetime.Diagram{Spans: spans}
 	for id := range run.Members {
 		p.Members = append(p.Members, spacetime.Member{ID: id, Name: fmt.Sprintf("member %d", id)})
@@ -54,20 +55,22 @@ func diagramOf(run *trace.Run, spans []spacetime.Span) *spacetime.Diagram {
 	return p
 }
 
+// signs maps event kinds to the symbols that mark them in a diagram.
 var signs = map[trace.Kind]string{trace.Crashed: "✕", trace.SnapshotApplied: "▣"}
 
-// stepSigns mark the steps of the explanation.
+// stepSigns are the circled numbers that mark the steps of a failure's explanation in a diagram.
 var stepSigns = []string{"❶", "❷", "❸", "❹", "❺", "❻", "❼", "❽", "❾"}
 
-// writeOverview draws the whole run, without messages.
+// writeOverview writes a space-time diagram of the whole run, without messages, in which the explanation's steps are
+// numbered.
 func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	const limit = 2000 // there may be thousands of elections
-	spans := spansOf(run, 0)
+	spans := roleSpans(run, 0)
 	if len(spans) > limit {
-		spans = spansOf(run, run.Length/limit)
+		spans = roleSpans(run, run.Length/limit)
 	}
-	p := diagramOf(run, spans)
-	p.Marks = append(p.Marks, marksOf(steps)...)
+	p := newDiagram(run, spans)
+	p.Marks = append(p.Marks, stepMarks(steps)...)
 	w.Printf(`<section><h2>The whole run</h2><p class="soft">Time goes to the right. ` +
 		`A line is a member; a shaded area is a fault.</p>` + "\n" + `<div class="legend">`)
 	spacetime.StateLegend(w)
@@ -78,8 +81,9 @@ func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	w.Printf("</div></section>\n")
 }
 
-// marksOf returns the numbers of the steps, on the lanes of their members.
-func marksOf(steps []trace.Step) []spacetime.Mark {
+// stepMarks returns a numbered diagram marker for each step of a failure's explanation, on the lane of the step's
+// member.
+func stepMarks(steps []trace.Step) []spacetime.Mark {
 	var list []spacetime.Mark
 	for i, s := range steps {
 		if s.Member >= 0 && i < len(stepSigns) {
@@ -91,16 +95,16 @@ func marksOf(steps []trace.Step) []spacetime.Mark {
 	return list
 }
 
-// closeUp is a short period around some steps.
+// closeUp is a short time window of a run that the report shows message by message.
 type closeUp struct {
 	from, to time.Duration
-	// first is the number of its first step.
+	// first is the number, from 1, of the first explanation step within this time window.
 	first int
 	title string
 }
 
-// closeUpsOf returns the periods around the steps. Steps that are close to each other share one.
-func closeUpsOf(steps []trace.Step) []closeUp {
+// closeUpsAround returns a short time window around each step of a failure's explanation. Nearby steps share a window.
+func closeUpsAround(steps []trace.Step) []closeUp {
 	const before, after, together = 1200 * time.Microsecond, 3800 * time.Microsecond, 25 * time.Millisecond
 	var list []closeUp
 	for i, s := range steps {
@@ -114,7 +118,7 @@ func closeUpsOf(steps []trace.Step) []closeUp {
 	return list
 }
 
-// finalCloseUp returns the period of the last messages.
+// finalCloseUp returns the time window that contains the last 20 messages of run.
 func finalCloseUp(run *trace.Run, messages []message) closeUp {
 	const limit = 20
 	c := closeUp{to: run.Length, title: "The last messages"}
@@ -125,11 +129,11 @@ func finalCloseUp(run *trace.Run, messages []message) closeUp {
 	return c
 }
 
-// writeCloseUps draws some periods with their messages, as pictures and as tables.
+// writeCloseUps writes a space-time diagram and a table of the messages for each of periods.
 func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []trace.Step, messages []message) {
-	p := diagramOf(run, spansOf(run, 0))
+	p := newDiagram(run, roleSpans(run, 0))
 	p.VisibleClasses = spacetime.AllClasses()
-	p.Marks = append(p.Marks, marksOf(steps)...)
+	p.Marks = append(p.Marks, stepMarks(steps)...)
 	bands := p.Bands
 	w.Printf(`<section><h2>Message by message</h2><p class="soft">A slanted line is a message. ` +
 		`Point at it to read its fields, or read the table below.</p>` + "\n" + `<div class="legend">`)
@@ -156,7 +160,8 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 	w.Printf("</section>\n")
 }
 
-// bandsIn returns the faults that a close-up shows: first those that begin or end in it.
+// bandsIn returns up to three of the faults in list that overlap the time window c, preferring faults that begin or
+// end in it.
 func bandsIn(list []spacetime.Band, c closeUp) []spacetime.Band {
 	const limit = 3
 	var changing, lasting []spacetime.Band
@@ -173,8 +178,8 @@ func bandsIn(list []spacetime.Band, c closeUp) []spacetime.Band {
 	return list[:min(len(list), limit)]
 }
 
-// messagesIn returns the messages that were sent or ended in a period. If there are too many, heartbeats are omitted,
-// and then the earliest.
+// messagesIn returns up to 24 messages that were sent, delivered or lost between from and to. To meet that limit, it
+// drops heartbeats first, and then the earliest messages.
 func messagesIn(list []message, from, to time.Duration) []message {
 	const limit = 24
 	var here []message
@@ -189,7 +194,7 @@ func messagesIn(list []message, from, to time.Duration) []message {
 	return here[max(0, len(here)-limit):]
 }
 
-// writeMessageTable writes messages with their fields.
+// writeMessageTable writes an HTML table with each message's time, sender, description and fields.
 func writeMessageTable(w *markup.Writer, list []message) {
 	w.Printf(`<table class="messages"><tr><th scope="col">sent</th><th scope="col">member</th>` +
 		`<th scope="col">message</th><th scope="col">fields</th></tr>` + "\n")

@@ -15,15 +15,16 @@ const (
 	figureWidth = 350
 	rowHeight   = 62
 	topHeight   = 14
-	// arcX is where arrows begin and end, circleX is the centre of the members, and labelX is where labels and logs
-	// begin.
+	// Horizontal positions: arcX is where message arrows begin and end, circleX is the center of the members'
+	// circles, and labelX is where labels and logs begin.
 	arcX      = 62
 	circleX   = 86
 	labelX    = 118
 	cellWidth = 25
 )
 
-// figure shows the members at a moment: a row for each, with its role, its vote and its log, and what it sends.
+// figure is an SVG drawing of the cluster at one moment: a row for each member, with its role and its vote or log, and
+// arrows for messages.
 type figure struct {
 	*markup.Writer
 	*cluster
@@ -34,14 +35,15 @@ type figure struct {
 // logWindow is the range of log indexes that a figure shows. If it is empty, the figure shows no logs.
 type logWindow struct {
 	from, to int
-	// highlighted is the index of the entry that the finding concerns, or 0.
+	// highlighted is the log index of the entry that the failure is about, or 0.
 	highlighted int
 }
 
-// y returns the middle of a member's row.
+// y returns the y coordinate of the middle of member id's row.
 func (f *figure) y(id int) int { return id*rowHeight + topHeight + 32 }
 
-// draw draws the figure, cropping cropLeft pixels from its left edge.
+// draw writes the figure as an SVG element, cropping cropLeft pixels from its left edge. label is its title for screen
+// readers.
 func (f *figure) draw(label string, cropLeft int) {
 	height := len(f.members)*rowHeight + topHeight
 	f.Printf(`<svg class="figure" viewBox="%d 0 %d %d" preserveAspectRatio="xMinYMin" role="img" aria-label="%s">`,
@@ -58,7 +60,7 @@ func (f *figure) draw(label string, cropLeft int) {
 	f.Printf("</svg>\n")
 }
 
-// drawMember draws a member.
+// drawMember draws the row of member id: a shape that shows its role, and its labels.
 func (f *figure) drawMember(id int) {
 	m, y := &f.members[id], f.y(id)
 	class := [...]string{"follower", "candidate", "candidate", "leader", "down", "down", "down", "down"}[m.state]
@@ -102,7 +104,7 @@ func (f *figure) drawLabels(m *member, id, y int) {
 		labelX, y-3, m.formatRole(), wrong, labelX, y+16, vote)
 }
 
-// drawLog draws the entries of the window with their terms.
+// drawLog draws m's log entries in the figure's index range, at height y, as boxes that show their terms.
 func (f *figure) drawLog(m *member, y int) {
 	for i := f.from; i < f.to; i++ {
 		entry, ok := m.log[i]
@@ -115,10 +117,11 @@ func (f *figure) drawLog(m *member, y int) {
 	}
 }
 
-// column returns where the entry with an index is drawn.
+// column returns the x coordinate of the log entry at index.
 func (f *figure) column(index int) int { return labelX + (index-f.from)*cellWidth }
 
-// cellClass returns the classes of an entry for the style sheet.
+// cellClass returns the CSS classes for m's log entry at index: its term's color, and whether it is applied or
+// highlighted.
 func cellClass(m *member, index int, highlighted bool) string {
 	class := fmt.Sprintf("entry e%d", m.log[index].Term%6)
 	if index <= m.applied {
@@ -130,7 +133,7 @@ func cellClass(m *member, index int, highlighted bool) string {
 	return class
 }
 
-// formatTerm returns the term of an entry, if it is known.
+// formatTerm returns the term of e as text, or "?" if it is unknown.
 func formatTerm(e trace.Entry) string {
 	if e.Term == 0 {
 		return "?"
@@ -161,8 +164,8 @@ func (m *member) formatRole() string {
 	}
 }
 
-// formatVotes formats a member's votes in its term, and reports whether it voted twice. A lone vote for itself is
-// omitted.
+// formatVotes describes m's votes in its current term, and reports whether it voted for more than one candidate. self
+// is m's ID; a lone vote for self gives empty text.
 func (m *member) formatVotes(self int) (text string, twice bool) {
 	var names []string
 	for _, candidate := range m.votes[m.term] {
@@ -213,9 +216,9 @@ func (f *figure) String() string {
 	return strings.Join(list, "; ")
 }
 
-// sentAt returns the messages that a step is about: those that its member sends at that moment, or else those that
-// arrive.
-func sentAt(list []message, member int, at time.Duration) []message {
+// messagesAt returns up to three messages that member sent at time at or, if there are none, its messages that were
+// delivered at that time.
+func messagesAt(list []message, member int, at time.Duration) []message {
 	const limit = 3
 	var sent, arrived []message
 	for i := range list {

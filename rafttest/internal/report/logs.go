@@ -8,11 +8,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// entryNumber finds the entry that a sentence is about.
+// entryNumber matches a mention of a log entry, such as "entry 7", and captures the index.
 var entryNumber = regexp.MustCompile(`\bentr(?:y|ies) (\d+)`)
 
-// entryIn returns the index of the first entry that one of the sentences names, or 0.
-func entryIn(sentences ...string) int {
+// firstMentionedIndex returns the first log index that sentences mention, as in "entry 7", or 0.
+func firstMentionedIndex(sentences ...string) int {
 	for _, s := range sentences {
 		if found := entryNumber.FindStringSubmatch(s); found != nil {
 			if index, err := strconv.Atoi(found[1]); err == nil {
@@ -23,16 +23,16 @@ func entryIn(sentences ...string) int {
 	return 0
 }
 
-// entryOf returns the index of the entry that a finding is about, or 0 if it is not about entries.
-func entryOf(f *trace.Finding) int {
+// findingIndex returns the first log index that the summary or steps of failure f mention, or 0.
+func findingIndex(f *trace.Finding) int {
 	sentences := []string{f.Summary}
 	for _, s := range f.Steps {
 		sentences = append(sentences, s.Text)
 	}
-	return entryIn(sentences...)
+	return firstMentionedIndex(sentences...)
 }
 
-// windowAround returns the window around the highlighted entry. It is empty if highlighted is 0.
+// windowAround returns the range of log indexes to draw around the index highlighted. It is empty if highlighted is 0.
 func windowAround(highlighted int, c *cluster) logWindow {
 	const before, columns = 5, 9
 	if highlighted == 0 {
@@ -42,7 +42,7 @@ func windowAround(highlighted int, c *cluster) logWindow {
 	return logWindow{from, from + columns, highlighted}
 }
 
-// firstIndex returns the first index that a log has: 0 or 1.
+// firstIndex returns the index at which the logs of the Raft under test start: 0 or 1.
 func firstIndex(c *cluster) int {
 	for id := range c.members {
 		if _, ok := c.members[id].log[0]; ok {
@@ -52,7 +52,8 @@ func firstIndex(c *cluster) int {
 	return 1
 }
 
-// writeLogs writes the end of the members' logs as a table: a column for each index.
+// writeLogs writes the members' logs as an HTML table with a column per index. It shows the entries around the index
+// highlighted or, if that is 0, the last entries.
 func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
 	const columns = 16
 	last := 0

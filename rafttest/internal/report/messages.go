@@ -9,16 +9,16 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// message is a request or a reply, from its sending to its end.
+// message is one request or reply, with the times at which it was sent and was delivered or lost.
 type message struct {
 	spacetime.Message
 	sent  trace.Event
 	reply bool
 }
 
-// messagesOf returns all messages of a run, in the order in which they were sent. One that arrives twice is there
-// twice.
-func messagesOf(run *trace.Run) []message {
+// collectMessages returns all messages of run, in the order in which they were sent. A duplicated message is listed
+// once per delivery.
+func collectMessages(run *trace.Run) []message {
 	type key struct {
 		rpc   int
 		reply bool
@@ -33,7 +33,8 @@ func messagesOf(run *trace.Run) []message {
 			e.Text = cmp.Or(e.Text, "replies")
 			latest[k] = len(list)
 			list = append(list, message{
-				spacetime.Message{From: e.Member, To: e.Peer, Sent: e.At, Class: classOf(e.Class, k.reply)}, e, k.reply,
+				spacetime.Message{From: e.Member, To: e.Peer, Sent: e.At, Class: diagramClass(e.Class, k.reply)},
+				e, k.reply,
 			})
 			continue
 		case trace.RequestLost, trace.ReplyLost:
@@ -58,8 +59,9 @@ func messagesOf(run *trace.Run) []message {
 	return list
 }
 
-// classOf returns the diagram's class for a message. Unknown RPCs are drawn like heartbeats.
-func classOf(class trace.Class, reply bool) spacetime.Class {
+// diagramClass returns the diagram's drawing style for a request or reply of the RPC type class. Unknown RPCs are drawn
+// like heartbeats.
+func diagramClass(class trace.Class, reply bool) spacetime.Class {
 	switch {
 	case class == trace.RequestVote:
 		return spacetime.Votes
@@ -74,13 +76,13 @@ func classOf(class trace.Class, reply bool) spacetime.Class {
 	}
 }
 
-// title describes a message completely.
+// title returns the message's tooltip: its sender, contents, send time and delivery status.
 func (m *message) title() string {
 	return fmt.Sprintf("member %d %s\n%s\nsent at %s, %s",
 		m.From, m.sent.Text, m.sent.Fields, formatTime(m.Sent), m.formatStatus())
 }
 
-// lastEventTime returns the time of the last event of a message.
+// lastEventTime returns when m was delivered or lost or, if it is still in flight, when it was sent.
 func (m *message) lastEventTime() time.Duration { return max(m.Sent, m.Ended) }
 
 // formatStatus formats the delivery status of a message.

@@ -14,10 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// narrativesURL is the base URL of the narratives of known bugs.
+// narrativesURL is the base URL of the Markdown pages that explain known bugs.
 const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/examples/bugs/"
 
-// Write writes the report of a run with a finding, and lists the commands that reproduce it. It returns out's error.
+// Write writes the HTML report of a failed run to out, including rerunCommands, the shell commands that reproduce it.
+// It returns an error if the run passed or the write fails.
 func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 	f := run.Finding
 	if f == nil {
@@ -32,14 +33,14 @@ func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 		at = steps[len(steps)-1].At
 	}
 	end := replay(run, at)
-	highlighted := entryOf(f)
+	highlighted := findingIndex(f)
 	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, end)})
-	messages := messagesOf(run)
+	messages := collectMessages(run)
 	writeSteps(w, run, steps, messages, highlighted)
 	writeRule(w, f)
 	if len(run.Events) > 0 {
 		writeOverview(w, run, steps)
-		periods := closeUpsOf(steps)
+		periods := closeUpsAround(steps)
 		if len(steps) == 0 || !f.DeviationOnly && at > periods[len(periods)-1].to {
 			periods = append(periods, finalCloseUp(run, messages))
 		}
@@ -64,8 +65,8 @@ func writeHeader(w *markup.Writer, run *trace.Run) {
 		strconv.FormatUint(run.Seed, 10))
 }
 
-// writeFinding writes the violation and draws the members at that moment. The first line of its description is the
-// heading.
+// writeFinding writes the top section of the report: the summary of failure f, beside its source locations or else
+// end, a drawing of the cluster at the failure.
 func writeFinding(w *markup.Writer, f *trace.Finding, end *figure) {
 	headline, rest, _ := strings.Cut(f.Summary, "\n")
 	w.Printf(`<section class="top"><div>`)
@@ -96,7 +97,7 @@ func writeFinding(w *markup.Writer, f *trace.Finding, end *figure) {
 	w.Printf("</section>\n")
 }
 
-// writeStack shows lines of the tested program, the most important first.
+// writeStack writes lines, source locations in the code under test, as an HTML list.
 func writeStack(w *markup.Writer, lines []string) {
 	w.Printf(`<ol class="code">`)
 	for _, line := range lines {
@@ -106,7 +107,8 @@ func writeStack(w *markup.Writer, lines []string) {
 	w.Printf("</ol>")
 }
 
-// writeSteps writes the steps that led to the finding. highlighted is the index of the entry that it concerns, or 0.
+// writeSteps writes the steps that led to the failure, each with a drawing of the cluster. highlighted is the log
+// index that the failure is about, or 0.
 func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages []message, highlighted int) {
 	if len(steps) == 0 {
 		return
@@ -122,17 +124,17 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 		if i > 0 && s.Member != steps[i-1].Member { // consecutive steps of one member usually concern the same entry
 			entry = highlighted
 		}
-		entry = cmp.Or(entryIn(s.Text), entry)
+		entry = cmp.Or(firstMentionedIndex(s.Text), entry)
 		w.Printf(`<li><i>%d</i><h3>%s</h3><p class="soft">at %s</p>`, i+1, formatStep(s), formatTime(s.At))
 		then := replay(run, s.At)
-		f := &figure{w, then, sentAt(messages, s.Member, s.At), windowAround(entry, then)}
+		f := &figure{w, then, messagesAt(messages, s.Member, s.At), windowAround(entry, then)}
 		f.draw("the members at "+formatTime(s.At), 0)
 		w.Printf("</li>\n")
 	}
 	w.Printf("</ol></section>\n")
 }
 
-// formatStep returns a step as a sentence.
+// formatStep returns one step of a failure's explanation as a sentence: "Member 1 votes for member 2".
 func formatStep(s trace.Step) string {
 	if s.Member < 0 {
 		return s.Text
@@ -140,7 +142,7 @@ func formatStep(s trace.Step) string {
 	return fmt.Sprintf("Member %d %s", s.Member, s.Text)
 }
 
-// writeRule writes the rule of Raft that was missed, and why it matters.
+// writeRule writes the section that quotes the violated rule of Raft and explains why it matters.
 func writeRule(w *markup.Writer, f *trace.Finding) {
 	if f.Rule == "" && f.Consequence == "" {
 		return
@@ -163,7 +165,7 @@ func writeRule(w *markup.Writer, f *trace.Finding) {
 	w.Printf("</section>\n")
 }
 
-// writeFaults lists what the test did to the cluster.
+// writeFaults writes the section that lists the injected faults and their times.
 func writeFaults(w *markup.Writer, run *trace.Run) {
 	w.Printf("<section><h2>The faults</h2>\n")
 	if len(run.Faults) == 0 {

@@ -199,7 +199,7 @@ func TestLogs(t *testing.T) {
 		for _, term := range terms {
 			e.Entries = append(e.Entries, trace.Entry{Term: term})
 		}
-		m.accept(&e)
+		m.appendEntries(&e)
 	}
 	for _, c := range []struct {
 		after int

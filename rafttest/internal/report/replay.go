@@ -11,7 +11,7 @@ import (
 // cluster is the state of the members at some moment, reconstructed from their messages.
 type cluster struct {
 	members []member
-	// leaders has the members that have led each term.
+	// leaders maps each term to the IDs of the members that have led it.
 	leaders map[int][]int
 	// requests maps RPC numbers to their requests.
 	requests map[int]trace.Event
@@ -21,7 +21,7 @@ type cluster struct {
 type member struct {
 	state spacetime.State
 	term  int
-	// votes has the candidates for which it has voted in each term, itself included.
+	// votes maps each term to the candidates for which this member has voted, including itself.
 	votes map[int][]int
 	// votesSinceStart counts the votes that the member has cast in this term since its last restart.
 	votesSinceStart int
@@ -31,7 +31,7 @@ type member struct {
 	applied int
 }
 
-// replay returns the members as they are after the events up to a moment.
+// replay reconstructs the members' state at virtual time until from the events of run.
 func replay(run *trace.Run, until time.Duration) *cluster {
 	c := newCluster(run)
 	for _, e := range run.Events {
@@ -43,6 +43,7 @@ func replay(run *trace.Run, until time.Duration) *cluster {
 	return c
 }
 
+// newCluster returns the state of run's members before the first event.
 func newCluster(run *trace.Run) *cluster {
 	c := &cluster{leaders: map[int][]int{}, requests: map[int]trace.Event{}}
 	for range run.Members {
@@ -51,7 +52,7 @@ func newCluster(run *trace.Run) *cluster {
 	return c
 }
 
-// observe updates the state with an event.
+// observe applies the trace event e to the reconstructed roles, terms, votes and logs.
 func (c *cluster) observe(e trace.Event) {
 	if e.Member < 0 || e.Member >= len(c.members) {
 		return
@@ -81,10 +82,10 @@ func (c *cluster) observe(e trace.Event) {
 		m.applied, m.last = e.Index, max(m.last, e.Index)
 	case trace.RequestSent:
 		c.requests[e.RPC] = e
-		if e.Class == trace.RequestVote { // it names the last entry
+		if e.Class == trace.RequestVote { // a RequestVote reveals where the candidate's log ends
 			m.truncate(e.Index)
 		}
-		m.accept(&e)
+		m.appendEntries(&e)
 	case trace.ReplySent:
 		m.observeTerm(e.Term)
 		c.observeReply(m, &e)
@@ -96,7 +97,7 @@ func (c *cluster) observe(e trace.Event) {
 	}
 }
 
-// observeReply updates a member that has replied to a leader.
+// observeReply updates m's role and log according to the reply that m has sent to a leader.
 func (c *cluster) observeReply(m *member, reply *trace.Event) {
 	request, ok := c.requests[reply.RPC]
 	if !ok || request.Class == trace.RequestVote || request.Class == trace.OtherRPC {
@@ -106,7 +107,7 @@ func (c *cluster) observeReply(m *member, reply *trace.Event) {
 		m.state = spacetime.Follower
 	}
 	if reply.OK {
-		m.accept(&request)
+		m.appendEntries(&request)
 	}
 }
 
@@ -120,13 +121,14 @@ func (m *member) observeTerm(term int) {
 	}
 }
 
+// vote records that m has voted for candidate in term.
 func (m *member) vote(term, candidate int) {
 	m.votes[term] = appendUnique(m.votes[term], candidate)
 	m.votesSinceStart++
 }
 
-// accept appends the entries of a request to the log, as in Figure 2.
-func (m *member) accept(request *trace.Event) {
+// appendEntries appends the entries of a request to the log, as in Figure 2.
+func (m *member) appendEntries(request *trace.Event) {
 	for i, entry := range request.Entries {
 		m.write(request.Index+1+i, entry)
 	}
@@ -141,7 +143,7 @@ func (m *member) write(index int, entry trace.Entry) {
 	m.last = max(m.last, index)
 }
 
-// truncate removes the entries after an index.
+// truncate removes the log entries after index.
 func (m *member) truncate(index int) {
 	for i := index + 1; i <= m.last; i++ {
 		delete(m.log, i)

@@ -4,10 +4,10 @@ package tail
 // Size is the number of bytes that a Buffer keeps: enough for the stacks of thousands of goroutines.
 const Size = 16 << 20
 
-// Buffer keeps the last bytes that were written to it.
+// Buffer is an io.Writer that keeps only the last Size bytes.
 type Buffer struct{ bytes []byte }
 
-// Write never fails.
+// Write appends p, discarding the oldest bytes if needed. It never fails.
 func (b *Buffer) Write(p []byte) (int, error) {
 	b.bytes = append(b.bytes, p...)
 	if len(b.bytes) > 2*Size { // amortize the copy

@@ -7,28 +7,28 @@ import (
 	"time"
 )
 
-// Run is a recorded run.
+// Run is the trace of one seed: its events, its injected faults and its failure, if any.
 type Run struct {
 	// Test is the name of the Go test.
 	Test string
 	Seed uint64
 	// Members is the size of the cluster. Member IDs start at 0.
 	Members int
-	// Length is the virtual time at the end.
+	// Length is the duration of the run in virtual time.
 	Length time.Duration
 	// Hash is a digest of the events. It is empty if the run crashed or stalled.
 	Hash   string
 	Events []Event
 	// Faults lists the injected faults in chronological order.
 	Faults []Fault
-	// Finding is nil if the run passed.
+	// Finding describes the run's failure. It is nil if the run passed.
 	Finding *Finding
 }
 
-// Kind is the kind of an event. Its values are identifiers that are part of a run's hash.
+// Kind is the type of an Event. The string values are hashed into Run.Hash, so they must not be reworded.
 type Kind string
 
-// Events of messages. An RPC is a request and its reply: two messages with the same number.
+// The kinds of events for messages. A request and its reply have the same number in Event.RPC.
 const (
 	RequestSent    Kind = "request sent"
 	RequestArrived Kind = "request arrived"
@@ -38,7 +38,7 @@ const (
 	ReplyLost      Kind = "reply lost"
 )
 
-// Events of members.
+// The kinds of events for changes of a member's state.
 const (
 	Started Kind = "started"
 	Crashed Kind = "crashed"
@@ -50,26 +50,27 @@ const (
 	// Proposed means that a leader has appended a command to its log.
 	Proposed Kind = "proposed"
 	Applied  Kind = "applied"
-	// SnapshotTaken and SnapshotApplied have the index of the last entry in the snapshot.
+	// For SnapshotTaken and SnapshotApplied, Event.Index is the index of the snapshot's last entry.
 	SnapshotTaken   Kind = "snapshot taken"
 	SnapshotApplied Kind = "snapshot applied"
 )
 
-// Events of a key-value service, at one of its members.
+// The kinds of events that occur only in tests of a key-value service.
 const (
-	// ClientRequest is any event of a client's RPC. ClientResponse means that the client's operation has returned.
+	// ClientRequest means that a client's request has arrived, or that its reply was sent or lost. ClientResponse
+	// means that the client's operation has returned.
 	ClientRequest  Kind = "client request"
 	ClientResponse Kind = "client response"
 )
 
-// Other events.
+// The kinds of events for faults and for the end of a run.
 const (
-	// FaultBegan and FaultEnded belong to the fault with the number in Event.RPC.
+	// For FaultBegan and FaultEnded, Event.RPC holds the fault's number.
 	FaultBegan Kind = "fault began"
 	FaultEnded Kind = "fault ended"
 	// AllFaultsEnded starts the recovery phase, in which the cluster must make progress.
 	AllFaultsEnded Kind = "all faults ended"
-	// Violation is the last event of a run with a finding.
+	// Violation is the last event of a failed run.
 	Violation Kind = "violation"
 )
 
@@ -79,11 +80,12 @@ type Event struct {
 	Kind Kind
 	// Member is the member at which the event happened, or -1. For a request or reply, it is the sender.
 	Member int
-	// Peer is the other member of a message, or the candidate that gets a vote; otherwise -1.
+	// Peer is the receiver of a message, or the candidate that gets a vote; otherwise -1.
 	Peer int
-	// RPC is the number of the RPC, or of the fault.
+	// RPC is the sequence number that a request and its reply share. In FaultBegan and FaultEnded, it is the fault's
+	// number.
 	RPC int
-	// Class is the type of a message's RPC.
+	// Class is the RPC type of a request or reply, such as RequestVote.
 	Class Class
 	// Term is the term in the message, or else the member's last known term.
 	Term int
@@ -106,7 +108,7 @@ type Entry struct {
 	Command string
 }
 
-// Class is the type of an RPC, in the paper's terms.
+// Class is the type of an RPC, such as RequestVote or AppendEntries.
 type Class string
 
 // The RPCs of the paper. Heartbeat is an AppendEntries without entries.
@@ -162,10 +164,10 @@ func (f *Finding) AddCause(cause *Finding) {
 	f.Consequence, f.RelatedBug = cause.Consequence, cause.RelatedBug
 }
 
-// Step is one step of an explanation.
+// Step is one line of a failure's explanation: what a member did at a virtual time.
 type Step struct {
 	At time.Duration
-	// Member is the subject of Text, or -1.
+	// Member is the ID of the member whose action Text describes, or -1 if Text stands alone.
 	Member int
 	Text   string
 }
@@ -175,7 +177,7 @@ type Result struct {
 	Test string
 	// Runs is the number of seeds that were run.
 	Runs int
-	// Failure is the reported run, without its events, or nil.
+	// Failure is the failed run that the test reported, without its events. It is nil if no run failed.
 	Failure *Run `json:"Found"`
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:"Problem"`

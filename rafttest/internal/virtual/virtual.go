@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 )
 
-// RunTests runs each test of m in its own bubble. It implements rafttest.VirtualTime.
+// RunTests runs each test of m in its own synctest bubble. It implements rafttest.VirtualTime.
 func RunTests(m *testing.M) {
 	tests := testingField[[]testing.InternalTest](m, "tests")
 	if tests == nil {
@@ -31,7 +31,7 @@ func RunTests(m *testing.M) {
 	m.Run()
 }
 
-// runInBubble runs a test in virtual time, and supervises it from outside the bubble.
+// runInBubble runs test in a synctest bubble, and watches from outside the bubble for stalls of virtual time.
 func runInBubble(t *testing.T, test func(*testing.T)) {
 	e := bubbleExit{make(chan func()), make(chan bool)}
 	bubbleExits.Store(t.Name(), e)
@@ -74,8 +74,8 @@ func startBubble(t *testing.T, test func(*testing.T)) (took chan time.Duration) 
 	return took
 }
 
-// checkProgress fails a deadlocked test. If the test is waiting for I/O instead, it prints a warning after a few
-// seconds.
+// checkProgress fails t if its goroutines are deadlocked. If they wait for I/O instead, it prints a warning once
+// interval, the real time since the last check, exceeds two seconds.
 func checkProgress(t *testing.T, interval time.Duration) {
 	const explanation = "Virtual time stalls. %s\n        %s\n    %s\n"
 	text := allStacks()
@@ -118,14 +118,15 @@ func testingField[T any](pointer any, name string) *T {
 	return (*T)(unsafe.Pointer(f.UnsafeAddr()))
 }
 
-// bubbleExit runs the functions that are sent to it outside a bubble. returned receives false if one called
-// t.FailNow.
+// bubbleExit lets a test inside a synctest bubble run functions outside it. The test sends a function on functions,
+// and then receives from returned: false means that the function called t.FailNow.
 type bubbleExit struct {
 	functions chan func()
 	returned  chan bool
 }
 
-// bubbleExits maps the name of each test in virtual time to its bubbleExit.
+// bubbleExits maps the name of each test in a synctest bubble to the channels (a bubbleExit) through which it runs
+// functions outside.
 var bubbleExits sync.Map
 
 // OutsideBubble runs f outside the bubble of RunTests, if the test is in one, because bubbles can't be nested.

@@ -13,8 +13,8 @@ import (
 // eventCount counts the calls of NoteProgress.
 var eventCount atomic.Uint64
 
-// maxCPUPerEvent is the CPU time after which an event counts as a busy loop. Wall time would blame a correct Raft for
-// an overloaded or suspended machine, though outside Unix, package cputime has to fall back to it.
+// maxCPUPerEvent is how much CPU time one simulated event may take before Watchdog suspects a busy loop. A limit on
+// wall time would blame a correct Raft for an overloaded machine; it is the fallback only outside Unix.
 const maxCPUPerEvent = 20 * time.Second
 
 // NoteProgress tells the Watchdog that the run has completed another event.

@@ -2,7 +2,7 @@ package channels
 
 import "github.com/castaway-kv/castaway/rafttest/internal/rafts"
 
-// delivery is an entry for the state machine, or a snapshot.
+// delivery is a committed entry or a snapshot on its way to the state machine.
 type delivery struct {
 	index    int
 	command  any
@@ -22,6 +22,7 @@ func (r *Raft) deliver() {
 	}
 }
 
+// apply passes the entry or snapshot in d to the state machine.
 func (r *Raft) apply(d delivery) {
 	if d.snapshot != nil {
 		r.node.ApplySnapshot(d.index, d.snapshot)

@@ -38,7 +38,7 @@ func (r *Raft) becomeLeader() {
 	r.resetTimer()
 }
 
-// observeTerm makes this member a follower if a message has a later term.
+// observeTerm steps down to follower in term, if term is higher than the current term.
 func (r *Raft) observeTerm(term int) {
 	if term <= r.Term {
 		return

@@ -35,14 +35,14 @@ type Entry struct {
 	Command any
 }
 
-// state is what survives a crash. Log begins after SnapshotIndex.
+// state is Raft's persistent state. Log begins after SnapshotIndex.
 type state struct {
 	Term, Vote                  int
 	SnapshotIndex, SnapshotTerm int
 	Log                         []Entry
 }
 
-// Raft is a member.
+// Raft is one member of a cluster. A single goroutine, the event loop, owns its state.
 type Raft struct {
 	node       *rafttest.Node
 	mistake    rafts.Mistake
@@ -62,7 +62,7 @@ type Raft struct {
 	next, match []int
 }
 
-// Start returns a function that starts members. They make the mistake, if there is one.
+// Start returns a function that starts members with the bug mistake injected, or correct members for rafts.None.
 func Start(mistake rafts.Mistake) rafttest.Start {
 	return func(node *rafttest.Node) rafttest.Raft {
 		r := &Raft{
@@ -79,9 +79,10 @@ func Start(mistake rafts.Mistake) rafttest.Start {
 	}
 }
 
+// run is the event loop. It handles queued work, timers and applies until Stop.
 func (r *Raft) run() {
 	for {
-		var deliveries chan delivery // select ignores it as long as it is nil
+		var deliveries chan delivery // nil disables the send in the select below
 		next, ok := r.nextDelivery()
 		if ok {
 			deliveries = r.deliveries
@@ -114,6 +115,7 @@ func (r *Raft) onLoop(work func()) {
 	}
 }
 
+// resetTimer restarts the heartbeat timer on a leader, and the randomized election timer on any other member.
 func (r *Raft) resetTimer() {
 	if r.role == leader {
 		r.timer.Reset(heartbeatInterval)
@@ -153,9 +155,11 @@ func (r *Raft) Snapshot(index int, snapshot []byte) {
 	})
 }
 
+// compact replaces the log up to index by snapshot, and persists both. Later entries are kept only if the entry at
+// index has the given term.
 func (r *Raft) compact(index, term int, snapshot []byte) {
 	var rest []Entry
-	if r.has(index, term) {
+	if r.hasEntry(index, term) {
 		rest = r.Log[index-r.SnapshotIndex:]
 	}
 	if r.mistake == rafts.SnapshotOffByOne && len(rest) > 0 {
@@ -166,6 +170,7 @@ func (r *Raft) compact(index, term int, snapshot []byte) {
 	r.save()
 }
 
+// save persists the term, vote, log and snapshot.
 func (r *Raft) save() {
 	saved := r.state
 	if r.mistake == rafts.VoteNotSaved {
@@ -181,13 +186,14 @@ func (r *Raft) save() {
 	r.node.SaveSnapshot(data.Bytes(), r.snapshot)
 }
 
+// load restores the persisted state and snapshot, if there are any.
 func (r *Raft) load() {
 	saved, snapshot := r.node.Saved()
 	if saved == nil {
 		return
 	}
 	if r.mistake != rafts.VoteForZeroLost {
-		r.state = state{} // gob leaves a field as it is if the saved one was 0
+		r.state = state{} // gob omits zero values, so a vote for member 0 would not overwrite noVote
 	}
 	if err := gob.NewDecoder(bytes.NewReader(saved)).Decode(&r.state); err != nil {
 		panic(err)
@@ -195,7 +201,7 @@ func (r *Raft) load() {
 	r.snapshot = snapshot
 }
 
-// peers returns the other members.
+// peers returns the IDs of all other members.
 func (r *Raft) peers() []int {
 	var peers []int
 	for id := range r.node.Members() {
@@ -215,7 +221,8 @@ func (r *Raft) termAt(index int) int {
 	return r.Log[index-r.SnapshotIndex-1].Term
 }
 
-// has reports whether the log has an entry. What the snapshot contains is committed, and need not be compared.
-func (r *Raft) has(index, term int) bool {
+// hasEntry reports whether the log has an entry of term at index. Entries in the snapshot are committed, so they always
+// match.
+func (r *Raft) hasEntry(index, term int) bool {
 	return index <= r.SnapshotIndex || index <= r.lastIndex() && r.termAt(index) == term
 }

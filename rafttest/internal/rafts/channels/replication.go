@@ -6,13 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
+// broadcast sends AppendEntries to every follower, without entries if heartbeat is set.
 func (r *Raft) broadcast(heartbeat bool) {
 	for _, peer := range r.peers() {
 		r.replicate(peer, heartbeat)
 	}
 }
 
-// replicate sends a follower the entries that it lacks, or a heartbeat. Its reply tells whether entries are missing.
+// replicate sends peer the entries or snapshot that it lacks, until it has caught up. If heartbeat is set, the first
+// AppendEntries is empty.
 func (r *Raft) replicate(peer int, heartbeat bool) {
 	previous := r.next[peer] - 1
 	if previous < r.SnapshotIndex {
@@ -57,7 +59,7 @@ func (r *Raft) sendSnapshot(peer int) {
 	})
 }
 
-// recordMatch records how far a follower's log equals the leader's, and commits what a majority has.
+// recordMatch records that peer's log matches the leader's up to index, and advances the commit index if possible.
 func (r *Raft) recordMatch(peer, index int) {
 	r.match[peer] = max(r.match[peer], index) // replies can arrive out of order
 	r.next[peer] = r.match[peer] + 1
@@ -79,7 +81,8 @@ func (r *Raft) recordMatch(peer, index int) {
 	}
 }
 
-// acceptLeader reports whether the sender leads the current term.
+// acceptLeader handles the term of a leader's request. If term is not stale, the member becomes a follower, resets its
+// election timer and returns true.
 func (r *Raft) acceptLeader(term int) bool {
 	r.observeTerm(term)
 	current := term == r.Term
@@ -94,12 +97,12 @@ func (r *Raft) acceptLeader(term int) bool {
 
 func (r *Raft) handleAppend(request AppendRequest) AppendReply {
 	current := r.acceptLeader(request.Term)
-	if !current || !r.has(request.PrevIndex, request.PrevTerm) {
+	if !current || !r.hasEntry(request.PrevIndex, request.PrevTerm) {
 		return AppendReply{Term: r.Term, LastIndex: r.lastIndex()}
 	}
 	for i, entry := range request.Entries {
 		index := request.PrevIndex + 1 + i
-		if r.has(index, entry.Term) {
+		if r.hasEntry(index, entry.Term) {
 			continue
 		}
 		r.Log = append(r.Log[:index-r.SnapshotIndex-1], request.Entries[i:]...)

@@ -22,14 +22,15 @@ type AppendRequest struct {
 	Commit              int
 }
 
-// AppendReply has the last index of the follower's log, which can be shorter than the leader expects.
+// AppendReply is the reply to an AppendRequest. LastIndex is the end of the follower's log, so that the leader can
+// lower nextIndex quickly.
 type AppendReply struct {
 	Term      int
 	Success   bool
 	LastIndex int
 }
 
-// SnapshotRequest replaces the log up to SnapshotIndex.
+// SnapshotRequest is the InstallSnapshot request. Its snapshot replaces the follower's log up to SnapshotIndex.
 type SnapshotRequest struct {
 	Term, Leader                int
 	SnapshotIndex, SnapshotTerm int

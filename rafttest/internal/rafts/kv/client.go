@@ -31,7 +31,7 @@ func (ck *Clerk) Get(key string) string { return ck.request(Op{Kind: "Get", Key:
 // Put sets the value of a key.
 func (ck *Clerk) Put(key, value string) { ck.request(Op{Kind: "Put", Key: key, Value: value}) }
 
-// Append adds to the value of a key.
+// Append appends value to the current value of key.
 func (ck *Clerk) Append(key, value string) { ck.request(Op{Kind: "Append", Key: key, Value: value}) }
 
 // request tries the members in round-robin order until a leader responds. Retries keep their sequence number.

@@ -1,9 +1,9 @@
 package kv
 
-// Mistake is a mistake that members of the service make on purpose.
+// Mistake is a bug that can be injected into the key-value service, to test that rafttest diagnoses it.
 type Mistake string
 
-// Each comment says how the mistake violates linearizability.
+// The bugs that can be injected into the service. Each comment says how the bug violates linearizability.
 const (
 	None Mistake = ""
 	// NoDeduplication: a client gets no response and retries. Both requests are applied.

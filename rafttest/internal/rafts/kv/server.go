@@ -16,7 +16,8 @@ import (
 type Op struct {
 	Kind, Key, Value string
 	Version          uint64
-	// Client and Number identify the request, however often it is sent.
+	// Client is the client's ID, and Number its sequence number for this request. Retries keep both, for
+	// deduplication.
 	Client int64
 	Number int
 }
@@ -27,13 +28,13 @@ type Reply struct {
 	Item
 }
 
-// Item is the value of a key. Version is how often it was written.
+// Item is the value of a key. Version counts the writes to the key.
 type Item struct {
 	Value   string
 	Version uint64
 }
 
-// KVServer is a member of the service.
+// KVServer is one member of the replicated key-value service.
 type KVServer struct { //nolint:revive // the course's name
 	mu           sync.Mutex
 	rf           *mutex.Raft
@@ -43,19 +44,19 @@ type KVServer struct { //nolint:revive // the course's name
 	mistake      Mistake
 
 	state state
-	// waiting has the requests whose entries are not applied yet, by index.
-	waiting map[int]chan applied
+	// waiting maps a log index to the channel of the RPC handler that waits for that entry to be applied.
+	waiting map[int]chan appliedResult
 }
 
-// state is what a snapshot contains.
+// state is the replicated state of the service, as stored in snapshots: the data and the deduplication table.
 type state struct {
 	Data map[string]Item
-	// Last has the last request of each client.
-	Last map[int64]applied
+	// Last maps each client ID to the result of its latest applied request, for deduplication.
+	Last map[int64]appliedResult
 }
 
-// applied identifies an applied request and holds its result.
-type applied struct {
+// appliedResult is the result of an applied request, with the request's client ID and sequence number.
+type appliedResult struct {
 	Number int
 	Client int64
 	Item
@@ -64,16 +65,16 @@ type applied struct {
 // StartKVServer starts a member. It takes a snapshot when the state of its Raft has more than maxraftstate bytes,
 // unless that is -1.
 func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *mutex.Persister, maxraftstate int) *KVServer {
-	return With(None)(servers, me, persister, maxraftstate)
+	return StartWithMistake(None)(servers, me, persister, maxraftstate)
 }
 
-// With returns a StartKVServer whose members make a mistake.
-func With(mistake Mistake) func([]*labrpc.ClientEnd, int, *mutex.Persister, int) *KVServer {
+// StartWithMistake returns a variant of StartKVServer that starts members with the bug mistake injected.
+func StartWithMistake(mistake Mistake) func([]*labrpc.ClientEnd, int, *mutex.Persister, int) *KVServer {
 	gob.Register(Op{})
 	return func(servers []*labrpc.ClientEnd, me int, persister *mutex.Persister, maxraftstate int) *KVServer {
 		kv := &KVServer{
 			applyCh: make(chan mutex.ApplyMsg), persister: persister, maxraftstate: maxraftstate, mistake: mistake,
-			waiting: map[int]chan applied{},
+			waiting: map[int]chan appliedResult{},
 		}
 		kv.restore(persister.ReadSnapshot())
 		kv.rf = mutex.Make(servers, me, persister, kv.applyCh)
@@ -82,10 +83,10 @@ func With(mistake Mistake) func([]*labrpc.ClientEnd, int, *mutex.Persister, int)
 	}
 }
 
-// Kill ends the member's Raft.
+// Kill stops the server's Raft.
 func (kv *KVServer) Kill() { kv.rf.Kill() }
 
-// Do handles a client's request.
+// Do is the RPC handler for client requests. It replicates op, and waits until op is applied or leadership is lost.
 func (kv *KVServer) Do(op *Op, reply *Reply) {
 	if _, isLeader := kv.rf.GetState(); isLeader && op.Kind == "Get" && kv.mistake == ReadsFromMemory {
 		kv.mu.Lock()
@@ -116,32 +117,35 @@ func (kv *KVServer) Do(op *Op, reply *Reply) {
 	}
 }
 
-// propose gives a request to Raft, if this member leads. The channel gets what is applied at its index.
-func (kv *KVServer) propose(op Op) (resultCh chan applied, term int, ok bool) {
+// propose appends op to the Raft log in term; ok is false if this member is not the leader. resultCh receives the
+// result of whichever entry is applied at op's index.
+func (kv *KVServer) propose(op Op) (resultCh chan appliedResult, term int, ok bool) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
 	index, term, ok := kv.rf.Start(op)
 	if ok {
-		resultCh = make(chan applied, 1)
+		resultCh = make(chan appliedResult, 1)
 		kv.waiting[index] = resultCh
 	}
 	return resultCh, term, ok
 }
 
-// applier applies what Raft has committed.
+// applier is the goroutine that applies the committed entries and snapshots from applyCh.
 func (kv *KVServer) applier() {
 	for message := range kv.applyCh {
 		kv.mu.Lock()
 		if message.SnapshotValid {
 			kv.restore(message.Snapshot)
 		} else {
-			kv.commit(message.CommandIndex, message.Command.(Op))
+			kv.applyCommitted(message.CommandIndex, message.Command.(Op))
 		}
 		kv.mu.Unlock()
 	}
 }
 
-func (kv *KVServer) commit(index int, op Op) {
+// applyCommitted applies op, the committed entry at index, wakes the handler that waits for it, and takes a snapshot
+// if the log is too large.
+func (kv *KVServer) applyCommitted(index int, op Op) {
 	result := kv.apply(op)
 	if resultCh, ok := kv.waiting[index]; ok {
 		resultCh <- result
@@ -152,8 +156,8 @@ func (kv *KVServer) commit(index int, op Op) {
 	}
 }
 
-// apply executes a request, unless it is a duplicate.
-func (kv *KVServer) apply(op Op) applied {
+// apply executes op and returns its result. For a duplicate, it returns the client's cached last result instead.
+func (kv *KVServer) apply(op Op) appliedResult {
 	if last := kv.state.Last[op.Client]; op.Number <= last.Number && kv.mistake != NoDeduplication {
 		return last
 	}
@@ -167,7 +171,7 @@ func (kv *KVServer) apply(op Op) applied {
 	if op.Kind != "Get" {
 		kv.state.Data[op.Key] = item
 	}
-	result := applied{op.Number, op.Client, item}
+	result := appliedResult{op.Number, op.Client, item}
 	kv.state.Last[op.Client] = result
 	return result
 }
@@ -185,7 +189,7 @@ func (kv *KVServer) snapshot() []byte {
 }
 
 func (kv *KVServer) restore(snapshot []byte) {
-	kv.state = state{Data: map[string]Item{}, Last: map[int64]applied{}}
+	kv.state = state{Data: map[string]Item{}, Last: map[int64]appliedResult{}}
 	if len(snapshot) == 0 {
 		return
 	}

@@ -12,14 +12,16 @@ type (
 	errorCode string
 )
 
-// Clnt has the connections of a client.
+// Clnt mimics the type of that name in MIT's labs since 2025: a client's connections, by server name.
 type Clnt struct {
 	ends map[string]end
 }
 
+// end is one connection of a Clnt. rafttest sets its field by reflection.
 type end struct{ end *labrpc.ClientEnd }
 
-// StartServices starts a member, and returns the services that have its RPCs.
+// StartServices is StartKVServer with the signature of MIT's labs since 2025. It returns the RPC receivers: the server
+// and its Raft.
 func StartServices(servers []*labrpc.ClientEnd, _ group, me int, persister *mutex.Persister, maxraftstate int) []any {
 	kv := StartKVServer(servers, me, persister, maxraftstate)
 	return []any{kv, kv.rf}
@@ -28,7 +30,7 @@ func StartServices(servers []*labrpc.ClientEnd, _ group, me int, persister *mute
 // VersionClerk is a client with conditional writes.
 type VersionClerk struct{ *Clerk }
 
-// MakeVersionClerk returns a client of the members with these names.
+// MakeVersionClerk returns a client that reaches the named servers through the connections of clnt.
 func MakeVersionClerk(clnt *Clnt, servers []string) *VersionClerk {
 	ends := make([]*labrpc.ClientEnd, len(servers))
 	for i, name := range servers {
@@ -46,7 +48,7 @@ func (ck *VersionClerk) Get(key string) (string, version, errorCode) {
 	return item.Value, version(item.Version), "OK"
 }
 
-// Put writes a key if it still has the version.
+// Put sets key to value if the key's version is v. It returns "OK" or "ErrVersion".
 func (ck *VersionClerk) Put(key, value string, v version) errorCode {
 	item := ck.request(Op{Kind: "PutVersion", Key: key, Value: value, Version: uint64(v)})
 	if item.Value != value {

@@ -17,6 +17,7 @@ type ClientEnd struct {
 	done chan struct{}
 }
 
+// reqMsg is an RPC request as ClientEnd passes it to the network. args is gob-encoded.
 type reqMsg struct {
 	endname  interface{}
 	svcMeth  string
@@ -25,6 +26,7 @@ type reqMsg struct {
 	replyCh  chan replyMsg
 }
 
+// replyMsg is the network's response to a reqMsg. ok is false if no reply arrived.
 type replyMsg struct {
 	ok    bool
 	reply []byte

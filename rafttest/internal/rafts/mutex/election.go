@@ -56,14 +56,14 @@ func (rf *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 }
 
 // replyIsCurrent steps down if a reply has a higher term, and reports whether the request's term is still current.
-func (rf *Raft) replyIsCurrent(requested, replied int) bool {
-	if replied > rf.currentTerm {
-		rf.becomeFollower(replied)
+func (rf *Raft) replyIsCurrent(requestTerm, replyTerm int) bool {
+	if replyTerm > rf.currentTerm {
+		rf.becomeFollower(replyTerm)
 	}
-	return requested == rf.currentTerm
+	return requestTerm == rf.currentTerm
 }
 
-// becomeFollower enters a later term.
+// becomeFollower steps down into the higher term, and clears and persists the vote.
 func (rf *Raft) becomeFollower(term int) {
 	rf.role = follower
 	rf.currentTerm = term

@@ -41,7 +41,7 @@ func (ps *Persister) RaftStateSize() int {
 	return len(ps.raftstate)
 }
 
-// Copy returns a Persister with the same contents for the next incarnation, which won't see later writes to ps.
+// Copy returns an independent Persister with the same contents, for restarting a member.
 func (ps *Persister) Copy() *Persister {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

@@ -49,7 +49,7 @@ type Entry struct {
 	Command interface{}
 }
 
-// Raft is a member. The mutex protects all fields that change.
+// Raft is one member of a cluster. mu guards all mutable fields.
 type Raft struct {
 	mu        sync.Mutex
 	peers     []*labrpc.ClientEnd
@@ -60,13 +60,13 @@ type Raft struct {
 
 	currentTerm int
 	votedFor    int
-	// log begins with the last entry of the snapshot, without its command.
+	// log[0] is a sentinel with the index and term of the snapshot's last entry. The real entries follow it.
 	log      []Entry
 	snapshot []byte
 
 	role     role
 	votes    int
-	deadline time.Time // of the election timer
+	deadline time.Time // when the election timer expires
 
 	commitIndex int
 	lastApplied int
@@ -77,13 +77,13 @@ type Raft struct {
 	matchIndex []int
 }
 
-// Make starts a member, with the state that its persister has.
+// Make starts member me from the state in persister. The member sends committed entries and snapshots to applyCh.
 func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft {
-	return With(rafts.None)(peers, me, persister, applyCh)
+	return MakeWithMistake(rafts.None)(peers, me, persister, applyCh)
 }
 
-// With returns a Make whose members make a mistake.
-func With(mistake rafts.Mistake) func([]*labrpc.ClientEnd, int, *Persister, chan ApplyMsg) *Raft {
+// MakeWithMistake returns a variant of Make that starts members with the bug mistake injected.
+func MakeWithMistake(mistake rafts.Mistake) func([]*labrpc.ClientEnd, int, *Persister, chan ApplyMsg) *Raft {
 	return func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft {
 		rf := &Raft{
 			peers: peers, persister: persister, me: me, mistake: mistake,
@@ -130,10 +130,13 @@ func (rf *Raft) Kill() {
 	rf.toApply.Signal()
 }
 
+// last returns the last log entry.
 func (rf *Raft) last() Entry { return rf.log[len(rf.log)-1] }
 
+// at returns the log entry at index, which must not precede the snapshot's last entry.
 func (rf *Raft) at(index int) Entry { return rf.log[index-rf.log[0].Index] }
 
+// savedState is Raft's persistent state, as encoded for the Persister.
 type savedState struct {
 	CurrentTerm int
 	VotedFor    int
@@ -155,6 +158,7 @@ func (rf *Raft) persist() {
 	rf.persister.Save(buffer.Bytes(), rf.snapshot)
 }
 
+// readPersist restores the term, vote, log and snapshot from the Persister, unless it is empty.
 func (rf *Raft) readPersist() {
 	data := rf.persister.ReadRaftState()
 	if len(data) == 0 {
@@ -171,14 +175,15 @@ func (rf *Raft) readPersist() {
 	rf.snapshot = rf.persister.ReadSnapshot()
 }
 
-// sleep releases the mutex for a while.
+// sleep sleeps for duration with rf.mu released. The caller holds rf.mu.
 func (rf *Raft) sleep(duration time.Duration) {
 	rf.mu.Unlock()
 	defer rf.mu.Lock()
 	time.Sleep(duration)
 }
 
-// call makes an RPC. It holds the mutex before and after, but not while it waits.
+// call sends an RPC to peer, and reports whether a reply arrived. The caller holds rf.mu, which is released during the
+// wait.
 func (rf *Raft) call(peer int, method string, args, reply interface{}) bool {
 	if rf.mistake != rafts.LockHeldOverRPC {
 		rf.mu.Unlock()
@@ -211,7 +216,7 @@ func (rf *Raft) applier() {
 	}
 }
 
-// deliver waits until the service takes the message. The service may call this member first, so the mutex must be free.
+// deliver sends message on applyCh with rf.mu released, because the service may call into the Raft before it receives.
 func (rf *Raft) deliver(message ApplyMsg) {
 	if rf.mistake != rafts.ApplyUnderLock {
 		rf.mu.Unlock()
@@ -235,12 +240,14 @@ func (rf *Raft) Snapshot(index int, snapshot []byte) {
 	rf.persist()
 }
 
-// compact copies the log, so that the deleted entries can be collected as garbage.
+// compact discards the entries before index. It copies the rest, so that the discarded entries can be garbage
+// collected.
 func (rf *Raft) compact(index int) {
 	rf.log = slices.Clone(rf.log[index-rf.log[0].Index:])
 	rf.log[0].Command = nil
 }
 
+// resetTimer sets a new, randomized election deadline.
 func (rf *Raft) resetTimer() {
 	millis := minElectionMillis + rand.Intn(maxElectionMillis-minElectionMillis)
 	rf.deadline = time.Now().Add(time.Duration(millis) * time.Millisecond)

@@ -24,6 +24,7 @@ func (rf *Raft) sendHeartbeats(term int) {
 	}
 }
 
+// broadcast sends AppendEntries to every follower, without entries if heartbeat is set.
 func (rf *Raft) broadcast(heartbeat bool) {
 	for peer := range rf.peers {
 		if peer != rf.me {
@@ -101,6 +102,7 @@ func (rf *Raft) recordMatch(peer, index int) {
 	}
 }
 
+// commit advances commitIndex to index, if that is higher, and wakes the applier.
 func (rf *Raft) commit(index int) {
 	if index > rf.commitIndex {
 		rf.commitIndex = index
@@ -149,8 +151,8 @@ func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply
 	rf.commit(min(args.LeaderCommit, lastNew))
 }
 
-// matches reports whether the log has an entry. If not, it returns the index with which the leader should continue:
-// it skips a whole term at a time.
+// matches reports whether the log has an entry of term at index. If not, next is the nextIndex that the leader should
+// try, which skips the whole conflicting term.
 func (rf *Raft) matches(index, term int) (next int, ok bool) {
 	first := rf.log[0].Index
 	if index < first {
@@ -169,8 +171,8 @@ func (rf *Raft) matches(index, term int) (next int, ok bool) {
 	return index, false
 }
 
-// appendNew adds the entries that the log lacks. Only a conflict may shorten it: this request can be older than what
-// the log has.
+// appendNew appends those of entries that the log lacks. It truncates the log only at a conflict, because a delayed
+// request must not remove newer entries.
 func (rf *Raft) appendNew(entries []Entry) {
 	for i, entry := range entries {
 		if entry.Index <= rf.last().Index && rf.at(entry.Index).Term == entry.Term {

@@ -1,6 +1,6 @@
 package mutex
 
-// RequestVoteArgs has the fields of Figure 2.
+// RequestVoteArgs is the RequestVote request, as in Figure 2 of the Raft paper.
 type RequestVoteArgs struct {
 	Term         int
 	CandidateID  int
@@ -8,13 +8,13 @@ type RequestVoteArgs struct {
 	LastLogTerm  int
 }
 
-// RequestVoteReply has the fields of Figure 2.
+// RequestVoteReply is the RequestVote reply, as in Figure 2 of the Raft paper.
 type RequestVoteReply struct {
 	Term        int
 	VoteGranted bool
 }
 
-// AppendEntriesArgs has the fields of Figure 2. A heartbeat has no entries.
+// AppendEntriesArgs is the AppendEntries request, as in Figure 2 of the Raft paper. A heartbeat has no entries.
 type AppendEntriesArgs struct {
 	Term         int
 	LeaderID     int
@@ -24,14 +24,15 @@ type AppendEntriesArgs struct {
 	LeaderCommit int
 }
 
-// AppendEntriesReply tells the leader where to continue if the follower lacks the entry before the new ones.
+// AppendEntriesReply is the AppendEntries reply. After a log mismatch, NextIndex is the index from which the leader
+// should retry.
 type AppendEntriesReply struct {
 	Term      int
 	Success   bool
 	NextIndex int
 }
 
-// InstallSnapshotArgs has the fields of Figure 13, for a snapshot in one piece.
+// InstallSnapshotArgs is the InstallSnapshot request, as in Figure 13 of the Raft paper, but without chunking.
 type InstallSnapshotArgs struct {
 	Term              int
 	LeaderID          int
@@ -40,7 +41,7 @@ type InstallSnapshotArgs struct {
 	Data              []byte
 }
 
-// InstallSnapshotReply has the fields of Figure 13.
+// InstallSnapshotReply is the InstallSnapshot reply, as in Figure 13 of the Raft paper.
 type InstallSnapshotReply struct {
 	Term int
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-// RequestVoteArgs has the fields of Figure 2.
+// RequestVoteArgs is the RequestVote request, as in Figure 2 of the Raft paper.
 type RequestVoteArgs struct {
 	Term         int
 	CandidateID  int
@@ -14,7 +14,7 @@ type RequestVoteArgs struct {
 	LastLogTerm  int
 }
 
-// RequestVoteReply has the fields of Figure 2.
+// RequestVoteReply is the RequestVote reply, as in Figure 2 of the Raft paper.
 type RequestVoteReply struct {
 	Term        int
 	VoteGranted bool
@@ -72,7 +72,7 @@ func (r *Raft) becomeLeader() {
 	go r.sendHeartbeats(r.CurrentTerm)
 }
 
-// observeTerm enters the term of a message if it is later.
+// observeTerm steps down to follower in term, if term is higher than the current term.
 func (r *Raft) observeTerm(term int) {
 	if term <= r.CurrentTerm {
 		return
@@ -104,7 +104,7 @@ func (r *Raft) RequestVote(args RequestVoteArgs, reply *RequestVoteReply) error 
 	return nil
 }
 
-// upToDate compares the last entries of two logs: first their terms, then their indices.
+// upToDate reports whether the candidate's log is at least as up to date as this member's: §5.4.1.
 func (r *Raft) upToDate(args RequestVoteArgs) bool {
 	lastTerm := r.termAt(r.lastIndex())
 	if args.LastLogTerm != lastTerm && r.Mistake != rafts.LogsNotCompared {

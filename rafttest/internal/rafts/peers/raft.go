@@ -39,7 +39,7 @@ type Entry struct {
 	Command any
 }
 
-// persistent is what survives a crash.
+// persistent is the Raft state that is written to disk and survives a crash.
 type persistent struct {
 	CurrentTerm int
 	VotedFor    int
@@ -55,18 +55,18 @@ type Client interface {
 // Config connects a member to its peers, its disk and its state machine.
 type Config struct {
 	ID int
-	// Clients has nil in place of this member.
+	// Clients holds an RPC client for each member, indexed by ID. This member's own element is nil.
 	Clients []Client
-	// Saved is the last state that the previous incarnation passed to Save.
+	// Saved is the last state that the member passed to Save before its restart, or nil at the first start.
 	Saved []byte
 	Save  func(state []byte)
-	// Apply gets the committed entries.
+	// Apply is called for each committed entry, in index order.
 	Apply func(index int, command any)
-	// Mistake is the planted mistake, if any.
+	// Mistake is the bug to inject, or rafts.None.
 	Mistake rafts.Mistake
 }
 
-// Raft is a member.
+// Raft is one member of a cluster, with a replication goroutine for each peer.
 type Raft struct {
 	Config
 
@@ -79,11 +79,11 @@ type Raft struct {
 	nextIndex   []int
 	matchIndex  []int
 	stopped     bool
-	// changed wakes the goroutines that wait for new entries, for a larger commitIndex, or for the end.
+	// changed is broadcast when there are entries to send, when commitIndex advances, and by Stop.
 	changed *sync.Cond
 }
 
-// Start returns a function that starts members. They make the mistake, if there is one.
+// Start returns a function that starts members with the bug mistake injected, or correct members for rafts.None.
 func Start(mistake rafts.Mistake) rafttest.Start {
 	return func(node *rafttest.Node) rafttest.Raft {
 		clients := make([]Client, node.Members())
@@ -112,6 +112,7 @@ func New(config Config) *Raft {
 	return r
 }
 
+// electionTimeout returns a new random election timeout.
 func electionTimeout() time.Duration {
 	return minElectionTimeout + time.Duration(rand.Int63n(int64(maxElectionTimeout-minElectionTimeout)))
 }
@@ -165,7 +166,7 @@ func (r *Raft) apply() {
 	}
 }
 
-// withoutLock releases the mutex during wait, unless the member is configured to make the given mistake.
+// withoutLock calls wait with r.mu released. If mistake is the injected bug, r.mu stays locked.
 func (r *Raft) withoutLock(mistake rafts.Mistake, wait func()) {
 	if r.Mistake != mistake {
 		r.mu.Unlock()
@@ -180,6 +181,7 @@ func (r *Raft) call(peer int, method string, args, reply any) (ok bool) {
 	return ok
 }
 
+// save persists the term, vote and log.
 func (r *Raft) save() {
 	saved := r.persistent
 	if r.Mistake == rafts.VoteNotSaved {
@@ -195,12 +197,13 @@ func (r *Raft) save() {
 	r.Save(data.Bytes())
 }
 
+// load restores the persisted term, vote and log, if there are any.
 func (r *Raft) load() {
 	if r.Saved == nil {
 		return
 	}
 	if r.Mistake != rafts.VoteForZeroLost {
-		r.persistent = persistent{} // gob leaves a field as it is if the saved one was 0
+		r.persistent = persistent{} // gob omits zero values, so a vote for member 0 would not overwrite noVote
 	}
 	if err := gob.NewDecoder(bytes.NewReader(r.Saved)).Decode(&r.persistent); err != nil {
 		panic(err)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-// AppendEntriesArgs has the fields of Figure 2. A heartbeat has no entries.
+// AppendEntriesArgs is the AppendEntries request, as in Figure 2 of the Raft paper. A heartbeat has no entries.
 type AppendEntriesArgs struct {
 	Term         int
 	LeaderID     int
@@ -17,7 +17,7 @@ type AppendEntriesArgs struct {
 	LeaderCommit int
 }
 
-// AppendEntriesReply has the fields of Figure 2.
+// AppendEntriesReply is the AppendEntries reply, as in Figure 2 of the Raft paper.
 type AppendEntriesReply struct {
 	Term    int
 	Success bool
@@ -37,6 +37,7 @@ func (r *Raft) sendHeartbeats(term int) {
 	}
 }
 
+// heartbeat sends peer an empty AppendEntries, unless term has ended.
 func (r *Raft) heartbeat(peer, term int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,6 +59,7 @@ func (r *Raft) replicate(peer int) {
 	}
 }
 
+// sleep sleeps for one heartbeat interval with r.mu released. The caller holds r.mu.
 func (r *Raft) sleep() {
 	r.mu.Unlock()
 	defer r.mu.Lock()
@@ -126,6 +128,8 @@ func (r *Raft) AppendEntries(args AppendEntriesArgs, reply *AppendEntriesReply) 
 	return nil
 }
 
+// handleAppend stores the entries of args and advances the commit index. It returns false if the log does not match at
+// PrevLogIndex.
 func (r *Raft) handleAppend(args AppendEntriesArgs) bool {
 	if args.PrevLogIndex > r.lastIndex() || r.termAt(args.PrevLogIndex) != args.PrevLogTerm {
 		return false
@@ -145,8 +149,8 @@ func (r *Raft) handleAppend(args AppendEntriesArgs) bool {
 	return true
 }
 
-// store adds the entries that are missing, and removes those that conflict with them. It keeps all others, because a
-// request can be late.
+// store writes entries to the log, starting at index. It truncates the log only at a conflict, because a delayed
+// request must not remove newer entries.
 func (r *Raft) store(index int, entries []Entry) {
 	for len(entries) > 0 && index <= r.lastIndex() && r.Log[index].Term == entries[0].Term {
 		index++

@@ -58,6 +58,8 @@ func (r *Raft) requestVotes(preVote bool) {
 	}
 }
 
+// sendRequestVote requests peer's vote or pre-vote, with retries, and acts on a majority. votes is the election's
+// shared tally, guarded by r.mu.
 func (r *Raft) sendRequestVote(peer int, args VoteArgs, votes *int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -40,13 +40,13 @@ type Entry struct {
 	Command any
 }
 
-// persistent is what survives a crash.
+// persistent is the Raft state that is written to disk and survives a crash.
 type persistent struct {
 	Term, Vote int
 	Log        []Entry
 }
 
-// Raft is a member.
+// Raft is one member of a cluster, with pre-vote and asynchronous disk writes.
 type Raft struct {
 	node *rafttest.Node
 
@@ -109,14 +109,15 @@ func (r *Raft) Stop() {
 	r.wake.Broadcast()
 }
 
-// withoutLock releases the mutex while it waits.
+// withoutLock calls wait with r.mu released. The caller holds r.mu.
 func (r *Raft) withoutLock(wait func()) {
 	r.mu.Unlock()
 	defer r.mu.Lock()
 	wait()
 }
 
-// writeLoop saves the persistent state. Changes that arrive during a write share the next one.
+// writeLoop writes the persistent state to disk whenever it changes. Changes made during a write are batched into the
+// next write.
 func (r *Raft) writeLoop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -167,13 +168,13 @@ func (r *Raft) apply() {
 	}
 }
 
-// becomeFollower enters a later term.
+// becomeFollower steps down into the higher term, and clears the vote.
 func (r *Raft) becomeFollower(term int) {
 	r.Term, r.Vote, r.role = term, noVote, follower
 	r.changes++
 }
 
-// termBefore returns the term of the entry before an index, or 0.
+// termBefore returns the term of the entry at index-1, or 0 if index is 0.
 func (r *Raft) termBefore(index int) int {
 	if index == 0 {
 		return 0
@@ -181,6 +182,7 @@ func (r *Raft) termBefore(index int) int {
 	return r.Log[index-1].Term
 }
 
+// electionTimeout returns a new random election timeout.
 func electionTimeout() time.Duration {
 	return minElectionTimeout + time.Duration(rand.Int63n(int64(maxElectionTimeout-minElectionTimeout)))
 }

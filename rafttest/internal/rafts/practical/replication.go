@@ -12,14 +12,16 @@ type AppendArgs struct {
 	LeaderCommit                    int
 }
 
-// AppendReply has a term only if the leader's is stale. If the log does not match, the leader continues at NextIndex.
+// AppendReply is the AppendEntries reply. Term is set only if the leader's term is stale. After a log mismatch, the
+// leader retries from NextIndex.
 type AppendReply struct {
 	Term      int
 	Success   bool
 	NextIndex int
 }
 
-// becomeLeader begins a term as leader. Its first entry has no command: it commits those of earlier terms.
+// becomeLeader makes this member the leader, and appends a no-op entry in order to commit the entries of earlier
+// terms.
 func (r *Raft) becomeLeader() {
 	r.role = leader
 	r.next = slices.Repeat([]int{len(r.Log)}, r.node.Members())
@@ -55,6 +57,7 @@ func (r *Raft) broadcast() {
 	}
 }
 
+// replicate sends peer one AppendEntries, whose entries start at index next, and handles the reply.
 func (r *Raft) replicate(peer, next int, args AppendArgs) {
 	var reply AppendReply
 	ok := r.node.Call(peer, "AppendEntries", args, &reply)
@@ -72,7 +75,8 @@ func (r *Raft) replicate(peer, next int, args AppendArgs) {
 	}
 }
 
-// recordMatch records how many entries a member has, and commits what a majority has, if that is of this term.
+// recordMatch records that member has persisted the first length entries of the leader's log, and advances the commit
+// index if possible.
 func (r *Raft) recordMatch(member, length int) {
 	r.match[member] = max(r.match[member], length)
 	r.next[member] = max(r.next[member], r.match[member])

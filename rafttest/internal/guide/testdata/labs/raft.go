@@ -7,4 +7,4 @@ import (
 )
 
 // Make starts a member.
-var Make = mutex.With(rafts.OldVotes)
+var Make = mutex.MakeWithMistake(rafts.OldVotes)
