@@ -9,10 +9,12 @@ interface WorkerScope {
   addEventListener(type: "fetch", listener: (event: FetchEvent) => void): void;
 }
 
+/** A service worker event. waitUntil keeps the worker alive until the promise settles. */
 interface ExtendableEvent {
   waitUntil(done: Promise<unknown>): void;
 }
 
+/** A request that the service worker has intercepted and may respond to. */
 interface FetchEvent extends ExtendableEvent {
   request: Request;
   respondWith(response: Promise<Response>): void;
@@ -22,11 +24,16 @@ export {};
 
 declare const __PRECACHE__: { version: string; files: string[]; pages: string[] };
 
+/** The service worker's global scope. */
 const scope = globalThis as unknown as WorkerScope;
+
+/** The base URL of the site, with a trailing slash. */
 const root = scope.registration.scope;
 const { version, files, pages } = __PRECACHE__;
-// All pages of an origin share its caches, so the name includes the folder.
+// All sites on an origin share its caches, so cache names include this site's base URL.
 const cachePrefix = `castaway ${root} `;
+
+/** The name of the offline cache for this build. */
 const cacheName = cachePrefix + version;
 
 /** A page is served from the cache if the network does not respond within this time. */
@@ -48,8 +55,8 @@ scope.addEventListener("fetch", (event) => {
 });
 
 /**
- * Downloads all files. Their names change with their contents, so only the pages themselves must bypass the
- * HTTP cache.
+ * Downloads the site into the offline cache. Asset names contain a content hash, so only the HTML pages must
+ * bypass the HTTP cache.
  */
 async function precache(): Promise<void> {
   const cache = await caches.open(cacheName);
@@ -101,6 +108,7 @@ async function networkFirst(request: Request, name: string): Promise<Response> {
   }
 }
 
+/** Serves `request` from the offline cache, or from the network on a miss. */
 async function cacheFirst(request: Request): Promise<Response> {
   return (await caches.match(request, { cacheName })) ?? fetch(request);
 }

@@ -1,12 +1,14 @@
 import type { Arrow, Frame, RoleSpan } from "../engine/types";
 
-/** A piecewise linear time axis: each step of the narrative gets a fixed width, however long it takes. */
+/**
+ * A piecewise linear time axis: each step of a bug's explanation gets a fixed width, however long it takes.
+ */
 export class Axis {
   readonly #times: readonly number[];
   readonly #left: number;
   readonly #width: number;
 
-  /** moments must be sorted. The axis adds a margin before the first and after the last. */
+  /** `moments` are the simulated times of the steps, in ascending order. `left` and `width` are in pixels. */
   constructor(moments: readonly number[], left: number, width: number) {
     const [first = 0, last = 0] = [moments[0], moments.at(-1)];
     const margin = Math.max((last - first) / 8, 1e6);
@@ -43,7 +45,10 @@ export class Axis {
 /** The maximum number of messages in the diagram. */
 const maxArrows = 14;
 
-/** Selects the election and replication messages that are closest in time to the narrative's steps. */
+/**
+ * Returns the election and replication messages to draw: those on `axis` that are closest in time to
+ * `moments`, the steps of the bug's explanation.
+ */
 export function selectArrows(frame: Frame, moments: readonly number[], axis: Axis): Arrow[] {
   const distance = (a: Arrow) =>
     Math.min(...moments.flatMap((m) => [Math.abs(a.sent - m), Math.abs(a.arrived - m)]));
@@ -56,7 +61,7 @@ export function selectArrows(frame: Frame, moments: readonly number[], axis: Axi
     .slice(0, maxArrows);
 }
 
-/** Returns the role spans to draw, merging a member's consecutive candidacies. */
+/** Returns the periods on `axis` in which a member was not a follower, merging consecutive candidacies. */
 export function roleBars(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
   const bars: RoleSpan[] = [];
   for (const r of roles) {
@@ -68,7 +73,7 @@ export function roleBars(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
   return bars;
 }
 
-/** Returns the label of a role bar. */
+/** Returns the label for a period in one role, such as "leads term 2"; "" for a follower. */
 function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): string {
   switch (role) {
     case "leader":
@@ -83,13 +88,13 @@ function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): string {
   }
 }
 
-/** The label of a bar. It is drawn inside the bar if it fits, and above it otherwise. */
+/** The label of a bar that shows a member's role. It is drawn inside the bar if it fits, or else above. */
 interface BarLabel {
   text: string;
   inside: boolean;
 }
 
-/** Returns the full label if it fits a bar of the given width, or else its first word. */
+/** Returns the role label for a bar `width` pixels wide, shortened to its first word if necessary. */
 export function fitLabel(bar: Pick<RoleSpan, "role" | "term">, width: number): BarLabel {
   const all = describeRole(bar);
   const first = all.split(" ")[0] ?? "";

@@ -5,15 +5,17 @@ import { useSize } from "../shared/size";
 import { millisecond } from "../shared/time";
 import { Axis, fitLabel, roleBars, selectArrows } from "./diagram-layout";
 
+/** The run that RunDiagram draws, and the steps of the bug's explanation to mark in it. */
 interface DiagramProps {
   /** The last frame of the run, including all past messages. */
   frame: Frame;
-  /** The times of the narrative's steps, and the index of the selected step. */
+  /** The time of each step of the bug's explanation, in simulated nanoseconds. */
   moments: readonly number[];
+  /** The index in moments of the selected step. */
   current: number;
 }
 
-/** The run from left to right, with a lane for each member. */
+/** A sequence diagram of a bug's run: time runs left to right, with a lane for each member. */
 export function RunDiagram({ frame, moments, current }: DiagramProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 1200, height: 240 });
@@ -111,13 +113,15 @@ export function RunDiagram({ frame, moments, current }: DiagramProps) {
   );
 }
 
-/** A message that gets lost soon after it was sent. */
+/**
+ * Draws a lost message as a short line that starts at (`x`, `from`), slants up or down, and ends in a cross.
+ */
 function DroppedMessage({ x, from, down }: { x: number; from: number; down: boolean }) {
   const by = down ? 12 : -12;
   return <path class="s-arrow lost" d={`M${px(x)} ${px(from)}l9 ${by}m-4-4 8 8m0-8-8 8`} />;
 }
 
-/** Formats a time with few significant digits. */
+/** Formats `time`, in nanoseconds, with three or four significant digits: "152 ms", "1.204 s". */
 function formatShortTime(time: number): string {
   return time < 1000 * millisecond
     ? `${Number((time / millisecond).toPrecision(3))} ms`

@@ -13,7 +13,7 @@ import { Sources } from "./sources";
 import { Steps } from "./steps";
 import { type Narrative, scenarioOf } from "./texts";
 
-/** The frame at the selected step, for the figure, and the final frame, for the diagram. */
+/** The simulation states that a bug's page shows: at the selected step, and at the violation. */
 interface BugFrames {
   selected: Frame;
   final: Frame;
@@ -45,7 +45,7 @@ export function BugPage({ narrative, player }: { narrative: Narrative; player: P
     const next = to === step ? last : to;
     setStep(next);
     if (!player) return;
-    await loaded.current; // loading moves the playhead too
+    await loaded.current; // wait for the initial run, which also moves the playhead
     await player.simulateTo(moments[next] ?? 0);
     const selected = player.frame.value;
     if (selected) setFrames((old) => old && { ...old, selected });
@@ -106,14 +106,14 @@ function StepFigure({ frame, votes }: { frame: Frame | null; votes: boolean }) {
   );
 }
 
-/** Whom a member has voted for in this term, if not for itself. */
+/** A "voted for" note below a member that has voted for another member in its current term. */
 function Vote({ member: m, at, layout }: { member: Member; at: Point | undefined; layout: FigureLayout }) {
   if (!at || m.vote === 0 || m.vote === m.id || m.role === "down") return null;
   const below = { x: at.x, y: at.y + layout.radius + 20 };
   return <Note at={below} lines={[`voted for S${m.vote}`]} size={layout.compact ? 14 : 16} kind="vote" />;
 }
 
-/** The rule as it was planted, and as it should be. */
+/** Shows the injected bug's faulty rule next to the correct rule. */
 function RuleComparison({ narrative }: { narrative: Narrative }) {
   const { wrong, right } = narrative.rule;
   if (!wrong) {
@@ -142,7 +142,7 @@ function RuleComparison({ narrative }: { narrative: Narrative }) {
   );
 }
 
-/** Buttons that open the lab, either with this run or with the bug planted in a fault-free cluster. */
+/** Buttons that open the lab, either with this run or with the bug injected into a fault-free cluster. */
 function LabButtons({ narrative, player }: { narrative: Narrative; player: Player | null }) {
   const [waiting, setWaiting] = useState(false);
   const open = async (scenario?: string) => {
@@ -169,12 +169,12 @@ function LabButtons({ narrative, player }: { narrative: Narrative; player: Playe
   );
 }
 
-/** Returns a fault-free scenario with the bug planted, for users who want to trigger it themselves. */
+/** Returns a fault-free scenario with `bug` injected, for users who want to trigger it themselves. */
 function faultFreeScenario(bug: string): string {
   return `castaway 1\nmembers 3\nseed 1\nbug ${bug}\nclient A B cas-counter counter think 50ms..150ms\nrun 60s\n`;
 }
 
-/** Calls go with -1 or 1 when the left or right arrow key is pressed. */
+/** Calls `go` with -1 or 1 when the left or right arrow key is pressed. */
 function useArrowKeys(go: (by: number) => void): void {
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {

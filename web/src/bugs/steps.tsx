@@ -1,8 +1,9 @@
 import type { Step } from "../engine/narratives";
 
+/** The steps of a bug's explanation. onPick receives the index of the clicked step. */
 interface StepsProps {
   steps: readonly Step[];
-  /** The step that is shown, -1 for none. */
+  /** The index of the selected step, -1 for none. */
   current: number;
   onPick: (step: number) => void;
 }

@@ -4,19 +4,20 @@ import { type NarrativeText, narrativeTexts } from "../engine/narratives";
 /** A known bug, with the explanation of how it violates a property. */
 export type Narrative = Bug & NarrativeText;
 
-/** The narratives of all bugs, in the order of the catalogue. */
+/** All known bugs that have a step-by-step explanation, in catalogue order. */
 export const narratives: readonly Narrative[] = bugs.flatMap((bug) => {
   const text = narrativeTexts[bug.name];
   return text ? [{ ...bug, ...text }] : [];
 });
 
+/** The text of each bug's scenario file by path, bundled at build time. */
 const scenarios = import.meta.glob<string>("../../../examples/bugs/*.scenario", {
   query: "?raw",
   import: "default",
   eager: true,
 });
 
-/** The scenario of a bug. */
+/** Returns the text of the scenario that reproduces the bug `name`, or "" if there is none. */
 export function scenarioOf(name: string): string {
   return scenarios[`../../../examples/bugs/${name}.scenario`] ?? "";
 }

@@ -3,7 +3,8 @@ import type { WorkerMessage } from "./protocol";
 import type { Command, Frame } from "./types";
 
 /**
- * Executes commands and returns a frame for each. After a fatal error, every call rejects with that error.
+ * The Go simulator, as the UI sees it. call executes a command and returns a frame: the simulation state to
+ * display. After a fatal error, every call rejects with that error.
  */
 export interface Engine {
   call(command: Command): Promise<Frame>;
@@ -17,9 +18,10 @@ function encodeCommand(command: Command): string {
   return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
 }
 
-/** The real engine: WebAssembly in a worker. Its frames contain only changes; see merge. */
+/** An Engine that runs as WebAssembly in a Web Worker. Its frames are deltas, which merge completes. */
 export class WorkerEngine implements Engine {
   readonly #worker: Worker;
+  /** The calls that await a response, oldest first. The worker responds in order. */
   readonly #pending: { resolve: (frame: Frame) => void; reject: (error: Error) => void }[] = [];
   #fatalError: Error | null = null;
 
@@ -55,6 +57,7 @@ export class WorkerEngine implements Engine {
     }
   }
 
+  /** Resolves the oldest pending call with the frame encoded in `json`. */
   #resolveNext(json: string): void {
     const call = this.#pending.shift();
     try {
@@ -64,6 +67,7 @@ export class WorkerEngine implements Engine {
     }
   }
 
+  /** Terminates the worker, and rejects all pending and future calls with `reason`. */
   #fail(reason: string): void {
     if (this.#fatalError) return;
     this.#fatalError = new Error(reason);

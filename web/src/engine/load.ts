@@ -4,8 +4,8 @@ import { trustedScriptUrl } from "./trusted-types";
 import worker from "./worker.ts?worker&url";
 
 /**
- * Returns an engine asset that is inlined in the HTML. Only castaway.html inlines them, because a file: URL
- * can't fetch.
+ * Returns the engine asset inlined in the HTML element `id`, or null. Only the single-file build inlines
+ * assets, because a page at a file: URL can't fetch them.
  */
 function inlinedAsset(id: string): string | null {
   return document.getElementById(id)?.textContent ?? null;
@@ -16,6 +16,7 @@ export function isSingleFile(): boolean {
   return typeof document !== "undefined" && document.getElementById("engine-wasm") !== null;
 }
 
+/** The engine's compiled WebAssembly, once the first worker has compiled it. */
 let cachedModule: WebAssembly.Module | undefined;
 
 /** Caches the compiled module, so that the next worker starts quickly. */
@@ -38,6 +39,7 @@ export function startWorker(): Worker {
   return created;
 }
 
+/** Creates the engine's Web Worker, from the inlined script if there is one. */
 function newWorker(): Worker {
   const code = inlinedAsset("engine-worker");
   if (code === null) return new Worker(trustedScriptUrl(worker), { type: "module", name: "engine" });

@@ -2,13 +2,14 @@ import { share } from "./structural-sharing";
 import type { Frame, Member, Tracks, TracksPatch } from "./types";
 
 /**
- * Completes a frame from the engine. Unchanged parts are absent, so they are copied from the
- * previous frame, and patches are applied to its lists. Equal parts stay the same objects.
+ * Returns the complete frame for a delta-encoded `frame` from the engine: omitted fields are copied from the
+ * previous frame, `before`, and list patches are applied. Unchanged values keep their object identity.
  */
 export function merge(before: Frame | null, frame: Frame): Frame {
   return { ...share(before, applyDeltas(before, frame)) };
 }
 
+/** Fills in the omitted and patched fields of `frame` from the previous frame, `before`. */
 function applyDeltas(before: Frame | null, frame: Frame): Frame {
   const { tracksPatch, tracePatch, ...next } = frame;
   const tracks = mergeTracks(before?.tracks, next.tracks, tracksPatch);
@@ -25,42 +26,48 @@ function applyDeltas(before: Frame | null, frame: Frame): Frame {
   };
 }
 
+/** Returns a member with its full log, by applying logPatch to the member's log in `before`. */
 function mergeMember(before: Member[] | undefined, { logPatch, ...next }: Member): Member {
   if (!logPatch) return next;
   const old = before?.find((m) => m.id === next.id);
   return { ...next, log: applyListPatch(old?.log, logPatch.removed, logPatch.entries) };
 }
 
-/** Applies a patch: removes the elements at the given indexes and appends new ones. */
+/** Returns a copy of `old` without the elements at the indexes `removed`, followed by `added`. */
 function applyListPatch<T>(old: T[] | undefined, removed: number[], added: T[]): T[] {
   return (old ?? []).filter((_, i) => !removed.includes(i)).concat(added);
 }
 
+/** The state of a second branch of the run, shown next to the current branch. */
 type Comparison = NonNullable<Frame["comparison"]>;
 
+/** Completes the timeline tracks of the compared branch from the previous frame's, in `before`. */
 function mergeComparison(before: Comparison | undefined, { tracksPatch, ...next }: Comparison): Comparison {
   const tracks = mergeTracks(before?.tracks, next.tracks, tracksPatch);
   return { ...next, ...(tracks && { tracks }) };
 }
 
-/** Applies the patch of the timeline's tracks. Unchanged lists stay the same objects. */
+/**
+ * Returns the timeline's tracks: `full` if the engine sent them whole, or else `before` with `patch`
+ * applied. Unchanged lists keep their object identity.
+ */
 function mergeTracks(
   before: Tracks | undefined,
   full: Tracks | undefined,
-  p: TracksPatch | undefined,
+  patch: TracksPatch | undefined,
 ): Tracks | undefined {
   if (full) return full;
-  if (!before || !p) return before;
+  if (!before || !patch) return before;
   return {
     ...before,
-    roles: applyTrackPatch(before.roles, p.rolesRemoved, p.rolesAt, p.roles),
-    faults: applyTrackPatch(before.faults, p.faultsRemoved, p.faultsAt, p.faults),
-    ops: applyTrackPatch(before.ops, p.opsRemoved, p.opsAt, p.ops),
-    violation: p.violation,
+    roles: applyTrackPatch(before.roles, patch.rolesRemoved, patch.rolesAt, patch.roles),
+    faults: applyTrackPatch(before.faults, patch.faultsRemoved, patch.faultsAt, patch.faults),
+    ops: applyTrackPatch(before.ops, patch.opsRemoved, patch.opsAt, patch.ops),
+    violation: patch.violation,
   };
 }
 
-/** Applies a patch that removes the first elements and then sets some others. */
+/** Returns `old` without its first `removed` elements, and with each items[i] then stored at index at[i]. */
 function applyTrackPatch<T>(old: T[], removed: number, at: number[], items: T[]): T[] {
   if (removed === 0 && at.length === 0) return old;
   const result = old.slice(removed);

@@ -1,7 +1,6 @@
 /**
- * Returns the old value if the new one is equal. Otherwise it returns the new one, but
- * with all equal parts taken from the old one. Components use this to see that their data
- * has not changed. Both values are plain JSON.
+ * Returns `old` if `next` is deeply equal to it. Otherwise returns `next`, modified to reuse the equal
+ * subtrees of `old`, so that components can detect unchanged data with ===. Both must be plain JSON.
  */
 export function share<T>(old: unknown, next: T): T;
 export function share(old: unknown, next: unknown): unknown {
@@ -13,6 +12,7 @@ export function share(old: unknown, next: unknown): unknown {
 
 type JsonObject = Record<string, unknown>;
 
+/** Returns `old` if the objects are deeply equal, or else `next`, reusing the equal values of `old`. */
 function shareRecord(old: JsonObject, next: JsonObject): JsonObject {
   const keys = Object.keys(next);
   let same = keys.length === Object.keys(old).length;
@@ -23,8 +23,9 @@ function shareRecord(old: JsonObject, next: JsonObject): JsonObject {
   return same ? old : next;
 }
 
+/** Returns `old` if the arrays are deeply equal, or else `next`, reusing the equal elements of `old`. */
 function shareList(old: unknown[], next: unknown[]): unknown[] {
-  // Lists of events lose their oldest items and gain new ones.
+  // Lists of events are sliding windows, so align the two lists before comparing their elements.
   const dropped = countDropped(old, next[0]);
   let same = dropped === 0 && old.length === next.length;
   for (let i = 0; i < next.length; i++) {
@@ -34,17 +35,18 @@ function shareList(old: unknown[], next: unknown[]): unknown[] {
   return same ? old : next;
 }
 
-/** The number of items that the new list has lost at its beginning. */
+/** Returns how many items of `old` precede `first`, the head of the new list; 0 if it is not in `old`. */
 function countDropped(old: unknown[], first: unknown): number {
-  const id = identity(first);
+  const id = itemKey(first);
   if (id === undefined) return 0;
   return Math.max(
     0,
-    old.findIndex((item) => identity(item) === id),
+    old.findIndex((item) => itemKey(item) === id),
   );
 }
 
-function identity(item: unknown): unknown {
+/** Returns the `id` or `index` field that identifies a list item across frames, if it has one. */
+function itemKey(item: unknown): unknown {
   if (typeof item !== "object" || item === null) return undefined;
   const { id, index } = item as { id?: unknown; index?: unknown };
   return id ?? index;

@@ -2,23 +2,25 @@
 import "../../engine/wasm_exec.js";
 import type { StartMessage, WorkerMessage } from "./protocol";
 
-/** Go's support code, as wasm_exec.js defines it. */
+/** The Go runtime's WebAssembly loader, defined by wasm_exec.js. */
 interface Go {
   importObject: WebAssembly.Imports;
   run(instance: WebAssembly.Instance): Promise<void>;
 }
 
+/** The worker's globals: Go from wasm_exec.js, and castaway, the entry point that the engine registers. */
 const scope = globalThis as unknown as {
   Go: new () => Go;
   castaway?: (command: string) => string;
 };
 
-function post(message: WorkerMessage): void {
+function postToMainThread(message: WorkerMessage): void {
   postMessage(message);
 }
 
+/** Tells the main thread that the engine has stopped permanently because of `error`. */
 function reportFatal(error: unknown): void {
-  post({ kind: "dead", reason: error instanceof Error ? error.message : String(error) });
+  postToMainThread({ kind: "dead", reason: error instanceof Error ? error.message : String(error) });
 }
 
 /** Settles when the engine runs, or when it can't be started. */
@@ -26,6 +28,7 @@ let engineStarted: Promise<void> = Promise.resolve();
 /** The module that this worker compiled, until it has been sent to the main thread. */
 let unsentModule: WebAssembly.Module | undefined;
 
+/** Compiles the engine's WebAssembly if necessary, and starts its Go program. */
 async function start({ engine }: StartMessage): Promise<void> {
   const precompiled = engine instanceof WebAssembly.Module;
   const module = precompiled ? engine : await compile(engine);
@@ -36,7 +39,7 @@ async function start({ engine }: StartMessage): Promise<void> {
   if (!scope.castaway) throw new Error("the engine did not register globalThis.castaway");
 }
 
-/** Compiles the engine while it is downloaded or unpacked. */
+/** Compiles the engine from a URL or a gzipped Blob, streaming where possible. */
 async function compile(engine: string | Blob): Promise<WebAssembly.Module> {
   const response = typeof engine === "string" ? await fetch(engine) : gunzip(engine);
   if (!response.ok) {
@@ -48,17 +51,19 @@ async function compile(engine: string | Blob): Promise<WebAssembly.Module> {
   return WebAssembly.compile(await response.arrayBuffer());
 }
 
+/** Decompresses a WebAssembly binary into a Response that WebAssembly.compileStreaming accepts. */
 function gunzip(file: Blob): Response {
   const stream = file.stream().pipeThrough(new DecompressionStream("gzip"));
   return new Response(stream, { headers: { "Content-Type": "application/wasm" } });
 }
 
+/** Executes a JSON-encoded command in the engine, and posts the resulting frame to the main thread. */
 async function handleCommand(command: string): Promise<void> {
   await engineStarted;
   if (!scope.castaway) throw new Error("the engine is not running");
-  if (unsentModule) post({ kind: "compiled", module: unsentModule });
+  if (unsentModule) postToMainThread({ kind: "compiled", module: unsentModule });
   unsentModule = undefined;
-  post({ kind: "frame", json: scope.castaway(command) });
+  postToMainThread({ kind: "frame", json: scope.castaway(command) });
 }
 
 addEventListener("message", ({ data }: MessageEvent<StartMessage | string>) => {

@@ -10,16 +10,17 @@ import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
 import type { LessonText } from "../lessons/text-types";
 
-/** The front page. */
+/** Returns the HTML of the front page in its initial state. */
 export function prerender(): string {
   return renderToString(<FrontPage scene={signal(initialScene)} onToggle={() => {}} />);
 }
 
-/** The pages of all bugs and lessons. */
+/** Returns the prerendered HTML and metadata of the page of every bug and lesson. */
 export function subpages(): Subpage[] {
   return [...bugSubpages(), ...lessons.map(lessonSubpage)];
 }
 
+/** Prerenders one page for each known bug. */
 function bugSubpages(): Subpage[] {
   return narratives.map((narrative) => ({
     page: "bugs",
@@ -30,6 +31,7 @@ function bugSubpages(): Subpage[] {
   }));
 }
 
+/** Prerenders the page of one lesson, without its simulation. */
 function lessonSubpage(text: LessonText): Subpage {
   return {
     page: "lessons",

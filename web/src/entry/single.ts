@@ -8,8 +8,10 @@ import { currentPage, pageOf, rootElement } from "../shared/site";
 for (const style of document.querySelectorAll<HTMLStyleElement>("style[data-page]")) {
   style.media = style.dataset.page === currentPage ? "" : "not all";
 }
+
+/** The function that starts each page. */
 const start = { front: startFront, lab: startLab, bugs: startBugs, lessons: startLessons };
-rootElement().replaceChildren(); // the prerendered front page links to other files
+rootElement().replaceChildren(); // discard the prerendered page, whose links point to other files
 start[currentPage](rootElement());
 
 addEventListener("hashchange", () => {

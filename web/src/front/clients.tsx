@@ -16,7 +16,7 @@ export function recordSwaps(lastSwaps: LastSwaps, clients: readonly ClientState[
   }
 }
 
-/** The clients. The first one is annotated with its compare-and-swap. */
+/** Draws the front page's clients, and annotates the first with its latest compare-and-swap. */
 export function Clients({
   frame,
   layout,
@@ -75,7 +75,7 @@ export function Clients({
   );
 }
 
-/** A compare-and-swap in three lines. */
+/** Draws a compare-and-swap as three lines of text: if, then, else. */
 function SwapAnnotation({ x, y, scale, swap }: { x: number; y: number; scale: number; swap: Swap }) {
   const lines = [
     ["if", `it is ${swap.expected}`],

@@ -7,13 +7,15 @@ import { type LastSwaps, recordSwaps } from "./clients";
 import { connectedLeader, counterKey, type Milestone, Narrator } from "./narrator";
 import { initialScene, type Scene } from "./scene";
 
-/** The time of the first frame: a leader is established, and a client has just sent an increment. */
+/**
+ * The simulated time at which the demo starts: there is a leader, and a client has just sent an increment.
+ */
 const startTime = 1.998 * second;
 
-/** How long playback holds after each kind of milestone. */
+/** How long playback freezes after each kind of notable event, so that the visitor can read about it. */
 const holdMs: Record<Milestone, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
 
-/** Runs the front page's cluster and publishes a scene for each frame. */
+/** Runs the front page's simulated cluster, and publishes the state to render in `scene`. */
 export class Demo {
   readonly scene = signal<Scene>(initialScene);
   readonly #player: Player;
@@ -43,7 +45,7 @@ export class Demo {
     return true;
   }
 
-  /** Advances playback by a tick of real time. */
+  /** Advances playback by `milliseconds` of real time. */
   tick(milliseconds: number): void {
     this.#playback.tick(milliseconds);
   }
@@ -57,7 +59,7 @@ export class Demo {
     await this.#playback.update(() => this.#player.act(action));
   }
 
-  /** Updates the scene from the new frame, and returns how many milliseconds to hold it. */
+  /** Publishes the state of the new frame, and returns for how many milliseconds to freeze playback. */
   #onFrame(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;

@@ -11,13 +11,14 @@ import { viableCandidates } from "./narrator";
 import type { Scene } from "./scene";
 import { SiteLinks } from "./site-links";
 
+/** The state that the front page renders, and the callback that isolates or reconnects a member. */
 interface FrontProps {
   scene: ReadonlySignal<Scene>;
   /** Isolates or reconnects a member; 0 reconnects all. */
   onToggle: (member: number) => void;
 }
 
-/** The front page: a cluster that agrees on a number, and a button that tries to stop it. */
+/** The front page: a cluster that replicates a counter, and a button that isolates its leader. */
 export function FrontPage({ scene: now, onToggle }: FrontProps) {
   const narrow = useMediaQuery("(max-width: 1000px)");
   const [preview, setPreview] = useState(false);
@@ -51,6 +52,7 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
   );
 }
 
+/** The cluster state and callbacks of the "Isolate the leader" button. onPreview reports hover and focus. */
 interface IsolateButtonProps {
   scene: Scene;
   onToggle: (member: number) => void;
@@ -90,6 +92,7 @@ function IsolateButton({ scene, onToggle, onPreview }: IsolateButtonProps) {
   );
 }
 
+/** The state that the front page's cluster diagram draws, and the handler for clicks on a member. */
 interface ClusterProps {
   scene: Scene;
   onToggle: (member: number) => void;
@@ -97,6 +100,7 @@ interface ClusterProps {
   preview: boolean;
 }
 
+/** The front page's cluster diagram. Clicking a member isolates or reconnects it. */
 function Cluster({ scene, onToggle, preview }: ClusterProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 780, height: 580 });
@@ -117,7 +121,7 @@ function Cluster({ scene, onToggle, preview }: ClusterProps) {
   );
 }
 
-/** The annotations next to the members. */
+/** Annotates isolated members, candidates, and the uncommitted entry of an isolated leader. */
 function MemberNotes({ scene, layout }: { scene: Scene; layout: FigureLayout }) {
   const { frame, isolated, stranded } = scene;
   const size = layout.compact ? 14 : 17 * layout.scale;

@@ -2,7 +2,7 @@ import type { ClientState, Entry } from "../engine/types";
 import { type FigureFrame, type FigureMember, isolatedMembers, quorumSize } from "../shared/figure/frame";
 import { millisecond } from "../shared/time";
 
-/** The key of the number that the members agree on. */
+/** The key of the counter that the front page's clients increment. */
 export const counterKey = "number";
 
 /** A sentence whose beginning is set in bold. */
@@ -43,6 +43,7 @@ function findStrandedEntry(frame: FigureFrame, isolated: readonly number[]): Str
   return undefined;
 }
 
+/** Whether the visible tail of the log of `m` has an entry with this index and term. */
 function hasEntry(m: FigureMember, { index, term }: Entry): boolean {
   return m.log.some((e) => e.index === index && e.term === term);
 }
@@ -73,11 +74,15 @@ export function clientNote(client: ClientState, now: number, short = false): str
 /** How long a failed compare-and-swap stays in the status sentence, in simulated time. */
 const failureNoticeTime = 30 * millisecond;
 
-/** A change between two frames that briefly holds playback, from most to least important. */
+/**
+ * An event that briefly freezes playback. From most to least important: a new leader, an overwritten entry,
+ * a failed compare-and-swap, a commit.
+ */
 export type Milestone = "leader" | "replaced" | "failed" | "commit";
 
 /** Observes a run and summarizes its state in a sentence. */
 export class Narrator {
+  /** The entry that an isolated leader could not commit, if any. */
   stranded: StrandedEntry | undefined;
   /** The member that was most recently isolated, 0 for none. */
   #lastIsolated = 0;
@@ -89,15 +94,15 @@ export class Narrator {
   /** The client whose compare-and-swap failed last, and when. */
   #lastFailure = { name: "", at: Number.NEGATIVE_INFINITY };
 
-  /** Processes the next frame and returns its most important milestone, if any. */
+  /** Processes the next frame, and returns the most important event since the previous frame, if any. */
   observe(frame: FigureFrame): Milestone | undefined {
     const isolated = isolatedMembers(frame);
     const leader = connectedLeader(frame, isolated);
     const events: (Milestone | undefined)[] = [
       this.#detectNewLeader(leader),
       this.#trackStrandedEntry(frame, isolated),
-      this.#countFailures(frame),
-      this.#countCommits(leader),
+      this.#detectFailedSwap(frame),
+      this.#detectCommit(leader),
     ];
     if (isolated.length > 0) this.#lastIsolated = isolated.at(-1) ?? 0;
     if (frame.members.length - isolated.length < quorumSize(frame)) this.#lostQuorum = true;
@@ -110,6 +115,7 @@ export class Narrator {
     return "leader";
   }
 
+  /** Tracks an isolated leader's uncommitted entry. Returns "replaced" when it is overwritten. */
   #trackStrandedEntry(frame: FigureFrame, isolated: readonly number[]): Milestone | undefined {
     const now = findStrandedEntry(frame, isolated);
     if (now) {
@@ -123,7 +129,8 @@ export class Narrator {
     return "replaced";
   }
 
-  #countFailures(frame: FigureFrame): Milestone | undefined {
+  /** Returns "failed" if more clients have a failed compare-and-swap than in the previous frame. */
+  #detectFailedSwap(frame: FigureFrame): Milestone | undefined {
     const failed = frame.clients.filter((c) => c.outcome === "failed" && c.request === "");
     const more = this.#failures >= 0 && failed.length > this.#failures;
     this.#failures = failed.length;
@@ -131,7 +138,8 @@ export class Narrator {
     return more ? "failed" : undefined;
   }
 
-  #countCommits(leader: FigureMember | undefined): Milestone | undefined {
+  /** Returns "commit" if the commit index of `leader` has advanced. */
+  #detectCommit(leader: FigureMember | undefined): Milestone | undefined {
     const more = leader !== undefined && leader.commit > this.#commit;
     this.#commit = Math.max(this.#commit, leader?.commit ?? 0);
     if (more && this.stranded?.replaced) this.stranded = undefined;
@@ -211,6 +219,7 @@ export class Narrator {
   }
 }
 
+/** Returns `n` as a capitalized English word ("None" to "Five"), or as digits if it is larger. */
 function spellNumber(n: number): string {
   return ["None", "One", "Two", "Three", "Four", "Five"][n] ?? String(n);
 }

@@ -2,7 +2,7 @@ import type { FigureFrame, FigureMember } from "../shared/figure/frame";
 import type { LastSwaps } from "./clients";
 import type { Sentence, StrandedEntry } from "./narrator";
 
-/** What the front page shows. */
+/** The state that the front page renders: the cluster, its annotations, and the status sentence. */
 export interface Scene {
   frame: FigureFrame;
   isolated: readonly number[];
@@ -13,15 +13,18 @@ export interface Scene {
   lastSwaps: LastSwaps;
 }
 
+/** The counter value shown until the engine has loaded. */
 const initialValue = "17";
 
-function member(id: number): FigureMember {
+/** Returns the state of member `id` to show until the engine has loaded. S1 is the leader. */
+function placeholderMember(id: number): FigureMember {
   const timer = { timerFrom: 0, timerUntil: 100 };
   const role = id === 1 ? "leader" : "follower";
   return { id, name: `S${id}`, role, term: 1, value: initialValue, ...timer, log: [], commit: 0 };
 }
 
-function client(name: string) {
+/** Returns an idle client to show until the engine has loaded. */
+function placeholderClient(name: string) {
   const last = { request: "", since: 0, serializable: false, outcome: "succeeded", response: "" } as const;
   return { name, member: 1, ...last, paused: false };
 }
@@ -32,8 +35,8 @@ export const initialScene: Scene = {
     time: 15,
     blockedLinks: [],
     messages: [],
-    clients: [client("A"), client("B")],
-    members: [1, 2, 3, 4, 5].map(member),
+    clients: [placeholderClient("A"), placeholderClient("B")],
+    members: [1, 2, 3, 4, 5].map(placeholderMember),
   },
   isolated: [],
   leader: 1,

@@ -1,6 +1,7 @@
 import { EmbedButton } from "../shared/embed-button";
 import { pageUrl } from "../shared/site";
 
+/** The guide to testing your own Raft implementation. */
 const yourRaftUrl = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
 
 /** Cards that link to the other sections of the site. */

@@ -20,11 +20,12 @@ import { urlParams } from "./state/url-params";
 import { BugDialog } from "./verdict/bug-dialog";
 import { VerdictPanel } from "./verdict/verdict";
 
+/** The root component of the lab, the playground's full simulator UI. */
 export function App({ player }: { player: Player }) {
   const [help, setHelp] = useState(false);
   const openHelp = useCallback(() => setHelp(true), []);
   const closeHelp = useCallback(() => setHelp(false), []);
-  // This component is rendered once. Components that change subscribe to the frames themselves.
+  // Subscribe only to whether a run is open, so that the whole lab does not re-render on every frame.
   const hasRun = useComputed(() => player.frame.value !== null).value;
   useFirstFrameMark(hasRun);
   useShortcuts(player, openHelp);
@@ -54,7 +55,7 @@ export function App({ player }: { player: Player }) {
   );
 }
 
-/** Shows the engine's notices, such as whether the run of a link is exactly the shared one. */
+/** Shows the engine's notices, such as whether a shared link reproduced the original run. */
 function useEngineNotice(player: Player): void {
   const text = useComputed(() => player.frame.value?.notice ?? "").value;
   useEffect(() => {
@@ -71,6 +72,7 @@ function useExplainOnHalt(player: Player): void {
   }, [player, halt]);
 }
 
+/** Shown until a run is open: a progress message, or the error that prevented the engine from starting. */
 function LoadingScreen({ player }: { player: Player }) {
   return (
     <main class="panel loading">
@@ -85,6 +87,9 @@ function LoadingScreen({ player }: { player: Player }) {
   );
 }
 
+/**
+ * Says that the engine is starting, or that a saved run is being restored, with a button to discard the run.
+ */
 function LoadingMessage({ player }: { player: Player }) {
   if (!player.restoring.value) return <p>The engine is starting …</p>;
   const discard = () => {
@@ -108,6 +113,7 @@ function useFirstFrameMark(drawn: boolean): void {
   }, [drawn]);
 }
 
+/** Installs the lab's keyboard shortcuts, unless the URL disables them. `help` opens the help dialog. */
 function useShortcuts(player: Player, help: () => void): void {
   useEffect(() => {
     if (!urlParams.shortcuts) return;

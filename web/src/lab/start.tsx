@@ -15,7 +15,7 @@ import { deleteVisit, loadVisit, type SavedVisit, startAutosave } from "./state/
 import { parseUrlParams, urlParams } from "./state/url-params";
 import { restoreViewState } from "./state/view-state";
 
-/** Starts the lab. */
+/** Starts the engine, renders the lab (the full simulator UI) into `root`, and opens the initial run. */
 export function startLab(root: HTMLElement): void {
   const player = new Player(() => new WorkerEngine());
   applyTheme();
@@ -33,7 +33,7 @@ export function startLab(root: HTMLElement): void {
   });
 }
 
-/** Opens the run in the URL, or else the saved visit, or else the default example. */
+/** Opens the run in the URL, or else the run autosaved on the last visit, or else the default example. */
 async function openInitialRun(player: Player): Promise<void> {
   if (urlParams.live !== "" && (await openLive(player, urlParams.live))) return;
   const saved = urlParams.embed ? null : loadVisit();
@@ -61,7 +61,7 @@ async function openFromUrl(player: Player): Promise<boolean> {
   return file !== null && openText(player, file, "The file");
 }
 
-/** Connects to a live cluster, and shows a notice if that fails. */
+/** Connects to `castaway cluster` with the bearer `token`. On failure, shows a notice and returns false. */
 async function openLive(player: Player, token: string): Promise<boolean> {
   const live = new LiveCluster(player, token);
   const connected = await live.open();
@@ -70,7 +70,7 @@ async function openLive(player: Player, token: string): Promise<boolean> {
   return connected;
 }
 
-/** Continues where the last visit ended. */
+/** Restores the run and UI state in `saved`. On failure, deletes the saved state and returns false. */
 async function resumeVisit(player: Player, saved: SavedVisit): Promise<boolean> {
   restoreViewState({ ...saved.view });
   if (await player.restore(saved)) {

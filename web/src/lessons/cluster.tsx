@@ -10,6 +10,7 @@ import { type LessonClient, layOutLesson } from "./layout";
 import { Logs } from "./logs";
 import { responseLabel } from "./responses";
 
+/** The state that a lesson's diagram draws, and the suggested actions (offers) to show as buttons. */
 interface ClusterProps {
   frame: Frame;
   offers: readonly Offer[];
@@ -54,6 +55,7 @@ export function Cluster({ frame, offers, lessonClients, onAct }: ClusterProps) {
   );
 }
 
+/** Whether the suggested action `o` isolates a single member. */
 function isIsolation(o: Offer): boolean {
   return /^isolate (S\d+|leader)$/.test(o.action) && o.member > 0;
 }
@@ -118,10 +120,11 @@ function groupLabelPosition(ids: readonly number[], { members, radius }: FigureL
   const mean = (v: (p: Point) => number) => all.reduce((sum, p) => sum + v(p), 0) / all.length;
   const [x, y] = [mean((p) => p.x), mean((p) => p.y)];
   const sideBySide = all.every((p) => Math.abs(p.y - y) < radius);
-  // Avoid the point where their links cross.
+  // Shift the label off the center, where the links between the members cross.
   return { x, y: y + radius * (sideBySide ? -1.6 : all.length > 3 ? 0.7 : -0.3) };
 }
 
+/** A lesson's clients, and the state, layout and suggested actions that determine how they are drawn. */
 interface ClientsProps {
   frame: Frame;
   layout: FigureLayout;
@@ -129,6 +132,7 @@ interface ClientsProps {
   offers: readonly Offer[];
 }
 
+/** Draws the lesson's clients that have sent a request or have a suggested action. */
 function Clients({ frame, layout, lessonClients, offers }: ClientsProps) {
   return (
     <>
@@ -153,6 +157,7 @@ function Clients({ frame, layout, lessonClients, offers }: ClientsProps) {
   );
 }
 
+/** The state and position of one client in a lesson's diagram. */
 interface ClientProps {
   lessonClient: LessonClient;
   /** Undefined until the client has sent a request. */
@@ -164,6 +169,7 @@ interface ClientProps {
   hideResponse: boolean;
 }
 
+/** Draws a client's box, the line to its member, and its last response. */
 function Client({ lessonClient, client, at, layout, now, hideResponse }: ClientProps) {
   const { compact, scale, width } = layout;
   const side = clientBoxSize(layout);
@@ -204,20 +210,24 @@ function Client({ lessonClient, client, at, layout, now, hideResponse }: ClientP
   );
 }
 
-/** The width of a client's box. */
+/** Returns the side length of a client's square, in pixels. */
 function clientBoxSize({ compact, scale }: FigureLayout): number {
   return compact ? 26 : 36 * scale;
 }
 
-interface OfferProps {
+/** A suggested action, the layout that positions its button, and the callback that performs it. */
+interface OfferButtonProps {
   offer: Offer;
   layout: FigureLayout;
   lessonClients: readonly LessonClient[];
   onAct: (action: string) => void;
 }
 
-/** An action button next to its target. Goals renders a duplicate for keyboards and screen readers. */
-function OfferButton({ offer, layout, lessonClients, onAct }: OfferProps) {
+/**
+ * The button for a suggested action, next to the member or client that it affects. The Goals component
+ * renders a duplicate for keyboards and screen readers.
+ */
+function OfferButton({ offer, layout, lessonClients, onAct }: OfferButtonProps) {
   const { x, y } = offerPosition(offer, layout, lessonClients);
   return (
     <button

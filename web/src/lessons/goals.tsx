@@ -3,6 +3,7 @@ import type { Goal } from "../engine/types";
 import { noBreakEquations } from "./prose";
 import type { LessonRun } from "./run";
 
+/** SVG path data for the checklist icon of each state of a lesson's goal. */
 const goalIcons = {
   done: "M4 12l5 5L19 6",
   open: "M3 11a8 8 0 1 0 16 0a8 8 0 1 0-16 0",

@@ -4,11 +4,11 @@ import type { Point } from "../shared/geometry";
 /** A client in a lesson's figure. */
 export interface LessonClient {
   name: string;
-  /** The member beside which it is drawn. */
+  /** The ID of the member beside which the client is drawn. */
   member: number;
 }
 
-/** The height at which the scale is 1, in pixels. */
+/** The figure height, in pixels, above which members and text are magnified. */
 const baseHeight = 740;
 
 /**
@@ -27,8 +27,8 @@ export function layOutLesson(
   const radius = compact ? Math.min(33, height / 9) : Math.min(60 * scale, (magnification * height) / 12);
   const unitRing = ringPoints(count, { left: 0, right: 1, top: 0, bottom: 1 });
   const relativeX = (g: LessonClient) => unitRing[g.member - 1]?.x ?? 1;
-  // A client is on the outer side of its member. Its response goes beside it on the right half, and below
-  // it on the left.
+  // Clients are outside the ring. A response label goes beside a client in the right half of the figure,
+  // and below a client in the left half.
   const isRight = (g: LessonClient) => relativeX(g) > 0.49;
   const clientGap = compact ? 31 : 60 * scale;
   const marginFor = (g: LessonClient) =>

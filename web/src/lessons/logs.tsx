@@ -42,12 +42,12 @@ export function Logs({ members, layout }: { members: readonly Member[]; layout: 
   );
 }
 
-/** Whether an entry writes or deletes a key. Others would need an explanation. */
+/** Whether a log entry writes or deletes a key. Lessons hide other entries, such as a leader's no-op. */
 function isWrite({ label }: Entry): boolean {
   return label.includes("=") || label.startsWith("−");
 }
 
-/** Abbreviates an entry's label, preferring the value to the key. */
+/** Shortens a log entry's "key=value" label to 7 characters, or 4 if `small`, dropping the key first. */
 function abbreviate(label: string, small: boolean): string {
   const spaced = small ? label : label.replace("=", " = ");
   const fits = small ? 4 : 7;

@@ -4,8 +4,10 @@ import { termClass } from "../shared/term";
 import { lessons } from "./lessons";
 import { completedLessons } from "./progress";
 
-/** The lessons come in groups of four. */
+/** The headings of the lesson overview, one for every groupSize consecutive lessons. */
 const groupTitles = ["Agree", "Keep going", "Write clients", "Build and break"];
+
+/** The number of lessons under each heading of the overview. */
 const groupSize = 4;
 
 /** The list of lessons. Completed ones have a solid border, and the next one has a ring. */

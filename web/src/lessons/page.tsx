@@ -14,14 +14,15 @@ import type { LessonRun, LessonStep } from "./run";
 import { useShortcuts } from "./shortcuts";
 import type { LessonText } from "./text-types";
 
-interface PageProps {
+/** A lesson's static text and its running simulation. */
+interface LessonPageProps {
   text: LessonText;
-  /** Null during prerendering. */
+  /** The lesson's simulation and progress; null during prerendering. */
   run: LessonRun | null;
 }
 
 /** A lesson: a quiz question, then goals to reach by acting on the cluster, then an explanation. */
-export function LessonPage({ text, run }: PageProps) {
+export function LessonPage({ text, run }: LessonPageProps) {
   const step: LessonStep = run?.step.value ?? { at: "question" };
   const ended = step.at === "end";
   useShortcuts(run);
@@ -47,7 +48,7 @@ export function LessonPage({ text, run }: PageProps) {
 }
 
 /** The header: a link to the overview, the lesson's number, and a progress indicator. */
-function LessonHeader({ text, run, step }: PageProps & { step: LessonStep }) {
+function LessonHeader({ text, run, step }: LessonPageProps & { step: LessonStep }) {
   const goals = text.goals.length;
   const position = step.at === "question" ? 0 : step.at === "end" ? goals + 1 : step.goal + 1;
   return (
@@ -87,7 +88,7 @@ function GuessResult({ run, ended }: { run: LessonRun; ended: boolean }) {
 }
 
 /** The text of the current step: the introduction and question, a goal's instructions, or the explanation. */
-function StepText({ text, run, step }: PageProps & { step: LessonStep }) {
+function StepText({ text, run, step }: LessonPageProps & { step: LessonStep }) {
   const head = useRef<HTMLHeadingElement>(null);
   const position = step.at === "goal" ? step.goal : step.at;
   useHeadingFocus(head, position);
@@ -123,6 +124,7 @@ function useHeadingFocus(head: { current: HTMLElement | null }, position: unknow
   }, [head, position]);
 }
 
+/** The buttons after a finished lesson: go to the next lesson, open the run in the lab, or start again. */
 function EndButtons({ text, run }: { text: LessonText; run: LessonRun }) {
   const next = lessons[lessons.indexOf(text) + 1];
   return (
@@ -144,6 +146,7 @@ function EndButtons({ text, run }: { text: LessonText; run: LessonRun }) {
   );
 }
 
+/** A collapsed section with the lesson's teaching notes. */
 function LecturerNotes({ text }: { text: LessonText }) {
   return (
     <details class="notes">
@@ -162,7 +165,7 @@ function LecturerNotes({ text }: { text: LessonText }) {
   );
 }
 
-/** The figure and its status line. */
+/** The lesson's cluster diagram and the status line below it. */
 function Stage({ run }: { run: LessonRun | null }) {
   const frame = run?.frame.value;
   return (

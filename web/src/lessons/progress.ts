@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { readSetting, writeSetting } from "../shared/storage";
 
+/** The localStorage key of the space-separated names of the completed lessons. */
 const storageKey = "castaway.lessons";
 
 /** The names of the lessons completed in this browser. */

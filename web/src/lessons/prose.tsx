@@ -6,6 +6,7 @@ export function noBreakEquations(text: string): string {
   return text.replace(/ = /g, "\u00a0=\u00a0");
 }
 
+/** Renders a run of text with its bold, code and link formatting. */
 function renderSpan({ text, bold, code, url }: Span): ComponentChild {
   let node: ComponentChild = noBreakEquations(text);
   if (code) node = <code>{node}</code>;
@@ -18,7 +19,7 @@ export function InlineText({ spans }: { spans: readonly Span[] }) {
   return <>{spans.map(renderSpan)}</>;
 }
 
-/** Paragraphs and lists. */
+/** Renders the paragraphs and lists of a lesson's parsed Markdown. */
 export function Prose({ blocks }: { blocks: readonly Block[] }) {
   return (
     <>

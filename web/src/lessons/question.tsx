@@ -2,6 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import type { Question as Asked } from "../engine/types";
 import { noBreakEquations } from "./prose";
 
+/** A multiple-choice question. onGuess receives the text of the chosen answer. */
 interface QuestionProps {
   question: Asked;
   onGuess: (choice: string) => void;
@@ -11,7 +12,7 @@ interface QuestionProps {
 export function Question({ question, onGuess }: QuestionProps) {
   const [chosen, setChosen] = useState<string | null>(null);
   const byArrow = useRef(false);
-  // The scenario names the right answer first.
+  // Sort the choices, because the scenario lists the correct answer first.
   const choices = question.choices.toSorted((a, b) => a.text.localeCompare(b.text, "en"));
   return (
     <form

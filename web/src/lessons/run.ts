@@ -12,10 +12,13 @@ export type LessonStep = { at: "question" } | { at: "goal"; goal: number } | { a
 /** The guess of a user who skips the question. */
 const noGuess = "";
 
-/** The speed limit for idle time while waiting for the user. Heartbeats stay visible at this speed. */
+/**
+ * The maximum playback speed while waiting for the user, in simulated seconds per second. It is low enough
+ * to see heartbeats.
+ */
 const waitingSpeed = 1 / 40;
 
-/** The minimum time between two actions performed by next, in simulated nanoseconds. */
+/** The minimum simulated time between two actions when the user steps through a lesson by keyboard. */
 const minActionGap = 500 * millisecond;
 
 /**
@@ -27,7 +30,7 @@ const actionTimeout = 10 * second;
 /** The number of clients that fit into the figure. */
 const maxClients = 4;
 
-/** How long playback holds after a milestone. */
+/** How long playback freezes after an election, crash or partition, so that the user notices it. */
 const milestoneHoldMs = 1500;
 
 function isSameStep(a: LessonStep, b: LessonStep): boolean {
@@ -53,7 +56,7 @@ export class LessonRun {
   #previousFrame: Frame | null = null;
   /** The simulated time of the last action. */
   #lastActionAt = Number.NEGATIVE_INFINITY;
-  /** Whether a call of next is in progress. */
+  /** Whether next() is running. Further calls are ignored until it returns. */
   #stepping = false;
 
   constructor(player: Player, scenario: string, reducedMotion: boolean, defersExplanation: () => boolean) {
@@ -84,9 +87,7 @@ export class LessonRun {
       : { at: "end" };
   });
 
-  /**
-   * The actions on offer for the current goal: the first one not yet performed for each client and member.
-   */
+  /** The actions to suggest for the current goal: for each client and member, its first remaining action. */
   readonly offers = computed((): readonly Offer[] => {
     const goal = this.#currentGoal();
     if (!goal || goal.reached) return [];
@@ -110,6 +111,7 @@ export class LessonRun {
     for (const o of this.lesson.value?.goals.flatMap((g) => g.offers) ?? []) add(all, o.client, o.member);
     return [...all].map(([name, member]) => ({ name, member })).slice(0, maxClients);
   });
+  /** The ID of the first member that each client contacted, by client name. */
   #clientMembers: ReadonlyMap<string, number> = new Map();
 
   #currentGoal(): Goal | undefined {
@@ -152,7 +154,7 @@ export class LessonRun {
     this.guess.value = choice;
   }
 
-  /** Advances playback by a tick of real time. */
+  /** Advances playback by `milliseconds` of real time. */
   tick(milliseconds: number): void {
     if (this.paused.value) return;
     const goal = this.#currentGoal();
@@ -167,6 +169,7 @@ export class LessonRun {
     this.paused.value = false;
   }
 
+  /** Sends `action` to the engine, and records it as performed, or records why it was rejected. */
   async #perform(action: string): Promise<void> {
     const name = this.#actionKey(action);
     const problem = await this.player.act(action);
@@ -206,7 +209,7 @@ export class LessonRun {
     this.#stepping = false;
   }
 
-  /** Advances to the given time, or until the predicate holds. */
+  /** Advances to the simulated time `until`, or until shouldStop(starting frame, current frame) is true. */
   async #advanceUntil(until: number, shouldStop: (before: Frame, after: Frame) => boolean): Promise<void> {
     const before = this.player.frame.value;
     while (before && this.#now() < until) {
@@ -232,7 +235,7 @@ export class LessonRun {
     }
   }
 
-  /** Returns how many milliseconds to hold the new frame. */
+  /** Returns for how many milliseconds to freeze playback on the new frame; 0 unless it is notable. */
   #onFrame(): number {
     const { value: now } = this.player.frame;
     const before = this.#previousFrame;

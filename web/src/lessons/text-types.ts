@@ -6,7 +6,9 @@ export interface Span {
   url?: string;
 }
 
-/** A paragraph, which has one item, or a list. */
+/**
+ * A Markdown paragraph or list. items holds the text of each list item, or the paragraph as a single item.
+ */
 export interface Block {
   kind: "p" | "ul" | "ol";
   items: Span[][];
@@ -18,7 +20,7 @@ export interface Section {
   blocks: Block[];
 }
 
-/** The text of a lesson. */
+/** A lesson's prose and metadata, parsed from its Markdown file at build time. */
 export interface LessonText {
   /** The base name of the lesson's files, such as 04-two-leaders. */
   name: string;

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { summarizeEvents } from "./event-log";
 import type { Player } from "./playback/player";
 
-/** The minimum time between two updates of the live region, in milliseconds. Nobody can listen faster. */
+/** The minimum time between screen reader announcements, so that each can be spoken in full. */
 const announceIntervalMs = 2500;
 
 /** Announces new events to screen readers through a live region. */

@@ -24,7 +24,7 @@ export function EngineStopped({ player, onRestart }: { player: Player; onRestart
   );
 }
 
-/** Adds EngineStopped to a page other than the lab, and returns the player. */
+/** Mounts an alert that appears if the engine of `player` fails, and returns `player`. */
 export function withStopAlert(player: Player): Player {
   const container = document.body.appendChild(document.createElement("div"));
   render(<EngineStopped player={player} onRestart={() => location.reload()} />, container);

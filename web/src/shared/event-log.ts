@@ -6,7 +6,7 @@ interface EventLogLine {
   hiddenBefore: number;
 }
 
-/** The maximum number of consecutive responses or rejections to show. */
+/** The event log collapses consecutive client responses or rejections beyond this number. */
 const maxConsecutive = 2;
 
 /**
@@ -26,12 +26,15 @@ export function visibleLines(trace: readonly TraceLine[], all: boolean): EventLo
   return list;
 }
 
-/** Returns the lines later than the given time. */
+/** Returns the lines of `trace` later than `time`, in simulated nanoseconds. */
 function linesAfter(trace: TraceLine[], time: number): TraceLine[] {
   return trace.filter((line) => line.time > time);
 }
 
-/** Summarizes the events after a time for screen readers. Only the last three are read out. */
+/**
+ * Returns screen reader text for the events later than the simulated time `after`: the last three in full,
+ * and a count of the rest.
+ */
 export function summarizeEvents(frame: Frame, after: number): string {
   const fresh = linesAfter(frame.trace, after);
   if (fresh.length === 0) return "";

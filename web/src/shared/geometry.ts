@@ -5,26 +5,26 @@ export interface Point {
   y: number;
 }
 
-/** The positions of the members on the stage, in pixels. */
+/**
+ * The layout of the lab's cluster diagram, in pixels: members on an ellipse, each with a strip of log
+ * entries.
+ */
 export interface Ring {
   width: number;
   height: number;
   /** The outer radius of a member, timer ring included. */
   radius: number;
-  /** The members, clockwise from the top. */
+  /** The member IDs, clockwise from the top. positions and stripOffsets have the same order. */
   ids: number[];
   positions: Point[];
   center: Point;
   /** The top center of each member's log strip, relative to the member's center. */
   stripOffsets: Point[];
-  /** The maximum width of a strip; 0 if there is no room for strips. */
+  /** The maximum width of the strip of log entries next to a member; 0 if there is no room for strips. */
   stripWidth: number;
 }
 
-/**
- * The distance of messages from the line between two members. They keep to the right, so that both directions
- * stay apart.
- */
+/** How many pixels a message keeps to the right of its link, so that opposite directions do not overlap. */
 const laneOffset = 10;
 
 export function centroid(points: Point[]): Point {
@@ -33,7 +33,7 @@ export function centroid(points: Point[]): Point {
   return { x: sum.x / n, y: sum.y / n };
 }
 
-/** The straight path of a message. */
+/** The line segment along which a message is animated. */
 export interface Path {
   from: Point;
   to: Point;
@@ -58,7 +58,7 @@ export function memberPosition(r: Ring, member: number): Point {
   return r.positions[r.ids.indexOf(member)] ?? r.center;
 }
 
-/** The member at a point, 0 if there is none. */
+/** Returns the ID of the member drawn at `point`, or 0 if there is none. */
 export function memberAt(r: Ring, point: Point): number {
   const distances = r.positions.map((s) => Math.hypot(s.x - point.x, s.y - point.y));
   const nearest = distances.indexOf(Math.min(...distances));
@@ -72,6 +72,7 @@ export function messageProgress(message: Pick<Message, "sent" | "arrives" | "los
   return message.lost ? Math.min(fraction, 0.5) : fraction;
 }
 
+/** Returns the point at `fraction` of `path`, where 0 is its start and 1 its end. */
 export function pointAlong(path: Path, fraction: number): Point {
   return {
     x: path.from.x + (path.to.x - path.from.x) * fraction,
@@ -79,12 +80,12 @@ export function pointAlong(path: Path, fraction: number): Point {
   };
 }
 
-/** The direction of a path in degrees, 0 to the right. */
+/** Returns the direction of `path` in degrees, clockwise from the positive x axis. */
 export function heading(path: Path): number {
   return (Math.atan2(path.to.y - path.from.y, path.to.x - path.from.x) * 180) / Math.PI;
 }
 
-/** Whether a member's log strip is above it. The badges are then below it. */
+/** Whether the log entries of `member` are drawn above it, which moves its status badges below it. */
 export function isStripAbove(r: Ring, member: number): boolean {
   return stripOffset(r, member).y < 0;
 }

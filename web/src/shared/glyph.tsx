@@ -3,7 +3,7 @@ import type { MessageKind } from "../engine/types";
 import { px } from "./geometry";
 import { termClass } from "./term";
 
-/** The properties of a message that its glyph shows. */
+/** The fields of a message that determine its icon (glyph). */
 interface GlyphMessage {
   kind: MessageKind;
   term: number;
@@ -13,23 +13,29 @@ interface GlyphMessage {
   read?: string;
 }
 
+/** The message to draw an icon for, and its direction of travel in degrees. */
 interface GlyphProps {
   message: GlyphMessage;
   heading?: number;
 }
 
-/** A path of a glyph: its CSS class, and its relative path data, starting at the center. */
-type Stroke = [kind: string, way: string];
+/** One SVG path of a message's icon. pathData is relative to the icon's center. */
+type Stroke = [className: string, pathData: string];
 
+/** Returns relative SVG path data for a circle around the current point. */
 function circle(radius: number): string {
   return `m${-radius} 0a${radius} ${radius} 0 1 0 ${2 * radius} 0a${radius} ${radius} 0 1 0 ${-2 * radius} 0z`;
 }
 
-function diamond(half: number): string {
-  return `m${-half} 0l${half}-${half} ${half} ${half}-${half} ${half}z`;
+/** Returns relative SVG path data for a diamond whose corners are `radius` pixels from the current point. */
+function diamond(radius: number): string {
+  return `m${-radius} 0l${radius}-${radius} ${radius} ${radius}-${radius} ${radius}z`;
 }
 
-/** Path data for straight lines, rotated by a number of degrees. The first step starts at the center. */
+/**
+ * Returns relative SVG path data, rotated by `heading` degrees. The first offset in `by` is a move, and the
+ * others are lines.
+ */
 function rotatedPolyline(heading: number, ...by: [x: number, y: number][]): string {
   const angle = (heading * Math.PI) / 180;
   const [sin, cos] = [Math.sin(angle), Math.cos(angle)];
@@ -37,12 +43,16 @@ function rotatedPolyline(heading: number, ...by: [x: number, y: number][]): stri
   return `m${rotated[0]}l${rotated.slice(1).join(" ")}`;
 }
 
+/** Returns a check mark if `positive` is set, or else a cross, scaled by the factor `size`. */
 function checkOrCross(positive: boolean, size = 1): Stroke {
   const pathData = positive ? "m-4 .5l3 3 5.5-7" : "m-3.2-3.2l6.4 6.4m0-6.4l-6.4 6.4";
   return [positive ? "g-yes" : "g-no", pathData.replace(/-?[\d.]+/g, (n) => px(Number(n) * size))];
 }
 
-/** A triangle with a check mark or a cross inside. */
+/**
+ * Returns the icon of a vote reply: a triangle of CSS class `kind`, with a check mark if the vote was
+ * granted (`positive`), or else a cross.
+ */
 function voteReplyStrokes(kind: string, positive: boolean): Stroke[] {
   const [mark, pathData] = checkOrCross(positive, 0.8);
   return [
@@ -51,6 +61,7 @@ function voteReplyStrokes(kind: string, positive: boolean): Stroke[] {
   ];
 }
 
+/** Relative SVG path data for the eye that represents watch messages. */
 const eyePath = "m-11 0c5-8.5 17-8.5 22 0c-5 8.5-17 8.5-22 0z";
 
 /**
@@ -101,7 +112,7 @@ export function glyphStrokes(m: GlyphMessage, heading = 0): Stroke[] {
     case "snapshot-reply":
       return [[m.positive ? "g-reply yes" : "g-reply no", "m-8-8h16v16h-16z"], checkOrCross(m.positive)];
     case "client-request":
-      // A write is solid, a linearizable read has a ring around its core, and a serializable read is dashed and empty.
+      // Writes are solid diamonds, linearizable reads two nested diamonds, and serializable reads dashed.
       if (!m.read) return [["g-client", diamond(8)]];
       if (m.read === "serializable") return [["g-client hollow dashed", diamond(9.5)]];
       return [
@@ -126,7 +137,7 @@ export function glyphStrokes(m: GlyphMessage, heading = 0): Stroke[] {
   }
 }
 
-/** The glyph of a message, around the origin. */
+/** The icon of a message, centered on the origin. `heading` is the direction of travel in degrees. */
 export function Glyph({ message, heading = 0 }: GlyphProps): JSX.Element {
   return (
     <>
@@ -142,17 +153,18 @@ export function Glyph({ message, heading = 0 }: GlyphProps): JSX.Element {
   );
 }
 
-/** A glyph of the legend with its meaning. */
+/** An item of the legend: a sample message whose icon is drawn, and the label next to it. */
 export interface LegendEntry {
   label: string;
   message: Omit<GlyphMessage, "term">;
 }
 
+/** Returns the legend item for messages of `kind`. `rest` overrides fields of the sample message. */
 function legendEntry(label: string, kind: MessageKind, rest: Partial<GlyphMessage> = {}): LegendEntry {
   return { label, message: { kind, count: 1, positive: true, ...rest } };
 }
 
-/** The glyphs of common messages. */
+/** The message icons that the short legend lists. */
 export const commonGlyphs: readonly LegendEntry[] = [
   legendEntry("heartbeat", "heartbeat"),
   legendEntry("entries", "entries"),
@@ -163,7 +175,7 @@ export const commonGlyphs: readonly LegendEntry[] = [
   legendEntry("response", "client-reply"),
 ];
 
-/** The glyphs of all other messages. */
+/** The message icons that only the full legend lists. */
 export const otherGlyphs: readonly LegendEntry[] = [
   legendEntry("refused", "append-reply", { positive: false }),
   legendEntry("read", "client-request", { read: "linearizable" }),

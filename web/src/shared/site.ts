@@ -7,8 +7,8 @@ export type Page = "front" | "lab" | "bugs" | "lessons";
 const figureOnlyQuery = "?figure";
 
 /**
- * Returns the page that a URL without a file name refers to. URLs with a run or other parameters go to the
- * lab, so that old links keep working.
+ * Returns the page that a URL's query (`search`) and fragment (`hash`) select. URLs with a run or other
+ * parameters go to the lab, so that old links keep working.
  */
 export function pageOf(search: string, hash: string): Page {
   if (hash.startsWith("#bugs")) return "bugs";
@@ -48,7 +48,7 @@ export function rootElement(): HTMLElement {
   return element;
 }
 
-/** Hides everything but the figure if the URL requests it. */
+/** Hides everything but the cluster diagram if the URL's query is ?figure, for embedding in slides. */
 export function applyFigureOnly(): void {
   document.documentElement.toggleAttribute("data-figure", location.search === figureOnlyQuery);
 }

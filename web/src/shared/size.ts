@@ -1,6 +1,7 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
+/** The size of an element, in CSS pixels. */
 export interface Size {
   width: number;
   height: number;

@@ -3,7 +3,7 @@ export function readSetting(name: string): string | null {
   try {
     return localStorage.getItem(name);
   } catch {
-    return null; // storage may be forbidden
+    return null; // the browser may block access to localStorage
   }
 }
 

@@ -3,7 +3,10 @@ import { readSetting, writeSetting } from "./storage";
 
 export type Theme = "auto" | "light" | "dark";
 
+/** The localStorage key of the colour theme. */
 const themeKey = "castaway.theme";
+
+/** The localStorage key that records whether the presenter theme (large text for projectors) is on. */
 const presenterKey = "castaway.presenter";
 
 /** The chosen theme; auto follows the system. */
@@ -21,12 +24,13 @@ export const singlePane = signal(false);
 /** Whether the screen is black, so that the audience looks at the speaker. */
 export const screenBlanked = signal(false);
 
+/** Returns the colour theme saved in localStorage, or "auto". */
 function storedTheme(): Theme {
   const value = readSetting(themeKey);
   return value === "light" || value === "dark" ? value : "auto";
 }
 
-/** The active theme: light or dark. */
+/** Returns the theme in effect, resolving "auto" to the system's preference. */
 function resolvedTheme(): "light" | "dark" {
   if (theme.value !== "auto") return theme.value;
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
@@ -36,6 +40,7 @@ export function toggleTheme(): void {
   theme.value = resolvedTheme() === "dark" ? "light" : "dark";
 }
 
+/** Turns the presenter theme (large text for projectors) on or off. */
 export function togglePresenter(): void {
   presenter.value = !presenter.value;
 }
@@ -61,7 +66,10 @@ export function applyTheme(): void {
   addEventListener("resize", measure);
 }
 
-/** The zoom of the presenter theme: 14 pixels become 24 at 1280 by 720, and more on larger screens. */
+/**
+ * Returns the presenter theme's zoom factor for a window of `width` by `height` pixels. At 1280 by 720, it
+ * enlarges 14-pixel text to 24 pixels.
+ */
 function presenterZoom(width: number, height: number): number {
   return Math.max(1, (24 / 14) * Math.min(width / 1280, height / 720));
 }

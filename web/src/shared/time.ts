@@ -1,6 +1,9 @@
 // Simulated time is always in nanoseconds. It is converted only for display.
 
+/** One millisecond in nanoseconds, the unit of simulated time. */
 export const millisecond = 1e6;
+
+/** One second in nanoseconds, the unit of simulated time. */
 export const second = 1e9;
 
 /** The highest speed: as fast as the engine can simulate. */
@@ -24,10 +27,10 @@ export const speeds: readonly { label: string; value: number }[] = [
   { label: "fastest", value: maxSpeed },
 ];
 
-/** Slow enough to follow a message, which travels for some milliseconds. */
+/** The initial playback speed, in simulated seconds per second: slow enough to follow a message. */
 export const defaultSpeed = 1 / 50;
 
-/** Formats a time: "4.812 s", "2 min 03.500 s". */
+/** Formats `time`, in nanoseconds, as a clock reading: "4.812 s", "2 min 03.500 s". */
 export function formatTime(time: number): string {
   const thousandths = Math.floor(Math.max(0, time) / millisecond);
   const minutes = Math.floor(thousandths / 60_000);
@@ -35,21 +38,21 @@ export function formatTime(time: number): string {
   return minutes === 0 ? `${rest} s` : `${minutes} min ${rest.padStart(6, "0")} s`;
 }
 
-/** Formats a label of the time axis, without unnecessary digits: "0 s", "2.5 s", "200 ms", "3 min". */
+/** Formats `time`, in nanoseconds, as a short axis label: "0 s", "2.5 s", "200 ms", "3 min". */
 export function formatTick(time: number): string {
   if (time === 0) return "0 s";
-  if (time < second) return `${round(time / millisecond)} ms`;
-  if (time < 60 * second || time % (60 * second) !== 0) return `${round(time / second)} s`;
+  if (time < second) return `${roundTo3Decimals(time / millisecond)} ms`;
+  if (time < 60 * second || time % (60 * second) !== 0) return `${roundTo3Decimals(time / second)} s`;
   return `${time / (60 * second)} min`;
 }
 
-function round(value: number): number {
+function roundTo3Decimals(value: number): number {
   return Math.round(value * 1000) / 1000;
 }
 
-/** Formats a length of time: "1.2 s", "35 ms", "350 µs". */
+/** Formats a duration given in nanoseconds: "1.2 s", "35 ms", "350 µs". */
 export function formatDuration(time: number): string {
-  if (time >= second) return `${round(Math.round(time / (second / 100)) / 100)} s`;
+  if (time >= second) return `${roundTo3Decimals(Math.round(time / (second / 100)) / 100)} s`;
   if (time >= millisecond) return `${Math.round(time / (millisecond / 10)) / 10} ms`;
   return `${Math.max(0, Math.round(time / 1000))} µs`;
 }

@@ -3,6 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import type { Completion } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 
+/** The text, command history and callbacks of the console's input line. */
 interface CommandLineProps {
   player: Player;
   input: RefObject<HTMLInputElement | null>;
@@ -82,15 +83,17 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
   );
 }
 
+/** The completions to list. `active` is the index of the highlighted one, or -1. */
 interface CompletionListProps {
   choices: readonly Completion[];
   active: number;
   onPick: (choice: Completion) => void;
 }
 
+/** The dropdown of completions for the command being typed. */
 function CompletionList({ choices, active, onPick }: CompletionListProps) {
   return (
-    // The input keeps the focus and refers to the active option.
+    // The focus stays in the text input, which points to the active option with aria-activedescendant.
     <div id="completions" role="listbox" aria-label="Suggestions" tabIndex={-1} hidden={choices.length === 0}>
       {choices.map((choice, i) => (
         <div
@@ -140,7 +143,7 @@ function useCompletions(player: Player) {
       latestRequest.current++;
       show([]);
     },
-    /** Cycles through the options and the input line itself. */
+    /** Moves the highlight by `by` completions, wrapping around through "none highlighted". */
     move: (by: number) => {
       const places = choices.length + 1;
       setActive(((active + 1 + by + places) % places) - 1);
@@ -148,7 +151,9 @@ function useCompletions(player: Player) {
   };
 }
 
-/** The arrow keys recall earlier commands, as in a shell. */
+/**
+ * Recalls commands as a shell does: step(1) passes the next older one to `show`, step(-1) the next newer.
+ */
 function useCommandHistory(history: readonly string[], show: (text: string) => void) {
   const back = useRef(0);
   return {

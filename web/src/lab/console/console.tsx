@@ -25,6 +25,7 @@ const examples: readonly { label: string; text: string }[] = [
   },
 ];
 
+/** The player that executes console commands, and the selection of the member that receives them. */
 interface ConsoleProps {
   player: Player;
   /** The member that receives the commands, 0 for the leader. */
@@ -32,7 +33,7 @@ interface ConsoleProps {
   onMember: (member: number) => void;
 }
 
-/** A console for etcdctl's commands. The person chooses the client and the member. */
+/** A console for etcdctl commands. The user chooses the sending client and the receiving member. */
 export function Console({ player, member, onMember }: ConsoleProps) {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
@@ -94,11 +95,12 @@ export function Console({ player, member, onMember }: ConsoleProps) {
   );
 }
 
-/** Returns a key that changes whenever the options of the client or member select do. */
+/** Returns a string that changes whenever the client or member dropdown needs to re-render. */
 function selectOptionsKey(frame: Frame): string {
   return [...clientNames(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
 }
 
+/** The console's title, with buttons that pass an example command to onPick. */
 function Examples({ onPick }: { onPick: (text: string) => void }) {
   return (
     <>
@@ -114,9 +116,10 @@ function Examples({ onPick }: { onPick: (text: string) => void }) {
   );
 }
 
-/** The value of the option that adds a client. */
+/** The sentinel value of "add a client" in the client dropdown. It can't collide with a client's name. */
 const addClientOption = "\0";
 
+/** The state of the console's client dropdown. `value` is the name of the selected client. */
 interface ClientSelectProps {
   frame: Frame;
   player: Player;
@@ -124,7 +127,9 @@ interface ClientSelectProps {
   onChange: (client: string) => void;
 }
 
-/** Selects the client: "you", one of the scenario, or a new one. */
+/**
+ * A dropdown for the client that sends commands: the default "you", a scenario's client, or a new client.
+ */
 function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
   const choose = async (name: string) => {
     if (name !== addClientOption) {
@@ -151,12 +156,14 @@ function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
   );
 }
 
+/** The state of the console's member dropdown. `value` is a member ID, or 0 for the leader. */
 interface MemberSelectProps {
   frame: Frame;
   value: number;
   onChange: (member: number) => void;
 }
 
+/** A dropdown for the member that receives console commands; 0 stands for the leader. */
 function MemberSelect({ frame, value, onChange }: MemberSelectProps) {
   return (
     <label class="select-label">
@@ -174,6 +181,7 @@ function MemberSelect({ frame, value, onChange }: MemberSelectProps) {
   );
 }
 
+/** The client whose console transcript is shown, and its operations, oldest first. */
 interface TranscriptProps {
   ops: Op[];
   client: string;
@@ -222,6 +230,7 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   );
 }
 
+/** One request and its response in the console. `to` is the name of the receiving member. */
 function Exchange({ op, to }: { op: Op; to: string }) {
   return (
     <div class={`exchange ${op.outcome}`}>

@@ -6,6 +6,7 @@ import { currentExample } from "../state/examples";
 import { formatPosition } from "../state/open-scenario";
 import { useTextFrame } from "../ui/frame-hooks";
 
+/** The player whose scenario is edited. */
 interface ScenarioEditorProps {
   player: Player;
 }
@@ -78,6 +79,7 @@ export function ScenarioEditor({ player }: ScenarioEditorProps) {
   );
 }
 
+/** The scenario text, its error if any, and the callbacks for typing (onText) and Ctrl+Enter (onApply). */
 interface EditorProps {
   area: { current: HTMLTextAreaElement | null };
   text: string;
@@ -128,6 +130,7 @@ function Editor({ area, text, problem, onText, onApply }: EditorProps) {
 /** Caps the line numbers rendered, so that a huge scenario does not freeze the tab. */
 const maxLineNumbers = 10_000;
 
+/** The editor's line numbers from 1 to `count`, with errorLine highlighted (0 for none). */
 function LineNumbers({ count, errorLine }: { count: number; errorLine: number }) {
   return (
     <>
@@ -140,8 +143,10 @@ function LineNumbers({ count, errorLine }: { count: number; errorLine: number })
   );
 }
 
-/** The line height and padding in the style sheet, in pixels. */
+/** The editor's line height in pixels. It must match the style sheet. */
 const lineHeight = 20;
+
+/** The editor's padding in pixels. It must match the style sheet. */
 const padding = 10;
 
 /** Shows an error below its position in the text. */

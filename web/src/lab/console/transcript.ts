@@ -17,7 +17,7 @@ export function describeOutcome(op: Pick<Op, "outcome" | "response">): string {
 /** The client that sends the commands of the console unless another one is chosen. */
 export const defaultClient = "you";
 
-/** The maximum number of operations that are listed. */
+/** The maximum number of operations that the console lists for a client. */
 const maxOps = 100;
 
 /** The operations of a client up to the playhead, oldest first. */
@@ -29,7 +29,7 @@ export function clientOps(frame: Frame, client: string): Op[] {
     .map((op) => (op.return > frame.time ? { ...op, outcome: "pending", response: "", return: 0 } : op));
 }
 
-/** The clients that can send commands, "you" first. */
+/** Returns the names of the clients that can send console commands, starting with defaultClient. */
 export function clientNames(frame: Frame): string[] {
   const others = (frame.tracks?.clients ?? []).filter((name) => name !== defaultClient);
   return [defaultClient, ...others];
@@ -41,7 +41,7 @@ export function nextClientName(frame: Frame): string {
   for (let n = 2; ; n++) if (!taken.has(`${defaultClient}${n}`)) return `${defaultClient}${n}`;
 }
 
-/** Adds a manual client, which has no workload, to a scenario. */
+/** Returns `scenario` with an added client `name`, which has no workload and only sends typed commands. */
 export function withClient(scenario: string, name: string): string {
   const lines = scenario.split("\n");
   const statement = `client ${name} manual`;

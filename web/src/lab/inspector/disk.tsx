@@ -1,6 +1,6 @@
 import type { File } from "../../engine/types";
 
-/** The number of sectors that fit in one row. */
+/** How many of a file's last sectors the disk view draws. */
 const maxSectors = 44;
 
 /** The files of a member, as seen through the page cache and as stored on disk. */
@@ -16,6 +16,7 @@ export function DiskView({ files }: { files: File[] }) {
   );
 }
 
+/** One file of a simulated disk: its cached and durable sizes, its sectors, and its newest records. */
 function FileView({ file }: { file: File }) {
   const unsynced = file.cached - file.durable;
   return (
@@ -37,7 +38,7 @@ function FileView({ file }: { file: File }) {
   );
 }
 
-/** Adds unique keys to records. Equal records are numbered. */
+/** Pairs each record with a unique Preact list key, by numbering duplicates. */
 function withKeys(records: string[]): { key: string; record: string }[] {
   const seen = new Map<string, number>();
   return records.map((record) => {
@@ -47,7 +48,10 @@ function withKeys(records: string[]): { key: string; record: string }[] {
   });
 }
 
-/** The last sectors in two rows: what the process reads, and what would be left after a crash. */
+/**
+ * Draws a file's last sectors in two rows: in the page cache, and on disk. `sectors` has one letter per
+ * sector: d (durable), c (only cached) or x (damaged).
+ */
 function Sectors({ sectors }: { sectors: string }) {
   const last = [...sectors].slice(-maxSectors);
   const earlier = sectors.length - last.length;
@@ -87,6 +91,7 @@ function Sectors({ sectors }: { sectors: string }) {
   );
 }
 
+/** Summarizes a string of sector states for screen readers: "3 sectors: 2 durable, 1 damaged". */
 function describeSectors(sectors: string): string {
   const count = (state: string) => [...sectors].filter((s) => s === state).length;
   const parts = [`${count("d")} durable`];
@@ -95,7 +100,7 @@ function describeSectors(sectors: string): string {
   return `${sectors.length} sectors: ${parts.join(", ")}`;
 }
 
-/** Formats a size. */
+/** Formats `n` bytes as "512 B" or "64 KiB". */
 function formatBytes(n: number): string {
   return n < 10_000 ? `${n} B` : `${Math.round(n / 1024)} KiB`;
 }

@@ -6,12 +6,12 @@ import { formatTime } from "../../shared/time";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Panel } from "../ui/panel";
 
-/** The newest important events, the last one at the top. Each has a button that goes to its time. */
+/** The panel of recent notable events, newest first. Clicking an event's timestamp seeks to it. */
 export function EventLog({ player }: { player: Player }) {
   const { trace } = useTextFrame(player, "trace");
   const [all, setAll] = useState(false);
   const lines = visibleLines(trace, all);
-  // Numbers lines with the same time, so that their keys stay the same when older lines disappear.
+  // Numbers the lines that share a timestamp, to give each a stable Preact key.
   const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
   return (
     <Panel
@@ -48,6 +48,7 @@ export function EventLog({ player }: { player: Player }) {
   );
 }
 
+/** Returns the note for `count` collapsed lines of the event log: "and 3 earlier responses". */
 function describeHidden({ kind }: TraceLine, count: number): string {
   const word = kind === "refused" ? "refusal" : "response";
   return `and ${count} earlier ${word}${count === 1 ? "" : "s"}`;

@@ -8,7 +8,7 @@ import { DiskView } from "./disk";
 import { Logs, LogsLegend } from "./logs";
 import { RaftState } from "./raft-state";
 
-/** The internal state of the members: the logs of all, and the variables and the disk of one. */
+/** A panel with tabs for all members' Raft logs, and for the Raft state and disk of a selected member. */
 export function Inspector({ player }: { player: Player }) {
   const frame = useTextFrame(player, "members", "inspection");
   const { members, inspection } = frame;

@@ -32,6 +32,7 @@ export function Leases({ leases }: { leases: Lease[] }) {
   );
 }
 
+/** The remaining TTL of `lease` as a bar and text, or a note that no leader is counting it down. */
 function RemainingTtl({ lease }: { lease: Lease }) {
   if (lease.remaining < 0) return <>waits for a leader (of {formatDuration(lease.ttl)})</>;
   const fraction = lease.ttl > 0 ? Math.min(1, lease.remaining / lease.ttl) : 0;

@@ -6,19 +6,25 @@ import { termClass } from "../../shared/term";
 import { Deferred } from "../ui/deferred";
 import { Memo } from "../ui/memo";
 
-/** The number of columns, and the number on wide screens. */
+/** The number of log indexes that the log table shows. */
 const defaultColumns = 7;
+
+/** The number of log indexes that the log table shows on wide screens. */
 const wideColumns = 10;
 
-/** Widths from the style sheet, in pixels: the name column, a cell's border and padding, and a character. */
+/** The width of the column of member names, in pixels. It must match the style sheet. */
 const namesWidth = 64;
+
+/** The horizontal border and padding of a table cell, in pixels. It must match the style sheet. */
 const cellInset = 15;
+
+/** The width of a character in the log table, in pixels. */
 const charWidth = 6.6;
 
 /** The number of rows, including the header, that are rendered in one animation frame. */
 const rowsPerFrame = 2;
 
-/** All logs, aligned by index, so that differences are visible. */
+/** A table of all members' Raft logs, aligned by index so that divergence is visible. */
 export function Logs({ members, player }: { members: Member[]; player: Player }) {
   const box = useRef<HTMLElement>(null);
   const { width } = useSize(box, { width: 464, height: 0 });
@@ -33,7 +39,7 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
             <tr>
               <td />
               {indexes.map((index, i) => (
-                // The key is the column, so that only the text changes when the logs grow.
+                // Key by column instead of log index, so that Preact reuses the cells as the logs grow.
                 <th key={i} scope="col">
                   {index}
                 </th>
@@ -62,14 +68,16 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
   );
 }
 
-/** The indexes to show: the newest ones of all members. Short logs leave empty columns. */
+/** Returns `columns` consecutive log indexes to show, including the highest index of any member. */
 export function visibleIndexes(members: Member[], columns = defaultColumns): number[] {
   const all = members.flatMap((m) => m.log.map((e) => e.index));
   const start = all.length === 0 ? 1 : Math.max(Math.min(...all), Math.max(...all) - columns + 1);
   return Array.from({ length: columns }, (_, i) => start + i);
 }
 
-/** A letter for the role. Followers have none. */
+/**
+ * Returns the symbol for a member's role: L (leader), L? (isolated leader), C (candidate), × (down), or "".
+ */
 function roleMark(member: Member): string {
   switch (member.role) {
     case "leader":
@@ -84,6 +92,7 @@ function roleMark(member: Member): string {
   }
 }
 
+/** The table cell for the log entry of `member` at `index`, with its label shortened to maxChars. */
 function Cell({ member, index, maxChars }: { member: Member; index: number; maxChars: number }) {
   const entry = member.log.find((e) => e.index === index);
   const committed = index <= member.commit;
@@ -117,8 +126,8 @@ function Cell({ member, index, maxChars }: { member: Member; index: number; maxC
 }
 
 /**
- * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too,
- * but browsers are slower with many clipped elements.
+ * Shortens a "key=value" label towards maxChars, but keeps the value, which distinguishes entries. Clipping
+ * with CSS is slow for this many cells.
  */
 function truncateLabel(label: string, maxChars: number): string {
   if (label.length <= maxChars) return label;

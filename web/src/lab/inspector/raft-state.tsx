@@ -1,6 +1,9 @@
 import type { Field, Inspection, Member, Peer } from "../../engine/types";
 
-/** The variables of Figure 2 of the paper, and some more. Changes by the last event are marked. */
+/**
+ * A member's state variables, grouped as in Figure 2 of the Raft paper. Those that the last event changed
+ * are highlighted.
+ */
 export function RaftState({ inspection: i, members }: { inspection: Inspection; members: Member[] }) {
   const name = (id: number) => members.find((m) => m.id === id)?.name ?? String(id);
   return (
@@ -14,6 +17,7 @@ export function RaftState({ inspection: i, members }: { inspection: Inspection; 
   );
 }
 
+/** A titled list of Raft state variables and their values. */
 function Variables({ title, fields }: { title: string; fields: Field[] }) {
   if (fields.length === 0) return null;
   return (
@@ -36,11 +40,14 @@ function Variables({ title, fields }: { title: string; fields: Field[] }) {
   );
 }
 
+/** The tag next to a variable that the last simulator event changed. */
 function ChangedTag() {
   return <span class="tag">changed</span>;
 }
 
-/** What a leader or candidate knows about the other members. */
+/**
+ * A table of a leader's nextIndex and matchIndex for each peer, or of the votes that a candidate received.
+ */
 function Peers({ peers, name }: { peers: Peer[]; name: (id: number) => string }) {
   if (peers.length === 0) return null;
   const votes = peers.some((p) => p.vote);

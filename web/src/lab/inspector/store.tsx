@@ -5,10 +5,11 @@ import { Digits } from "../ui/digits";
 import { TabPanel } from "../ui/panel";
 import { Leases, Watchers } from "./leases";
 
+/** The key-value store to show, and the user's selection of its member and revision. */
 interface StoreProps {
   store: Store;
   members: Member[];
-  /** The requested member and revision. */
+  /** The member (0 for the leader) and the revision (0 for the newest) that the user selected. */
   options: Pick<ViewOptions, "member" | "revision">;
   onOptions: (change: Partial<ViewOptions>) => void;
 }
@@ -39,6 +40,7 @@ export function StoreView({ store, members, options, onOptions, player }: StoreP
   );
 }
 
+/** A dropdown for the member whose key-value store is shown. */
 function MemberSelect({ store, members, options, onOptions }: StoreProps) {
   const owner = members.find((m) => m.id === store.member);
   return (
@@ -92,6 +94,7 @@ function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members
   );
 }
 
+/** A table of the store's keys, with their values, revisions, versions and leases. */
 function KeyTable({ store }: { store: Store }) {
   const leased = store.keys.some((k) => k.lease);
   return (
@@ -124,7 +127,7 @@ function KeyTable({ store }: { store: Store }) {
   );
 }
 
-/** A text of this length fits into every cell. */
+/** The number of characters that fit into any cell of the key table. Longer text gets a tooltip. */
 const maxUnclippedLength = 7;
 
 /** A cell with a text that may be clipped. The whole text appears when the pointer is over it. */
@@ -132,7 +135,10 @@ function ClippedCell({ text }: { text: string }) {
   return <td title={text.length > maxUnclippedLength ? text : undefined}>{text}</td>;
 }
 
-/** A key. It is highlighted if the shown revision changed it. */
+/**
+ * The table row of a key. `newest` highlights it as modified at the shown revision; `leased` adds the lease
+ * column.
+ */
 function KeyRow({ item, newest, leased }: { item: Key; newest: boolean; leased: boolean }) {
   return (
     <tr class={newest ? "changed" : ""}>

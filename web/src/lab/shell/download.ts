@@ -9,6 +9,7 @@ export function downloadBlob(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
+/** Downloads `text` as a file called `name`, with the MIME type `type`. */
 export function downloadText(name: string, text: string, type = "text/plain"): void {
   downloadBlob(name, new Blob([text], { type: `${type};charset=utf-8` }));
 }

@@ -1,7 +1,7 @@
-// Exports the stage as an image. Computed styles become attributes, so that it looks the same in other
-// documents.
+// Exports the lab's main diagram as an image. Computed styles become attributes, so that the image needs no
+// style sheet.
 
-/** The style properties that elements inherit. They are written only where they change. */
+/** The inherited CSS properties to export. An element gets one only if it differs from the parent's. */
 const inheritedProperties = [
   "fill",
   "stroke",
@@ -38,6 +38,7 @@ export async function exportPng(scale: number): Promise<Blob> {
   });
 }
 
+/** Returns a self-contained SVG copy of the visible diagram. Throws if no diagram is visible. */
 function buildSvg(): Element {
   const source = document.querySelector(".diagram");
   if (!source) throw new Error("there is no diagram: open the Cluster tab first");
@@ -51,7 +52,7 @@ function buildSvg(): Element {
   return copy;
 }
 
-/** Copies an element with its style. */
+/** Returns a deep copy of `source`, with its computed styles as attributes. */
 function cloneWithStyles(source: Element): Element {
   const copy = source.cloneNode(true) as Element;
   inlineStyles(source, copy, null);
@@ -65,7 +66,10 @@ function titleElement(): Element {
   return element;
 }
 
-/** The background. Without it, dark lines could appear on a dark page. */
+/**
+ * Returns an opaque background in the colour of the panel around `source`, so that the image is legible on
+ * any page.
+ */
 function backgroundRect(source: Element): Element {
   const rect = createSvgElement("rect");
   rect.setAttribute("width", "100%");
@@ -79,7 +83,10 @@ function createSvgElement(name: string): Element {
   return document.createElementNS("http://www.w3.org/2000/svg", name);
 }
 
-/** Writes the style of an element to its copy, except for what it inherits. */
+/**
+ * Recursively writes the computed style of `from` as attributes on its clone `to`, omitting values inherited
+ * from `parent`.
+ */
 function inlineStyles(from: Element, to: Element, parent: CSSStyleDeclaration | null): void {
   const style = getComputedStyle(from);
   if (from.matches(interactiveSelector)) to.setAttribute("data-drop", "");

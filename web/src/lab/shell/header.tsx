@@ -14,13 +14,15 @@ import { MainMenu } from "./main-menu";
 import { SeedInput } from "./seed";
 import { ShareButton } from "./share";
 
+/** The player whose run the lab's header describes, and the callback that opens the help dialog. */
 interface HeaderProps {
-  /** Whether there is a run. */
+  /** Whether the engine has opened a run. Until then, the controls that need one are hidden. */
   hasRun: boolean;
   player: Player;
   onHelp: () => void;
 }
 
+/** The lab's top bar: scenario picker, run settings, verdict, share button and main menu. */
 export function Header({ hasRun, player, onHelp }: HeaderProps) {
   const live = player.live.value;
   return (
@@ -53,7 +55,7 @@ export function Header({ hasRun, player, onHelp }: HeaderProps) {
   );
 }
 
-/** The seed, the Raft rules and the planted bug of the run. */
+/** Shows the run's seed, its Raft variant (the paper's or etcd's), and its injected bug. */
 function RunSettings({ player }: { player: Player }) {
   const frame = useTextFrame(player, "seed", "rules", "bug");
   return (

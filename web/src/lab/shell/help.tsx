@@ -5,6 +5,7 @@ import { memoized } from "../ui/memoized";
 import { openExamplePicker } from "./header";
 import { shortcutGroups } from "./shortcuts";
 
+/** Whether the help dialog is open, and the callback for closing it. */
 interface HelpProps {
   open: boolean;
   onClose: () => void;

@@ -3,7 +3,10 @@ import type { Player } from "../../shared/playback/player";
 import { screenBlanked, togglePresenter } from "../../shared/theme";
 import type { ShortcutGroup } from "./shortcut-types";
 
-/** Plays to the next caption or mark. Jumps there if it is already doing so, or with reduced motion. */
+/**
+ * Plays to the scenario's next caption or named moment (mark). Jumps there instead on a second call, or if
+ * the user prefers reduced motion.
+ */
 function playToNextMark(player: Player): void {
   const frame = player.frame.value;
   const mark = frame?.tracks?.marks.find((m) => m.time > frame.time);

@@ -11,6 +11,7 @@ import { memoized } from "../ui/memoized";
 import { downloadBlob, downloadText } from "./download";
 import { exportPng, exportSvg } from "./export-image";
 
+/** The player whose run the menu opens and saves, and the callback that opens the help dialog. */
 export interface MainMenuProps {
   player: Player;
   onHelp: () => void;
@@ -59,6 +60,7 @@ export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
   );
 });
 
+/** A button that opens a scenario from a local file. onDone is called once a file is chosen. */
 function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) {
   const input = useRef<HTMLInputElement>(null);
   return (
@@ -83,7 +85,7 @@ function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) 
   );
 }
 
-/** Buttons that export the stage as an image. */
+/** Buttons that save the main diagram as SVG or PNG. closeAnd wraps an action to close the menu first. */
 function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) => () => void }) {
   if (activeTab("main") === "scenario" && singlePane.value) return null;
   return (
@@ -101,7 +103,7 @@ function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) =>
   );
 }
 
-/** Saves the stage at twice the screen resolution, for print and projectors. */
+/** Downloads the main diagram as a PNG at twice its size on screen, for print and projectors. */
 async function savePng(): Promise<void> {
   try {
     downloadBlob(fileName(".png"), await exportPng(2));
@@ -110,6 +112,7 @@ async function savePng(): Promise<void> {
   }
 }
 
+/** The colour themes in the main menu, with their labels. */
 const themes: readonly { id: Theme; title: string }[] = [
   { id: "auto", title: "same as the system" },
   { id: "light", title: "light" },
@@ -143,10 +146,12 @@ function fileName(extension: string): string {
   return `${name === "" ? "run" : name}${extension}`;
 }
 
+/** Downloads the current run, including the user's actions, as a scenario file. */
 function saveScenario(player: Player): void {
   downloadText(fileName(".scenario"), player.frame.value?.scenario ?? "");
 }
 
+/** Downloads the history of client operations as JSON lines, for `castaway check`. */
 async function saveHistory(player: Player): Promise<void> {
   const { frame, problem } = await player.request({ kind: "export" });
   if (problem) showNotice(formatProblem(problem));

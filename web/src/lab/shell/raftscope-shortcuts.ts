@@ -5,8 +5,8 @@ import { currentExample, examples } from "../state/examples";
 import type { Shortcut, ShortcutGroup } from "./shortcut-types";
 
 /**
- * The keys of RaftScope: C, R, T, A, L. Its B, which resumes all members, is U here,
- * because slide remotes use B for a black screen.
+ * The keyboard shortcuts of the RaftScope visualizer. Its B (resume all members) is U here, because slide
+ * remotes send B to blank the screen.
  */
 export const raftscopeShortcuts: ShortcutGroup = {
   title: "Cluster, as in RaftScope",
@@ -24,6 +24,7 @@ export const raftscopeShortcuts: ShortcutGroup = {
   ],
 };
 
+/** Returns a shortcut that calls `run` when `letter` is pressed without modifiers. */
 function letterShortcut(
   letter: string,
   description: string,
@@ -37,13 +38,14 @@ function letterShortcut(
   };
 }
 
-/** Writes the next number to the key "request". */
+/** Sends the leader a put of the key "request", with an increasing number as the value. */
 async function sendPut(player: Player): Promise<void> {
   const frame = player.frame.value;
   if (!frame) return;
   await player.act(`client you@leader put request ${frame.console.length + 1}`);
 }
 
+/** Crashes the current leader, if there is one, and restarts it immediately. */
 async function restartLeader(player: Player): Promise<void> {
   const leader = player.frame.value && newestLeader(player.frame.value);
   if (!leader) return;
@@ -51,24 +53,26 @@ async function restartLeader(player: Player): Promise<void> {
   await player.act(`restart ${leader.name}`);
 }
 
-/** Lets all election timers expire when the first one would. */
+/** Makes all election timers expire together with the earliest one, to provoke a split vote. */
 async function alignTimers(player: Player): Promise<void> {
   const members = membersWithElectionTimer(player.frame.value);
   const first = Math.min(...members.map((m) => m.timerUntil));
   await setTimers(player, members, () => first);
 }
 
-/** The time between two timers when they are spread. An election takes much less. */
+/** The simulated time between staggered election timeouts: ample for an election to finish. */
 const timerGap = 100 * millisecond;
 
-/** Lets the election timers expire one after another, the first one when it would anyway. */
+/** Makes the election timers expire timerGap apart, starting at the earliest current deadline. */
 async function staggerTimers(player: Player): Promise<void> {
   const members = membersWithElectionTimer(player.frame.value);
   const first = Math.min(...members.map((m) => m.timerUntil));
   await setTimers(player, members, (i) => first + i * timerGap);
 }
 
-/** Makes clocks jump, so that the timers expire at the given times. */
+/**
+ * Steps the clock of each members[i], so that its election timer expires at the simulated time expiry(i).
+ */
 async function setTimers(player: Player, members: Member[], expiry: (i: number) => number): Promise<void> {
   const playing = player.playing.value;
   player.pause();
@@ -80,13 +84,14 @@ async function setTimers(player: Player, members: Member[], expiry: (i: number) 
   if (playing) player.play();
 }
 
+/** Resumes all paused members and restarts all crashed members. */
 async function resumeAll(player: Player): Promise<void> {
   const members = player.frame.value?.members ?? [];
   if (members.some((m) => m.paused)) await player.act("resume");
   if (members.some((m) => m.role === "down")) await player.act("restart");
 }
 
-/** Opens a scenario and goes to its first mark. */
+/** Opens the example scenario `name`, and seeks to its first caption or named moment (mark). */
 async function openAtFirstMark(player: Player, name: string): Promise<void> {
   const scenario = examples.find((s) => s.name === name);
   if (!scenario) return;

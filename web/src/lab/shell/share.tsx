@@ -8,7 +8,7 @@ import { useTextFrame } from "../ui/frame-hooks";
 
 /** Creates a link to the run. The link contains the whole run; nothing is stored on a server. */
 export function ShareButton({ player }: { player: Player }) {
-  const { time } = useTextFrame(player); // sharing pauses, and then this is updated
+  const { time } = useTextFrame(player); // refreshed on pause, and sharing always pauses
   const [open, setOpen] = useState(false);
   const [link, setLink] = useState("");
   const [problem, setProblem] = useState("");
@@ -39,7 +39,10 @@ export function ShareButton({ player }: { player: Player }) {
   );
 }
 
-/** The link with its options. */
+/**
+ * Shows the share URL for `link`, with a copy button and options to start at `time` and to hide the
+ * scenario.
+ */
 function LinkForm({ link, time }: { link: string; time: number }) {
   const field = useRef<HTMLTextAreaElement>(null);
   const [includeTime, setIncludeTime] = useState(true);
@@ -84,7 +87,10 @@ function LinkForm({ link, time }: { link: string; time: number }) {
   );
 }
 
-/** Builds the full URL for a link, with its optional parameters. */
+/**
+ * Returns the full URL for the encoded run `link`. It starts at `at` simulated nanoseconds unless that is
+ * null, and hides the scenario's text if `hide` is set.
+ */
 function shareUrl(link: string, at: number | null, hide: boolean): string {
   const { origin, pathname, protocol, href } = location;
   const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
@@ -96,7 +102,10 @@ function shareUrl(link: string, at: number | null, hide: boolean): string {
   ].join("&");
 }
 
-/** Copies a text. If the browser forbids that, it selects the text, so that the user can copy it. */
+/**
+ * Copies `text` and returns a status message. If the browser denies access, selects `field` for manual
+ * copying.
+ */
 async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
   try {
     await navigator.clipboard.writeText(text);

@@ -1,6 +1,6 @@
 import type { Player } from "../../shared/playback/player";
 
-/** What a shortcut's handler has access to. */
+/** The player and the UI callbacks that a keyboard shortcut's handler can use. */
 export interface ShortcutContext {
   player: Player;
   help: () => void;
@@ -11,13 +11,13 @@ export interface ShortcutContext {
 export interface Shortcut {
   /** The key's name in the help dialog. A shortcut without one is not listed. */
   label: string;
-  /** The key combinations that trigger it, in the format of keyCombination. */
+  /** The key combinations that trigger the shortcut, such as "Ctrl+Shift+z"; see keyCombination. */
   combinations: readonly string[];
   description: string;
   run: (context: ShortcutContext) => void;
 }
 
-/** A section of the help dialog. */
+/** Related keyboard shortcuts, listed under one heading in the help dialog. */
 export interface ShortcutGroup {
   title: string;
   shortcuts: readonly Shortcut[];

@@ -5,6 +5,7 @@ import { lectureShortcuts } from "./lecture-shortcuts";
 import { raftscopeShortcuts } from "./raftscope-shortcuts";
 import type { Shortcut, ShortcutContext, ShortcutGroup } from "./shortcut-types";
 
+/** The keyboard shortcuts for playing, seeking, zooming and undoing. */
 const playbackShortcuts: ShortcutGroup = {
   title: "Time",
   shortcuts: [
@@ -48,6 +49,7 @@ const playbackShortcuts: ShortcutGroup = {
   ],
 };
 
+/** The "General" section of the keyboard shortcuts, which has the key that opens the help dialog. */
 const generalShortcuts: ShortcutGroup = {
   title: "General",
   shortcuts: [{ label: "?", combinations: ["?"], description: "show this list", run: ({ help }) => help() }],
@@ -61,6 +63,9 @@ export const shortcutGroups: readonly ShortcutGroup[] = [
   generalShortcuts,
 ];
 
+/**
+ * Returns a shortcut that calls `run` when `combination` is pressed. `key` is its label in the help dialog.
+ */
 function playerShortcut(
   key: string,
   combination: string,
@@ -71,8 +76,8 @@ function playerShortcut(
 }
 
 /**
- * Returns two shortcuts: a letter that seeks to the next event of a kind, and Shift with it for the
- * previous one.
+ * Returns two shortcuts: `letter` seeks to the next event of the kind `mark`, and Shift+`letter` to the
+ * previous one. `name` describes the event in the help dialog.
  */
 function findShortcuts(letter: string, mark: Parameters<Player["find"]>[0], name: string): Shortcut[] {
   const low = letter.toLowerCase();
@@ -114,8 +119,8 @@ export function handleShortcut(
 }
 
 /**
- * Whether the focused element uses the key itself: text fields all keys, buttons the space bar, tabs and
- * lists the arrows.
+ * Whether the focused element `target` handles `key` itself. Text fields handle all keys, buttons handle
+ * Space, and tab lists handle the arrow keys.
  */
 function isHandledByTarget(target: EventTarget | null, key: string): boolean {
   if (!(target instanceof Element)) return false;

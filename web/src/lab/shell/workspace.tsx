@@ -22,19 +22,17 @@ import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { RunVerdict } from "../verdict/verdict";
 
+/** The player whose run the lab's panels show. */
 interface WorkspaceProps {
   player: Player;
 }
 
-/**
- * All panels, or in an embedded page the selected ones. Each subscribes to the parts of the frame that it
- * needs.
- */
+/** Lays out the lab's panels. When the lab is embedded, it shows only the panels that the URL selects. */
 export function Workspace({ player }: WorkspaceProps) {
   useViewOptionsSync(player);
   const compared = useFrameSelector(player, (f) => f.comparison !== undefined);
   return (
-    // An embedded page shows all its parts at once, even if it is narrow.
+    // An embedded lab shows all its selected panels at once, even if it is narrow.
     <main
       class={compared ? "workspace compared" : "workspace"}
       data-pane={urlParams.embed ? "timeline" : activePane.value}
@@ -46,7 +44,10 @@ export function Workspace({ player }: WorkspaceProps) {
   );
 }
 
-/** The side panels. In single-pane mode, the event log is below the stage instead. */
+/**
+ * The side column: event log, inspector, store and console. In single-pane mode, MainPanel has the event
+ * log.
+ */
 function SidePanels({ player }: WorkspaceProps) {
   const eventLog = !urlParams.embed && !singlePane.value;
   const inspector = visibleTabs("inspector").length > 0;
@@ -65,6 +66,7 @@ function SidePanels({ player }: WorkspaceProps) {
   );
 }
 
+/** The panel that shows the selected member's key-value store. */
 function StorePanel({ player }: WorkspaceProps) {
   const { store, members } = useTextFrame(player, "store", "members");
   return (
@@ -78,13 +80,14 @@ function StorePanel({ player }: WorkspaceProps) {
   );
 }
 
+/** Directs console commands to member `id`, or to the leader if `id` is 0. */
 function setConsoleMember(id: number): void {
   consoleMember.value = id;
 }
 
-/** The panel with the stage and the scenario editor. */
+/** The panel with tabs for the cluster diagram, the space-time diagram and the scenario editor. */
 function MainPanel({ player }: WorkspaceProps) {
-  // In single-pane mode, the editor replaces the stage, and the event log goes below the stage.
+  // In single-pane mode, the editor replaces the diagram, and the event log goes below the diagram.
   const stage = (view: StageProps["view"], editor?: ComponentChildren) => (
     <>
       {editor}
@@ -113,16 +116,16 @@ function MainPanel({ player }: WorkspaceProps) {
   );
 }
 
-/** Selects a member in the console and moves the cursor there. */
+/** Shows the console, directs its commands to member `id`, and focuses its input. */
 function focusConsole(id: number): void {
   consoleMember.value = id;
   activePane.value = "console";
   setCollapsed("console", false);
-  // The console may become visible only now.
+  // Wait for the next render, because the console may have been hidden until now.
   requestAnimationFrame(() => document.getElementById("command")?.focus());
 }
 
-/** Describes the current situation, or why the last command failed. */
+/** One sentence on the state of the cluster, or on why the last command failed. */
 function StatusLine({ player }: WorkspaceProps) {
   const frame = useTextFrame(player, "summary", "problem");
   return (
@@ -143,7 +146,7 @@ function useViewOptionsSync(player: Player): void {
     const existing = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
     const { revision, window, ...selected } = viewOptions.value;
     const member = existing(selected.member);
-    // If the viewport includes the end of the run, the engine sends the tracks as they grow.
+    // 0 requests timeline data up to the growing end of the run, for a viewport that includes that end.
     const until = viewport.value && viewport.value.until < frame.head ? viewport.value.until : 0;
     const inspect =
       (activeTab("inspector") ?? "logs") === "logs" ? 0 : existing(selected.inspect) || leaderOrFirst(frame);
@@ -155,7 +158,7 @@ function useViewOptionsSync(player: Player): void {
   });
 }
 
-/** The leader in the highest term, or else the first member. */
+/** Returns the ID of the leader with the highest term, or of the first member if there is no leader. */
 function leaderOrFirst(frame: Frame): number {
   const leaders = frame.members.filter((m) => m.role === "leader").sort((a, b) => b.term - a.term);
   return leaders[0]?.id ?? frame.members[0]?.id ?? 0;

@@ -7,6 +7,7 @@ interface Badge {
   tone: "bad" | "unusual" | "quiet";
 }
 
+/** The badge text for each voting status. Ordinary voters get no badge. */
 const kindLabels: Record<MemberKind, string> = {
   voter: "",
   learner: "learner",
@@ -15,11 +16,15 @@ const kindLabels: Record<MemberKind, string> = {
   outsider: "not a member",
 };
 
-/** Smaller clock errors get no badge. In nanoseconds and in parts per million. */
+/** The smallest clock offset for which a member gets a warning badge. */
 const minClockOffset = 10 * millisecond;
+
+/** The smallest clock drift, in parts per million, for which a member gets a warning badge. */
 const minClockDrift = 1000;
 
-/** The badges of a member, the most serious first. */
+/**
+ * Returns labels for the abnormal conditions of `m`, such as "paused" or "disk full", most serious first.
+ */
 export function memberBadges(m: Member): Badge[] {
   const list: Badge[] = [];
   const add = (text: string, tone: Badge["tone"]) => text !== "" && list.push({ text, tone });
@@ -31,13 +36,14 @@ export function memberBadges(m: Member): Badge[] {
   return list;
 }
 
+/** Returns the badge text for a member's clock drift or offset, or "" if both are negligible. */
 function describeClock(m: Pick<Member, "clockOffset" | "clockRate">): string {
   if (Math.abs(m.clockRate) >= minClockDrift) return `clock ${formatClockRate(m.clockRate)}`;
   if (Math.abs(m.clockOffset) >= minClockOffset) return `clock ${formatClockOffset(m.clockOffset)}`;
   return "";
 }
 
-/** Formats a clock offset: "+500 ms", "−2.5 s". */
+/** Formats a clock offset given in nanoseconds: "+500 ms", "−2.5 s". */
 export function formatClockOffset(offset: number): string {
   const size = Math.abs(offset);
   const text = size < second ? `${Math.round(size / millisecond)} ms` : `${Math.round(size / 1e8) / 10} s`;

@@ -3,8 +3,8 @@ import type { Player } from "../../shared/playback/player";
 import { useFrameSelector } from "../ui/frame-hooks";
 
 /**
- * The current caption of the scenario, or the name of the last mark. If a scenario has marks, the
- * space is always reserved, so that the stage does not move when one appears.
+ * Shows the scenario's current caption, or its latest named moment. If the scenario has any, the space stays
+ * reserved, so that the diagram does not shift when text appears.
  */
 export function Caption({ player }: { player: Player }) {
   const text = useFrameSelector(player, captionText);

@@ -1,13 +1,13 @@
 import type { ClientState, Frame, Watcher } from "../../engine/types";
 import { memberPosition, type Point, type Ring } from "../../shared/geometry";
 
-/** A client as the stage shows it. */
+/** A client's state together with its open watches, for the cluster diagram. */
 export interface Client extends ClientState {
   /** The client's open watches. */
   watches: Watcher[];
 }
 
-/** The clients at the playhead. */
+/** Returns the clients of `frame`, each with its open watches. */
 export function clientsOf(frame: Frame): Client[] {
   return frame.clients.map((client) => {
     const watches = frame.store.watchers.filter((w) => w.client === client.name);
@@ -15,27 +15,33 @@ export function clientsOf(frame: Frame): Client[] {
   });
 }
 
-/** A client's position at the left or right edge of the stage. */
+/** The center and width of a client's box, at the left (side -1) or right (side 1) edge of the diagram. */
 export interface ClientPosition {
   at: Point;
   side: 1 | -1;
   width: number;
 }
 
-/** The distance between clients at one edge: the usual one, and the one for many clients. */
+/** The vertical distance between the centers of adjacent clients, in pixels. */
 const clientPitch = 40;
+
+/** The vertical distance between clients, in pixels, when there are too many for clientPitch. */
 const denseClientPitch = 26;
+
+/** The gap between a client's box and the edge of the diagram, in pixels. */
 const edgeMargin = 6;
 
 /** The number of characters of a client's name that are shown. */
 export const maxNameLength = 6;
 
-/** The width of a client's box. */
+/** Returns the width in pixels of the box for a client called `name`. */
 function clientBoxWidth(name: string): number {
   return 17 + 7 * Math.min(name.length, maxNameLength);
 }
 
-/** Places each client at the edge next to its member, without overlaps. */
+/**
+ * Returns each client's position by name: at the edge of the diagram nearest its member, without overlaps.
+ */
 export function layOutClients(r: Ring, clients: Client[]): Map<string, ClientPosition> {
   const positions = new Map<string, ClientPosition>();
   const home = (c: Client) => memberPosition(r, c.member);
@@ -58,7 +64,9 @@ export function layOutClients(r: Ring, clients: Client[]): Map<string, ClientPos
   return positions;
 }
 
-/** Spreads y coordinates just enough that the boxes do not overlap. */
+/**
+ * Shifts the ascending y coordinates `preferred`, so that client boxes neither overlap nor exceed `height`.
+ */
 function spreadApart(preferred: number[], height: number): number[] {
   const gap = preferred.length * clientPitch > height - 60 ? denseClientPitch : clientPitch;
   const found: number[] = [];

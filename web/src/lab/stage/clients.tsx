@@ -2,6 +2,7 @@ import { clientPath, px, type Ring } from "../../shared/geometry";
 import { type Client, type ClientPosition, maxNameLength } from "./client-layout";
 import type { OpenMenu } from "./context-menu";
 
+/** The clients to draw, their positions by name, and the callback that opens a client's menu. */
 interface ClientsProps {
   clients: Client[];
   positions: Map<string, ClientPosition>;
@@ -23,14 +24,18 @@ export function Clients({ clients, positions, ring, onOpen }: ClientsProps) {
   );
 }
 
-interface NodeProps {
+/** One client to draw, its position, and the callback that opens its menu. */
+interface ClientNodeProps {
   client: Client;
   position: ClientPosition;
   ring: Ring;
   onOpen: OpenMenu;
 }
 
-function ClientNode({ client, position, ring, onOpen }: NodeProps) {
+/**
+ * Draws a client's box, its pending request, and lines to the members that it uses. A click opens its menu.
+ */
+function ClientNode({ client, position, ring, onOpen }: ClientNodeProps) {
   const { name, request, watches, member, paused } = client;
   const { at, side, width } = position;
   const pending = request !== "";
@@ -88,6 +93,7 @@ function truncate(text: string, maxLength: number): string {
   return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }
 
+/** Describes a client, its pending request and its watches for screen readers. */
 function describeClient({ name, request, watches, paused }: Client): string {
   const waits = request === "" ? "" : `, waiting for the response to ${request}`;
   const watching = watches.map((w) => `, watches ${w.span}`).join("");

@@ -6,30 +6,38 @@ import { inspectMember } from "../state/view-options";
 import type { MenuItem } from "./menu-items";
 import { type MenuTarget, TargetMenu } from "./target-menu";
 
-/** Opens the menu of a target: at a point of the stage, where the pointer is, or at an element. */
+/**
+ * Opens the context menu of `target`. `at` is a point in the diagram, a mouse event, or an element to open
+ * it at.
+ */
 export type OpenMenu = (target: MenuTarget, at: Point | MouseEvent | Element) => void;
 
+/** The target and position of the open context menu. */
 interface MenuState {
   target: MenuTarget;
   at: Point;
-  /** The element that had the focus. It gets the focus back. */
+  /** The element to refocus when the menu closes. */
   previousFocus: Element | null;
 }
 
+/** The arguments of useContextMenu. Menus are positioned relative to `container`. */
 interface ContextMenuOptions {
   player: Player;
   container: RefObject<HTMLElement | null>;
-  /** The magnification of the stage. */
+  /** The factor from diagram coordinates to CSS pixels. */
   scale: number;
   onConsole: (member: number) => void;
 }
 
-/** The menus of members, links, messages and clients. Only one is open at a time. */
+/**
+ * Manages the diagram's context menu. Returns its current target, a function that opens it, and the element
+ * to render.
+ */
 export function useContextMenu({ player, container, scale, onConsole }: ContextMenuOptions) {
   const [opened, setOpened] = useState<MenuState | null>(null);
   const open = useCallback<OpenMenu>(
     (target, where) => {
-      // Otherwise the message would arrive before the user has read its menu.
+      // Pause, or the message would be delivered before the user has read its menu.
       if (target.kind === "message") player.pause();
       const inViewport = where instanceof Element || where instanceof MouseEvent;
       const at = inViewport

@@ -2,7 +2,7 @@ import type { RefObject } from "preact";
 import { useState } from "preact/hooks";
 import { memberAt, type Point, type Ring } from "../../shared/geometry";
 
-/** A drag gesture that started on a member. */
+/** A drag gesture in progress, from the member with ID `from` to the pointer position `to`. */
 export interface Drag {
   from: number;
   to: Point;
@@ -10,7 +10,7 @@ export interface Drag {
   hovered: number;
 }
 
-/** A shorter movement of the pointer is a click. In pixels. */
+/** How many pixels the pointer must move for a press to count as a drag instead of a click. */
 const dragThreshold = 8;
 
 /** Lets the user select a link by dragging from one member to another. */

@@ -3,7 +3,7 @@ import { commonGlyphs, Glyph, type LegendEntry, otherGlyphs } from "../../shared
 import { memoized } from "../ui/memoized";
 import { MemberShape } from "./member";
 
-/** The legend of the stage. Unless all is set, it lists only the common glyphs. */
+/** The legend of the cluster diagram. Unless `all` is set, it lists only the common icons. */
 export const Legend = memoized(({ all }: { all: boolean }) => {
   return (
     <ul class={all ? "legend full" : "legend"} aria-label="Legend">
@@ -27,6 +27,7 @@ export const Legend = memoized(({ all }: { all: boolean }) => {
   );
 });
 
+/** The legend item for one kind of message. */
 function GlyphItem({ entry: { label, message } }: { entry: LegendEntry }) {
   return (
     <LegendItem label={label}>
@@ -35,6 +36,7 @@ function GlyphItem({ entry: { label, message } }: { entry: LegendEntry }) {
   );
 }
 
+/** One item of the legend: the SVG shapes in `children`, followed by `label`. */
 function LegendItem({ label, children }: { label: string; children: ComponentChildren }) {
   return (
     <li>
@@ -46,6 +48,7 @@ function LegendItem({ label, children }: { label: string; children: ComponentChi
   );
 }
 
+/** The legend items for uncommitted, committed and durable log entries, and for snapshots. */
 function LogEntryItems() {
   return (
     <>
@@ -66,6 +69,7 @@ function LogEntryItems() {
   );
 }
 
+/** The legend items for the shapes of members: one per Raft role, plus crashed, learner and dead. */
 function RoleItems() {
   return (
     <>

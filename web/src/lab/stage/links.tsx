@@ -5,8 +5,8 @@ import type { OpenMenu } from "./context-menu";
 import type { Drag } from "./drag";
 
 /**
- * The links. Each has a wide invisible area for the pointer. With the keyboard, links are reached through the
- * members' menus.
+ * Draws the network link between each pair of members, with a wide invisible click target. Keyboard users
+ * reach links through the members' menus.
  */
 export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMenu }) => {
   const pairs = r.ids.flatMap((a, i) => r.ids.slice(i + 1).map((b): [number, number] => [a, b]));
@@ -33,7 +33,7 @@ export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMe
   );
 });
 
-/** Links with special settings: a broader line with a label. */
+/** Highlights and labels the network links with non-default settings, such as added latency or loss. */
 export function LinkStates({ links, ring: r }: { links: LinkState[]; ring: Ring }) {
   const pairs = new Map<string, { link: LinkState; both: boolean }>();
   for (const link of links.filter((l) => r.ids.includes(l.from) && r.ids.includes(l.to))) {
@@ -49,6 +49,7 @@ export function LinkStates({ links, ring: r }: { links: LinkState[]; ring: Ring 
   );
 }
 
+/** Draws a slow, lossy or flapping link with its label. `both` is set if both directions are affected. */
 function DegradedLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring: Ring }) {
   const [p, q] = [memberPosition(r, link.from), memberPosition(r, link.to)];
   // The label is not in the middle, where many links cross.

@@ -1,5 +1,6 @@
 import type { Point } from "../../shared/geometry";
 
+/** A rectangle, given by the pixel coordinates of its edges. */
 export interface Box {
   left: number;
   top: number;
@@ -7,15 +8,19 @@ export interface Box {
   bottom: number;
 }
 
-/** The height of a log strip, and its distance from the member. */
+/** The height, in pixels, of the row of log entries (log strip) next to a member. */
 const stripHeight = 18;
+
+/** The gap, in pixels, between a member and log entries drawn above it. */
 const aboveGap = 15;
+
+/** The gap, in pixels, between a member and log entries drawn below it. */
 const belowGap = 10;
 
 /**
- * Finds a place for the log strip of each member: inside a box, without covering a
- * member or another strip, and where it covers as few links as possible. Null if
- * there is no such place.
+ * Returns the offset of each member's row of log entries (strip) from the member's position. Strips stay
+ * within `inside`, avoid members and each other, and cover links as little as possible. Returns null if a
+ * strip does not fit.
  */
 export function placeStrips(positions: Point[], radius: number, width: number, inside: Box): Point[] | null {
   const placed: Box[] = [];
@@ -46,7 +51,7 @@ export function placeStrips(positions: Point[], radius: number, width: number, i
   return found;
 }
 
-/** Returns the candidate offsets of a strip: above, below or beside its member. */
+/** Returns the possible offsets of a log strip `width` pixels wide: above, below or beside its member. */
 function candidateOffsets(radius: number, width: number): Point[] {
   const shifts = [0, 0.35 * radius, 0.8 * radius, width / 2].flatMap((x) => [x, -x]);
   const side = radius + 10 + width / 2;
@@ -58,22 +63,24 @@ function candidateOffsets(radius: number, width: number): Point[] {
   ];
 }
 
-/** The box of a strip at an offset from its member. */
+/** Returns the bounding box of a log strip whose top center is at `position` plus `offset`. */
 export function boxAt(position: Point, offset: Point, width: number): Box {
   const [x, y] = [position.x + offset.x, position.y + offset.y];
   return { left: x - width / 2, top: y, right: x + width / 2, bottom: y + stripHeight };
 }
 
+/** Whether `a` lies entirely within `b`. */
 function isInside(a: Box, b: Box): boolean {
   return a.left >= b.left && a.right <= b.right && a.top >= b.top && a.bottom <= b.bottom;
 }
 
+/** Whether `a` and `b` overlap or are less than 3 pixels apart. */
 export function overlaps(a: Box, b: Box): boolean {
   const gap = 3;
   return a.left < b.right + gap && b.left < a.right + gap && a.top < b.bottom + gap && b.top < a.bottom + gap;
 }
 
-/** Whether a box covers a part of a member, or of its crown if it is the leader. */
+/** Whether `box` overlaps the member centered at `member`, or the space above it for a leader's crown. */
 export function coversMember(box: Box, member: Point, radius: number): boolean {
   const x = Math.max(box.left, Math.min(member.x, box.right));
   const y = Math.max(box.top, Math.min(member.y, box.bottom));
@@ -82,7 +89,7 @@ export function coversMember(box: Box, member: Point, radius: number): boolean {
   return overlaps({ ...box, top: box.top + 2, bottom: box.bottom - 3 }, crown);
 }
 
-/** The length of the part of a line that is inside a box. */
+/** Returns the length of the part of the segment from `a` to `b` that lies inside `box`. */
 function lengthWithin(a: Point, b: Point, box: Box): number {
   let [from, to] = [0, 1];
   const sides = [

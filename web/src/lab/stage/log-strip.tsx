@@ -3,6 +3,7 @@ import { memberPosition, px, type Ring, stripOffset } from "../../shared/geometr
 import { termClass } from "../../shared/term";
 import { memoized } from "../ui/memoized";
 
+/** The log state of the member whose newest entries are drawn, and the diagram's layout. */
 interface LogStripProps extends Pick<Member, "id" | "log" | "commit" | "durable" | "snapshotIndex"> {
   ring: Ring;
 }
@@ -24,7 +25,7 @@ export const LogStrip = memoized(({ ring, ...member }: LogStripProps) => {
     <g class="log-strip">
       {snapshot > 0 && <Snapshot index={member.snapshotIndex} x={left} y={y} width={snapshot - 3} />}
       {entries.map((entry, i) => (
-        // The key is the position, so that few squares change when the log grows.
+        // Key by position instead of log index, so that Preact reuses the squares as the log grows.
         <EntrySquare
           key={i}
           entry={entry}
@@ -39,7 +40,7 @@ export const LogStrip = memoized(({ ring, ...member }: LogStripProps) => {
   );
 });
 
-/** The snapshot that replaces the beginning of the log: a sheet of paper with its last index. */
+/** Draws the snapshot that replaces the log up to `index`, as a document icon. */
 function Snapshot({ index, x, y, width }: { index: number; x: number; y: number; width: number }) {
   return (
     <g class="snapshot-mark" transform={`translate(${px(x)} ${px(y)})`}>
@@ -52,6 +53,7 @@ function Snapshot({ index, x, y, width }: { index: number; x: number; y: number;
   );
 }
 
+/** A log entry, its commit and sync status, and the position of its square in pixels. */
 interface EntrySquareProps {
   entry: Entry;
   committed: boolean;
@@ -61,8 +63,9 @@ interface EntrySquareProps {
   width: number;
 }
 
+/** Draws a log entry as a square with its term: outlined if committed, and underlined if durable. */
 function EntrySquare({ entry, committed, durable, x, y, width }: EntrySquareProps) {
-  // Coordinates are faster than a transform for each square.
+  // Absolute coordinates render faster than an SVG transform on each square.
   return (
     <>
       <rect

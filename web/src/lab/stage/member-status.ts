@@ -2,7 +2,8 @@ import type { Member } from "../../engine/types";
 import { memberBadges } from "./badges";
 
 /**
- * The role in one short word. For a dead member or a learner, that is more important than its role in Raft.
+ * Returns a one-word label for the role of `m`: its Raft role, "learner", "crashed", or "dead" if it can
+ * never restart.
  */
 export function roleLabel(
   m: Pick<Member, "role" | "isolated"> & Partial<Pick<Member, "kind" | "fatalError">>,
@@ -35,12 +36,12 @@ function visibleLabel(m: Member): string {
   return `${m.name} ${roleLabel(m)} term ${m.term}`;
 }
 
-/** The maximum number of members on the ring, which is also the maximum in a cluster. */
+/** The maximum number of members in the cluster diagram. It equals the maximum cluster size. */
 const maxRingMembers = 9;
 
 /**
- * The members on the ring: all members of the cluster, and the newest removed ones
- * that still run, if there is room.
+ * Returns the members to draw: the current configuration and, if there is room, the newest removed members
+ * that are still running.
  */
 export function ringMembers(members: Member[]): Member[] {
   const room = maxRingMembers - members.filter((m) => m.kind !== "outsider").length;

@@ -7,6 +7,7 @@ import { memberBadges } from "./badges";
 import { describeMember, roleLabel } from "./member-status";
 import { clientMargin } from "./ring-layout";
 
+/** The member to draw, the diagram's layout, and whether the member's context menu is open. */
 interface MemberProps {
   member: Member;
   ring: Ring;
@@ -14,10 +15,10 @@ interface MemberProps {
   onOpen: () => void;
 }
 
-/** A member with its name, role and term. It opens the member's menu. */
+/** Draws a member with its name, role and term. A click opens its context menu. */
 export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
   const at = memberPosition(ring, member.id);
-  // The log changes all the time, but these properties seldom do.
+  // Memoize on these fields, which seldom change, because `member` changes with every log entry.
   const { name, term, role, kind, isolated, paused, fatalError } = member;
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
@@ -67,6 +68,7 @@ function MemberContent({ member, radius }: { member: Member; radius: number }) {
   );
 }
 
+/** Returns the CSS classes for the role, voting status and faults of `m`. */
 function memberClasses(m: Member): string {
   const flags: [boolean, string][] = [
     [m.isolated, "isolated"],
@@ -76,6 +78,7 @@ function memberClasses(m: Member): string {
   return ["member", m.role, m.kind, ...flags.filter(([on]) => on).map(([, word]) => word)].join(" ");
 }
 
+/** The member state that selects a shape, and the shape's radius in pixels. */
 interface ShapeProps {
   of: Pick<Member, "role" | "kind" | "fatalError">;
   radius: number;
@@ -100,6 +103,7 @@ export function MemberShape({ of, radius }: ShapeProps) {
   );
 }
 
+/** Draws a hexagon for a candidate, a square for a learner, and a circle for any other member. */
 function RoleShape({ of: { role, kind }, radius }: ShapeProps) {
   if (role === "candidate" || role === "pre-candidate") {
     const corners = Array.from({ length: 6 }, (_, i) => (i * Math.PI) / 3);
@@ -120,17 +124,16 @@ function RoleShape({ of: { role, kind }, radius }: ShapeProps) {
   );
 }
 
-/**
- * The smallest radius at which there is room for the role, and for the term. Shape and colour always show the
- * role.
- */
+/** The smallest member radius, in pixels, at which the label includes the role. */
 const minRadiusForRole = 34;
+
+/** The smallest member radius, in pixels, at which the label includes the term. */
 const minRadiusForTerm = 24;
 
-/** Above this radius, the text grows with the member. */
+/** The member radius, in pixels, above which the label grows with the member. */
 const textScaleRadius = 46;
 
-/** Name, role and term. */
+/** The text inside a member's shape: its name and, if `radius` leaves room, its role and term. */
 function MemberLabel({ member, radius }: { member: Member; radius: number }) {
   if (radius < minRadiusForRole) return <CompactLabel member={member} radius={radius} />;
   const roomy = radius >= 40;
@@ -153,6 +156,7 @@ function MemberLabel({ member, radius }: { member: Member; radius: number }) {
   );
 }
 
+/** The text inside a small member: its name and, if it fits, its term. */
 function CompactLabel({ member, radius }: { member: Member; radius: number }) {
   const term = radius >= minRadiusForTerm;
   return (
@@ -180,7 +184,7 @@ function PausedMark({ radius }: { radius: number }) {
   );
 }
 
-/** The badges of a member, which describe what is unusual about it. */
+/** Draws labels next to `member` for its abnormal conditions, such as "paused" or "disk full". */
 export function Badges({ member, ring }: { member: Member; ring: Ring }) {
   const at = memberPosition(ring, member.id);
   const down = isStripAbove(ring, member.id);

@@ -1,7 +1,7 @@
 import type { BlockedLink, Frame, Member, Message } from "../../engine/types";
 import { formatClockRate } from "./badges";
 
-/** The destination of a menu item that navigates instead of acting on the cluster. */
+/** Where a menu item navigates: to the console or inspector for a member ID, or to a simulated time. */
 type Destination = { console: number } | { inspect: number } | { seek: number };
 
 /** A menu item: an action in scenario syntax, a navigation, or a submenu. */
@@ -12,7 +12,7 @@ export interface MenuItem {
   action?: string;
   navigate?: Destination;
   submenu?: MenuItem[];
-  /** A value to type, with an example, and the action that uses it. The engine checks the value. */
+  /** Prompts for a value, prefilled with `example`. `action` turns the input into a scenario action. */
   field?: { label: string; example: string; action: (value: string) => string };
   /** Whether a separator precedes the item. */
   separator?: boolean;
@@ -30,7 +30,7 @@ function joinNames(members: Member[]): string {
   return members.map((m) => m.name).join(" ");
 }
 
-/** Returns the menu of a member. */
+/** Returns the context menu of `member`: faults to inject, membership changes, and navigation. */
 export function memberItems(frame: Frame, member: Member): MenuItem[] {
   const { name, id } = member;
   const others = frame.members.filter((m) => m.id !== id && m.kind !== "outsider");
@@ -68,6 +68,7 @@ export function memberItems(frame: Frame, member: Member): MenuItem[] {
   ];
 }
 
+/** Returns the menu items for a running member: pause or resume, kill, time out, and transfer leadership. */
 function processItems({ name, paused, role }: Member): MenuItem[] {
   return [
     paused
@@ -79,6 +80,7 @@ function processItems({ name, paused, role }: Member): MenuItem[] {
   ];
 }
 
+/** Returns the submenu for the network links between `member` and each of `others`. */
 function memberLinkItems(frame: Frame, member: Member, others: Member[]): MenuItem[] {
   return [
     ...others.map((other) => ({
@@ -98,6 +100,7 @@ function memberLinkItems(frame: Frame, member: Member, others: Member[]): MenuIt
   ];
 }
 
+/** Returns the submenu that makes a member's clocks jump or drift. */
 function clockItems({ name, clockRate }: Member): MenuItem[] {
   const wall = (span: string, by: string) => ({
     label: `Wall clock ${span}`,
@@ -138,6 +141,7 @@ function clockItems({ name, clockRate }: Member): MenuItem[] {
   ];
 }
 
+/** Returns the submenu that injects and repairs faults of a member's disk. */
 function diskItems({ name }: Member): MenuItem[] {
   const disk = (label: string, text: string, separator = false, hint?: string): MenuItem => ({
     label,
@@ -179,6 +183,7 @@ function diskItems({ name }: Member): MenuItem[] {
   ];
 }
 
+/** Returns the submenu of membership changes and disaster recovery actions for `member`. */
 function membershipItems(frame: Frame, member: Member): MenuItem[] {
   const { name, kind } = member;
   return [
@@ -205,6 +210,7 @@ function membershipItems(frame: Frame, member: Member): MenuItem[] {
   ];
 }
 
+/** Returns the menu items that add a voter or a learner; none if the cluster is at its maximum size. */
 function addMemberItems(frame: Frame): MenuItem[] {
   if (frame.members.filter((m) => m.kind !== "outsider").length >= maxMembers) return [];
   const next = nextMemberName(frame);
@@ -242,7 +248,7 @@ export function clusterItems(frame: Frame): MenuItem[] {
   ];
 }
 
-/** Returns the menu of a link. */
+/** Returns the menu that partitions, degrades or heals the network link between `a` and `b`. */
 export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
   const forward = isBlocked(frame.blockedLinks, a.id, b.id);
   const backward = isBlocked(frame.blockedLinks, b.id, a.id);
@@ -274,7 +280,10 @@ export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
   ];
 }
 
-/** Returns the menu of a message. Actions can only refer to messages that have a name. */
+/**
+ * Returns the context menu of an in-flight message. Faults such as drop and delay are offered only if the
+ * message has a name that a scenario can refer to.
+ */
 export function messageItems(message: Message): MenuItem[] {
   const { name, sent } = message;
   const origin = { label: "Go back to when it was sent", navigate: { seek: sent }, separator: true };
@@ -300,7 +309,7 @@ export function messageItems(message: Message): MenuItem[] {
   ];
 }
 
-/** Returns the menu of a client. */
+/** Returns the context menu of the client `name`, which last contacted the member with ID `member`. */
 export function clientItems(name: string, member: number): MenuItem[] {
   if (name === "you") return [{ label: "Send a command", navigate: { console: member } }];
   const pause = (seconds: number) => ({
@@ -316,6 +325,7 @@ export function clientItems(name: string, member: number): MenuItem[] {
   ];
 }
 
+/** Whether a partition blocks any link to or from member `id`. */
 function hasBlockedLink(frame: Frame, id: number): boolean {
   return frame.blockedLinks.some((c) => c.from === id || c.to === id);
 }

@@ -3,6 +3,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Point } from "../../shared/geometry";
 import type { MenuItem } from "./menu-items";
 
+/** The contents, position and callbacks of a context menu. `label` is its accessible name. */
 interface MenuProps {
   label: string;
   header?: ComponentChildren;
@@ -18,7 +19,7 @@ interface MenuProps {
  */
 export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
   const box = useRef<HTMLDivElement>(null);
-  // The open submenus by label, so that they stay open when a new frame arrives.
+  // Open submenus are tracked by label, because the items are rebuilt for every frame.
   const [path, setPath] = useState<string[]>([]);
   const shown = submenuAt(items, path);
   const field = itemAt(items, path)?.field;
@@ -73,6 +74,7 @@ export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
   );
 }
 
+/** One row of a context menu, preceded by a horizontal rule if `separator` is set. */
 function MenuButton({ item, separator, onPick }: { item: MenuItem; separator: boolean; onPick: () => void }) {
   const id = useId();
   return (
@@ -98,13 +100,14 @@ function MenuButton({ item, separator, onPick }: { item: MenuItem; separator: bo
   );
 }
 
+/** The value that a menu item prompts for. onPick receives the resulting scenario action. */
 interface ValuePromptProps {
   field: NonNullable<MenuItem["field"]>;
   onBack: () => void;
   onPick: (action: string) => void;
 }
 
-/** An input field for a value. */
+/** A form inside a menu that prompts for the parameter of an action, such as a delay. */
 function ValuePrompt({ field: { label, example, action }, onBack, onPick }: ValuePromptProps) {
   const [value, setValue] = useState(example);
   return (
@@ -139,7 +142,7 @@ function ValuePrompt({ field: { label, example, action }, onBack, onPick }: Valu
   );
 }
 
-/** Returns the item at a path of labels. */
+/** Returns the menu item reached by following the labels in `path` through nested submenus. */
 function itemAt(items: MenuItem[], path: string[]): MenuItem | undefined {
   const within = submenuAt(items, path.slice(0, -1));
   return path.length > 0 ? within.find((c) => c.label === path.at(-1)) : undefined;
@@ -152,7 +155,7 @@ function submenuAt(items: MenuItem[], path: string[]): MenuItem[] {
   return shown;
 }
 
-/** Places the menu below a point, inside the stage. On small screens, the style sheet places it. */
+/** Positions the menu `element` near `at`, within its parent. On small screens, CSS positions it instead. */
 function positionMenu(element: HTMLElement, at: Point): void {
   if (matchMedia("(max-width: 900px)").matches) return;
   const parent = element.offsetParent;
@@ -162,11 +165,15 @@ function positionMenu(element: HTMLElement, at: Point): void {
   element.style.top = `${Math.max(4, y)}px`;
 }
 
+/** Returns the DOM elements of the items of `menu`, in order. */
 function itemElements(menu: HTMLElement): HTMLElement[] {
   return [...menu.querySelectorAll<HTMLElement>("[role=menuitem]")];
 }
 
-/** Moves the focus according to a key. Returns false if the key has no meaning here. */
+/**
+ * Moves the focus among the menu items `all` for Up, Down, Home, End or an initial letter. Returns whether
+ * `key` was handled.
+ */
 function moveFocus(key: string, all: HTMLElement[]): boolean {
   const current = all.indexOf(document.activeElement as HTMLElement);
   const to = (i: number) => all[(i + all.length) % all.length]?.focus();

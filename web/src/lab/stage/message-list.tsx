@@ -79,9 +79,10 @@ export function PastEventList({
   );
 }
 
+/** The message to list, with its description (`label`) and formatted arrival time (`when`). */
 interface MessageLineProps {
   frame: Frame;
-  /** "message" if it is in flight, "arrow" if it has arrived or was dropped. */
+  /** "message" for a message in flight; "arrow" for one that was already delivered or dropped. */
   kind: "message" | "arrow";
   message: Message | Arrow;
   label: string;
@@ -89,7 +90,7 @@ interface MessageLineProps {
   onOpen: OpenMenu;
 }
 
-/** One message of a list. It opens the menu of the message. */
+/** One row of a message list. A click opens the message's context menu. */
 function MessageLine({ frame, kind, message, label, when, onOpen }: MessageLineProps) {
   return (
     <button
@@ -107,6 +108,7 @@ function MessageLine({ frame, kind, message, label, when, onOpen }: MessageLineP
   );
 }
 
+/** Says how long after the simulated time `now` the message `m` arrives, or that a partition drops it. */
 function describeArrival(m: Message, now: number): string {
   return m.lost ? "lost: the link is partitioned" : `arrives in ${formatDuration(m.arrives - now)}`;
 }

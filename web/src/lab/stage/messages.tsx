@@ -15,11 +15,12 @@ import type { LatestFrame } from "../ui/frame-hooks";
 import type { ClientPosition } from "./client-layout";
 import type { OpenMenu } from "./context-menu";
 
+/** The frame whose messages are drawn, and the positions of the members and clients that exchange them. */
 interface MessagesProps {
   latest: LatestFrame;
   ring: Ring;
   positions: Map<string, ClientPosition>;
-  /** Whether playback is too fast to follow a single message. */
+  /** Whether to merge messages into a few SVG paths, because playback is too fast to click on one. */
   batched: boolean;
   onOpen: OpenMenu;
 }
@@ -38,7 +39,7 @@ export function Messages({ latest, ring, positions, batched, onOpen }: MessagesP
         const path = messagePath(message, ring, positions);
         return (
           path && (
-            <InFlightMessage key={message.id} message={message} path={path} latest={time} onOpen={onOpen} />
+            <InFlightMessage key={message.id} message={message} path={path} now={time} onOpen={onOpen} />
           )
         );
       })}
@@ -47,9 +48,8 @@ export function Messages({ latest, ring, positions, batched, onOpen }: MessagesP
 }
 
 /**
- * Messages that are visible for only one or two animation frames, too short to click or read them. All lines
- * of a kind are one path, because creating and removing elements for each message would take most of the
- * time.
+ * Draws messages during fast playback, when each is visible too briefly to click. Shapes of the same style
+ * share one SVG path, because creating an element per message would dominate the rendering time.
  */
 function MessageBatch({
   messages,
@@ -64,7 +64,7 @@ function MessageBatch({
     if (!path) continue;
     const { x, y } = pointAlong(path, messageProgress(message, time));
     glyphStrokes(message, heading(path)).forEach(([kind, pathData], i) => {
-      const key = `${i} ${kind}`; // sorted, so that the marks inside glyphs are above all glyphs
+      const key = `${i} ${kind}`; // sorting by i draws check marks above all outlines
       paths.set(key, `${paths.get(key) ?? ""}M${px(x)} ${px(y)}${pathData}`);
       known.current.add(key);
     });
@@ -78,7 +78,7 @@ function MessageBatch({
   );
 }
 
-/** The path of a message; null if one of its ends is not on the stage. */
+/** Returns the segment along which `message` travels, or null if its sender or receiver is not drawn. */
 function messagePath(message: Message, ring: Ring, positions: Map<string, ClientPosition>): Path | null {
   const shown = [message.from, message.to].every((id) => id === 0 || ring.ids.includes(id));
   if (!shown) return null;
@@ -89,16 +89,17 @@ function messagePath(message: Message, ring: Ring, positions: Map<string, Client
   return message.from === 0 ? path : { from: path.to, to: path.from };
 }
 
+/** A message, the segment along which it travels, and the current time in simulated nanoseconds. */
 interface InFlightMessageProps {
   message: Message;
   path: Path;
-  latest: number;
+  now: number;
   onOpen: OpenMenu;
 }
 
-/** A message in flight. With the keyboard, it is reached through the list of messages in flight. */
-function InFlightMessage({ message, path, latest, onOpen }: InFlightMessageProps) {
-  const at = pointAlong(path, messageProgress(message, latest));
+/** Draws a clickable message at its current point on `path`. Keyboard users use InFlightList instead. */
+function InFlightMessage({ message, path, now, onOpen }: InFlightMessageProps) {
+  const at = pointAlong(path, messageProgress(message, now));
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list of messages offers the same by keyboard.
     <g

@@ -36,6 +36,7 @@ export function partitionSides(members: number[], links: BlockedPair[]): number[
   return found.length > 1 && clean ? found.sort((x, y) => x.length - y.length) : null;
 }
 
+/** Groups the IDs in `members` into sets that can reach each other, directly or indirectly. */
 function connectedComponents(members: number[], isBlocked: (a: number, b: number) => boolean): number[][] {
   const unvisited = new Set(members);
   const found: number[][] = [];
@@ -70,11 +71,12 @@ export function partitionLabel(
   return `${links.length} links`;
 }
 
+/** Lists the members on one side of a partition. With `shorten`, more than four become "N others". */
 function groupLabel(group: number[], shorten: boolean, name: (member: number) => string): string {
   return shorten && group.length > 4 ? `${group.length} others` : group.map(name).join(" ");
 }
 
-/** A quadratic curve. */
+/** A quadratic Bézier curve. */
 export interface Curve {
   from: Point;
   control: Point;
@@ -82,8 +84,8 @@ export interface Curve {
 }
 
 /**
- * The line between a group of neighbours on the ring and the rest; null if the
- * group does not consist of neighbours.
+ * Returns the curve that separates the members in `group` from the rest, or null if they are not adjacent in
+ * the diagram.
  */
 export function partitionBoundary(r: Ring, group: number[]): Curve | null {
   const inside = new Set(group);
@@ -102,13 +104,15 @@ export function partitionBoundary(r: Ring, group: number[]): Curve | null {
   };
 }
 
-/** The next or previous member on the ring. */
+/** Returns the ID of the member drawn next to `member`, clockwise (1) or counterclockwise (-1). */
 function neighbour(r: Ring, member: number, step: 1 | -1): number {
   const count = r.ids.length;
   return r.ids[(r.ids.indexOf(member) + step + count) % count] ?? member;
 }
 
-/** A point outside the ring, between two neighbours. */
+/**
+ * Returns an endpoint for a partition boundary: outside the ring, between the adjacent members `a` and `b`.
+ */
 function pointOutside(r: Ring, a: number, b: number): Point {
   const m = centroid([memberPosition(r, a), memberPosition(r, b)]);
   const away = { x: m.x - r.center.x, y: m.y - r.center.y };
@@ -118,7 +122,10 @@ function pointOutside(r: Ring, a: number, b: number): Point {
   return { x: r.center.x + away.x * reach, y: r.center.y + away.y * reach };
 }
 
-/** With only two members, the boundary crosses the line between them at a right angle. */
+/**
+ * Returns an endpoint for the partition boundary of a two-member cluster, on the perpendicular bisector of
+ * members `a` and `b`.
+ */
 function perpendicularPoint(r: Ring, a: number, b: number, middle: Point): Point {
   const [p, q] = [memberPosition(r, a), memberPosition(r, b)];
   const length = Math.hypot(q.x - p.x, q.y - p.y) || 1;
@@ -126,7 +133,10 @@ function perpendicularPoint(r: Ring, a: number, b: number, middle: Point): Point
   return { x: middle.x + (q.y - p.y) * reach, y: middle.y - (q.x - p.x) * reach };
 }
 
-/** A point between a group and the others, near the group but not on its members. */
+/**
+ * Returns the point through which the partition boundary between `group` and `others` passes, just clear of
+ * `group`.
+ */
 function dividingPoint(r: Ring, group: number[], others: number[]): Point {
   const g = centroid(group.map((m) => memberPosition(r, m)));
   const o = centroid(others.map((m) => memberPosition(r, m)));

@@ -21,6 +21,7 @@ export function PartitionBoundaries({ ring, sides }: { ring: Ring; sides: number
   );
 }
 
+/** Draws a partition boundary along `curve`, with a scissors icon at its start. */
 function Boundary({ curve }: { curve: Curve }) {
   return (
     <>
@@ -34,6 +35,7 @@ function Boundary({ curve }: { curve: Curve }) {
   );
 }
 
+/** Returns the SVG path data of a curve. */
 function curvePath({ from, control, to }: Curve): string {
   return `M${px(from.x)} ${px(from.y)}Q${px(control.x)} ${px(control.y)} ${px(to.x)} ${px(to.y)}`;
 }
@@ -60,6 +62,7 @@ export function BlockedLinkLine({
   );
 }
 
+/** Draws an arrowhead that shows the blocked direction of a one-way partition. */
 function OneWayArrow({ ring, link }: { ring: Ring; link: BlockedPair }) {
   const path = link.direction === "ab" ? linkPath(ring, link.a, link.b) : linkPath(ring, link.b, link.a);
   const at = { x: (path.from.x * 2 + path.to.x) / 3, y: (path.from.y * 2 + path.to.y) / 3 };
@@ -72,6 +75,7 @@ function OneWayArrow({ ring, link }: { ring: Ring; link: BlockedPair }) {
   );
 }
 
+/** Draws the scissors icon of a partition, centered at (`x`, `y`) and rotated by `degrees`. */
 function ScissorsMark({ x, y, degrees }: { x: number; y: number; degrees: number }) {
   return (
     <g transform={`translate(${px(x)} ${px(y)})`}>

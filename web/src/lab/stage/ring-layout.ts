@@ -1,37 +1,53 @@
 import { centroid, type Point, type Ring } from "../../shared/geometry";
 import { type Box, placeStrips } from "./log-strip-layout";
 
-/** Below the first width, clients and logs get less room. Above the second, logs get more. In pixels. */
+/** The diagram width, in pixels, below which clients and log entries get less room. */
 const narrowWidth = 600;
+
+/** The diagram width, in pixels, from which more log entries are shown per member. */
 const wideWidth = 900;
 
-/** The width that is reserved for clients at each side. */
+/** The pixels reserved for clients on each side of the diagram, unless it is narrow. */
 const wideClientMargin = 88;
+
+/** The pixels reserved for clients on each side of a diagram narrower than narrowWidth. */
 const narrowClientMargin = 50;
 
-/** The radius of members. In the smallest one, a name is still readable. */
+/** The largest radius of a member's circle, in pixels. */
 const maxRadius = 58;
+
+/** The member radius, in pixels, that the layout tries even in a small diagram before shrinking it. */
 const defaultRadius = 36;
+
+/** The smallest radius of a member's circle, in pixels, at which its name is still readable. */
 const minRadius = 14;
 
-/** The maximum ratio of an ellipse's width to its height. A flat stage needs a flat ellipse. */
+/**
+ * The limits to try for the width-to-height ratio of the ellipse of members. Low diagrams need high limits.
+ */
 const aspectLimits = [2.2, 3.2, 5, 8] as const;
+
+/** The maximum height-to-width ratio of the ellipse on which the members are placed. */
 const maxHeightRatio = 2.4;
 
-/** The width of one entry in a log strip. */
+/** The width, in pixels, of one log entry drawn next to a member. */
 const entryWidth = 18;
 
 /** When scoring layouts, one more visible log entry is worth this many pixels of member radius. */
 const entryWeight = 3;
 
-/** The stage is magnified once it exceeds this size, in pixels. */
+/** The size, in pixels, above which the lab's main diagram is magnified. */
 const baseSize = { width: 820, height: 520 };
 
-/** Returns the magnification of the stage, so that glyphs and text grow along with the distances. */
+/** Returns the zoom factor, at least 1, for a main diagram of `width` by `height` pixels. */
 export function stageScale(width: number, height: number): number {
   return Math.max(1, Math.min(width / baseSize.width, height / baseSize.height));
 }
 
+/**
+ * A candidate layout: the member radius in pixels, the ellipse's maximum width-to-height ratio, and the
+ * number of log entries shown per member.
+ */
 interface LayoutParams {
   radius: number;
   aspect: number;
@@ -39,9 +55,8 @@ interface LayoutParams {
 }
 
 /**
- * Places the members on an ellipse that fills a stage of the given size, the
- * first one at the top. It makes them and their log strips as large as possible
- * without overlaps.
+ * Places the members `ids` on an ellipse that fills `width` by `height` pixels. Members and their rows of
+ * log entries are made as large as possible without overlaps.
  */
 export function layOutRing(ids: number[], width: number, height: number): Ring {
   let layout: Ring | null = null;
@@ -52,7 +67,7 @@ export function layOutRing(ids: number[], width: number, height: number): Ring {
   return uncheckedLayout(ids, width, height, { radius: minRadius, aspect: aspectLimits[0], entries: 0 });
 }
 
-/** Returns all candidate layout parameters, best first. */
+/** Returns the layouts to try for `count` members in `width` by `height` pixels, best first. */
 function candidateParams(count: number, width: number, height: number): LayoutParams[] {
   const room = Math.min(width, height) / (count <= 5 ? 10.5 : 8 + count / 2);
   const top = Math.max(defaultRadius, Math.min(maxRadius, room));
@@ -66,7 +81,7 @@ function candidateParams(count: number, width: number, height: number): LayoutPa
       }
     }
   }
-  // A flat stage has room for a flat ellipse, with longer links. The rest is for members, strips and clients.
+  // Prefer the aspect ratio of the area that remains after margins for members, logs and clients.
   const flat = (width - 250) / Math.max(1, height - 140);
   const score = (p: LayoutParams) => p.radius + entryWeight * p.entries - Math.abs(p.aspect - flat) / 10;
   return list.sort((a, b) => score(b) - score(a));
@@ -82,13 +97,14 @@ function tryLayout(ids: number[], width: number, height: number, params: LayoutP
     if (positions.slice(i + 1).some((b) => distance(a, b) < minDistance)) return null;
   }
   if (stripWidth === 0) return layout;
-  // No client is wider than this.
+  // Keep log entries out of the side margins, which hold client boxes of up to about 58 pixels.
   const side = Math.min(clientMargin(width) - 6, 58);
   const inside: Box = { left: side, top: 2, right: width - side, bottom: height - 2 };
   const strips = placeStrips(positions, radius, stripWidth, inside);
   return strips && { ...layout, stripOffsets: strips };
 }
 
+/** Places the members `ids` on an ellipse according to `params`, without checking for overlaps. */
 function uncheckedLayout(ids: number[], width: number, height: number, params: LayoutParams): Ring {
   const { radius, entries } = params;
   const above = entries > 0 ? 37 : 16;
@@ -114,7 +130,10 @@ function uncheckedLayout(ids: number[], width: number, height: number, params: L
   };
 }
 
-/** Points on an ellipse that fill a rectangle of the given size. */
+/**
+ * Returns `count` points on an ellipse, scaled to fill `width` by `height` pixels, but with a
+ * width-to-height ratio of at most `aspect`.
+ */
 function fitEllipse(count: number, width: number, height: number, aspect: number): Point[] {
   let [rx, ry] = [width / 2, height / 2];
   let points = ellipsePoints(count, rx, ry);
@@ -129,7 +148,7 @@ function fitEllipse(count: number, width: number, height: number, aspect: number
   return points;
 }
 
-/** Points on an ellipse around the origin, with equal distances along it. */
+/** Returns `count` points at equal arc lengths on the ellipse with radii `rx` and `ry` around the origin. */
 function ellipsePoints(count: number, rx: number, ry: number): Point[] {
   // Two members are side by side. Otherwise the first one is at the top.
   const start = count === 2 ? -Math.PI : -Math.PI / 2;
@@ -148,15 +167,17 @@ function ellipsePoints(count: number, rx: number, ry: number): Point[] {
   });
 }
 
+/** Returns the Euclidean distance between `a` and `b`, or 0 if either is undefined. */
 function distance(a: Point | undefined, b: Point | undefined): number {
   return a && b ? Math.hypot(a.x - b.x, a.y - b.y) : 0;
 }
 
-/** The width that is reserved for clients at each side. */
+/** Returns the pixels reserved for clients on each side of a diagram `width` pixels wide. */
 export function clientMargin(width: number): number {
   return width < narrowWidth ? narrowClientMargin : wideClientMargin;
 }
 
+/** Returns the center (x, y) and the size of the bounding box of `points`. */
 function bounds(points: Point[]): { x: number; y: number; width: number; height: number } {
   const xs = points.map((p) => p.x);
   const ys = points.map((p) => p.y);

@@ -2,7 +2,7 @@ import type { Arrow, Frame } from "../../engine/types";
 import type { Point } from "../../shared/geometry";
 import { millisecond, second } from "../../shared/time";
 
-/** The spans of time that can be shown. */
+/** The zoom levels of the space-time diagram: how much simulated time it shows, in nanoseconds. */
 export const timeWindows: readonly { label: string; value: number }[] = [
   { label: "20 ms", value: 20 * millisecond },
   { label: "50 ms", value: 50 * millisecond },
@@ -23,29 +23,40 @@ export interface SpaceTimeLayout {
   height: number;
   top: number;
   bottom: number;
-  /** The times at the top and at the bottom. At the beginning of a run, the bottom is in the future. */
+  /** The simulated times at the top and bottom edges. Early in a run, `until` is still in the future. */
   from: number;
   until: number;
-  /** The playhead. */
+  /** The playback position, in simulated nanoseconds. */
   now: number;
   /**
-   * A time at or before `from` that seldom changes. Elements are placed relative to it, so
-   * that they stay the same while the whole diagram moves up.
+   * The simulated time relative to which elements are positioned, at or before `from`. It seldom changes,
+   * so scrolling only updates one transform.
    */
   origin: number;
-  /** The distance between the tracks of members. */
+  /** The horizontal distance between the vertical lines (tracks) of adjacent members, in pixels. */
   pitch: number;
+  /** The x coordinate of each member's vertical line, by member ID. */
   members: Map<number, number>;
+  /** The x coordinate of each client's vertical line, by name. */
   clients: Map<string, number>;
 }
 
+/** The pixels reserved for time labels at the left of the space-time diagram. */
 const axisWidth = 58;
+
+/** The pixels reserved for member names at the top of the space-time diagram. */
 const headerHeight = 56;
+
+/** The bottom margin of the space-time diagram, in pixels. */
 const footerHeight = 12;
-/** The width of a client's track in relation to a member's. */
+
+/** The width of a client's column in the space-time diagram, as a fraction of a member's. */
 const clientTrackRatio = 0.6;
 
-/** Lays out the tracks of the members and, to their right, those of the clients. */
+/**
+ * Lays out a column for each member and then each client, showing the last `span` simulated nanoseconds in
+ * `width` by `height` pixels.
+ */
 export function layOutSpaceTime(
   frame: Frame,
   clients: string[],
@@ -74,17 +85,17 @@ export function layOutSpaceTime(
   };
 }
 
-/** Converts a length of time to pixels. */
+/** Converts a duration in simulated nanoseconds to a height in pixels. */
 function timeToHeight(layout: SpaceTimeLayout, time: number): number {
   return (time / (layout.until - layout.from)) * (layout.bottom - layout.top);
 }
 
-/** The distance of a time from the origin, in pixels. */
+/** Returns how many pixels below the reference time layout.origin the simulated `time` is drawn. */
 export function offsetFromOrigin(layout: SpaceTimeLayout, time: number): number {
   return timeToHeight(layout, time - layout.origin);
 }
 
-/** The distance of the origin from the upper end of the diagram, in pixels. */
+/** Returns how many pixels the diagram has scrolled since the reference time layout.origin. */
 export function scrollOffset(layout: SpaceTimeLayout): number {
   return timeToHeight(layout, layout.from - layout.origin);
 }
@@ -95,8 +106,8 @@ export function timeToY(layout: SpaceTimeLayout, time: number): number {
 }
 
 /**
- * Returns the path that a message has travelled so far, relative to the origin; null if an endpoint has no
- * track.
+ * Returns the segment that a message has travelled so far, with y relative to layout.origin; null if its
+ * sender or receiver is not drawn.
  */
 export function arrowPath(layout: SpaceTimeLayout, arrow: Arrow): { from: Point; to: Point } | null {
   const track = (id: number) => (id === 0 ? layout.clients.get(arrow.client ?? "") : layout.members.get(id));
@@ -118,8 +129,8 @@ export function arrowPath(layout: SpaceTimeLayout, arrow: Arrow): { from: Point;
 }
 
 /**
- * Returns where a lost message ends: about halfway, but never on another track, where it would look
- * delivered.
+ * Returns the fraction of the way from x coordinate `a` to `b` at which a lost message ends: about half, but
+ * never on another member's line, where it would look delivered.
  */
 function dropFraction(layout: SpaceTimeLayout, a: number, b: number): number {
   const tracks = Math.round(Math.abs(b - a) / layout.pitch);

@@ -17,13 +17,19 @@ import {
   timeToY,
 } from "./spacetime-layout";
 
-/** With more arrows than this, glyphs are omitted, because they would hide the lines. */
+/**
+ * With more messages than this in the diagram, past messages get no icon, because icons would hide the
+ * lines.
+ */
 const maxGlyphs = 120;
 
+/**
+ * The state and layout of the space-time diagram, and the callbacks that open a menu or seek to an event.
+ */
 interface SpaceTimeProps {
   frame: Frame;
   layout: SpaceTimeLayout;
-  /** The magnification of the stage. */
+  /** The factor from diagram coordinates to CSS pixels. */
   scale?: number;
   onOpen?: OpenMenu;
   onSeek?: (time: number) => void;
@@ -70,6 +76,7 @@ export function SpaceTimeDiagram(props: SpaceTimeProps) {
   );
 }
 
+/** The time labels and horizontal grid lines of the space-time diagram. */
 function Axis({ layout }: { layout: SpaceTimeLayout }) {
   return (
     <g class="time-axis">
@@ -88,7 +95,10 @@ function Axis({ layout }: { layout: SpaceTimeLayout }) {
   );
 }
 
-/** The track of a member. The width of the line shows its role, and each new term is numbered. */
+/**
+ * Draws a member's vertical line. Its thickness shows the member's role over time, and labels show the
+ * terms.
+ */
 function MemberTrack({
   member,
   spans,
@@ -165,6 +175,7 @@ function Faults({
   );
 }
 
+/** Draws a client's name and vertical line in the space-time diagram. */
 function ClientTrack({ name, x, layout }: { name: string; x: number; layout: SpaceTimeLayout }) {
   return (
     <g class="client-track">
@@ -176,7 +187,7 @@ function ClientTrack({ name, x, layout }: { name: string; x: number; layout: Spa
   );
 }
 
-/** A member at the top of its track. It opens the same menu as in the ring. */
+/** Draws a member's shape and name above its vertical line. A click opens the member's context menu. */
 function TrackHeader({
   member,
   layout,
@@ -220,6 +231,7 @@ function TrackHeader({
   );
 }
 
+/** The messages to draw in the space-time diagram, and the callback that opens a message's menu. */
 interface ArrowsProps {
   arrows: Arrow[];
   layout: SpaceTimeLayout;
@@ -227,7 +239,8 @@ interface ArrowsProps {
 }
 
 /**
- * The paths of the messages. There are many, so those that have ended are rendered only once and then moved.
+ * Draws all messages as arrows. Delivered and dropped messages no longer change, so their elements are
+ * cached.
  */
 function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
   const cache = useRef({ layoutKey: "", elements: new Map<string, JSX.Element>() });
@@ -256,6 +269,7 @@ function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
   return <g class="arrows">{paths}</g>;
 }
 
+/** One message of the space-time diagram. `glyph` shows its icon even when it is no longer in flight. */
 interface MessageArrowProps {
   arrow: Arrow;
   layout: SpaceTimeLayout;
@@ -301,6 +315,7 @@ function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
   );
 }
 
+/** SVG path data for the icon of each kind of event. */
 const eventShapes: Record<Point["kind"], string> = {
   election: "M-7 0-3.5-6H3.5L7 0 3.5 6H-3.5z",
   fault: "M1-8-6 2H-1L-2 8 6-3H1z",
@@ -315,7 +330,7 @@ export function EventMark({ kind }: Pick<Point, "kind">) {
   return <path class={`point-mark ${kind}`} d={eventShapes[kind]} />;
 }
 
-/** The events at members, with text where there is room. */
+/** Draws events such as elections and faults on the members' lines, labelled where there is room. */
 function EventMarks({
   points,
   layout,

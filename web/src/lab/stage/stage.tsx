@@ -35,9 +35,10 @@ import { layOutSpaceTime, timeWindows } from "./spacetime-layout";
 import type { MenuTarget } from "./target-menu";
 import { Timers } from "./timers";
 
+/** The player and view of the lab's main diagram. onConsole opens the console for a member. */
 export interface StageProps {
   player: Player;
-  /** The current state of the cluster as a ring, or the space-time diagram. */
+  /** Which diagram to show: the current state with the members in a ring, or messages over time. */
   view: "ring" | "space-time";
   onConsole: (member: number) => void;
 }
@@ -46,7 +47,7 @@ export interface StageProps {
 export function Stage({ player, view, onConsole }: StageProps) {
   const container = useRef<HTMLDivElement>(null);
   const available = useSize(container, { width: 640, height: 470 });
-  // The stage is laid out for a smaller size, and then enlarged.
+  // On large screens, lay out at a reduced size and then magnify, so that text and icons grow too.
   const scale = stageScale(available.width, available.height);
   const size = { width: available.width / scale, height: available.height / scale };
   const [listed, setListed] = useState(false);
@@ -90,6 +91,7 @@ export function Stage({ player, view, onConsole }: StageProps) {
   );
 }
 
+/** Shows the number of messages in flight. */
 function InFlightCount({ player }: { player: Player }) {
   return (
     <>
@@ -98,7 +100,7 @@ function InFlightCount({ player }: { player: Player }) {
   );
 }
 
-/** The messages and events on the stage, as accessible lists. */
+/** Accessible lists of the messages in flight and, if `past` is set, of earlier messages and events. */
 function MessageLists({ player, past: all, onOpen }: { player: Player; past: boolean; onOpen: OpenMenu }) {
   const frame = useTextFrame(player, "time");
   return (
@@ -109,14 +111,19 @@ function MessageLists({ player, past: all, onOpen }: { player: Player; past: boo
   );
 }
 
+/** The props shared by the cluster and space-time views. `size` is in diagram coordinates. */
 interface ViewProps {
   size: Size;
-  /** The magnification of the stage. */
+  /** The factor from diagram coordinates to CSS pixels. */
   scale: number;
   player: Player;
   onOpen: OpenMenu;
 }
 
+/**
+ * Lays out and draws the cluster diagram for the player's current frame. `target` is the object whose menu
+ * is open.
+ */
 function RingView({ size, scale, player, target, onOpen }: ViewProps & { target: MenuTarget | null }) {
   const diagram = useRef<HTMLDivElement>(null);
   useFrameSelector(player, urgentStateKey);
@@ -144,7 +151,10 @@ function RingView({ size, scale, player, target, onOpen }: ViewProps & { target:
   );
 }
 
-/** Returns a key for the state that bypasses throttling: roles, partitions, and each client's member. */
+/**
+ * Returns a string that changes with the roles, terms, partitions or client connections. Such changes are
+ * rendered at once, bypassing the throttling during playback.
+ */
 function urgentStateKey({ members, clients, blockedLinks }: Frame): string {
   const states = members.map(
     (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.isolated} ${m.paused} ${m.fatalError}`,
@@ -152,9 +162,10 @@ function urgentStateKey({ members, clients, blockedLinks }: Frame): string {
   return [...states, blockedLinks.length, ...clients.map((c) => c.member)].join();
 }
 
-/** The maximum number of clients with a track. */
+/** The maximum number of clients in the space-time diagram. */
 const maxClientTracks = 5;
 
+/** Draws the space-time diagram, and has the engine include past messages in frames while it is mounted. */
 function SpaceTimeView({ size, scale, player, onOpen }: ViewProps) {
   const span = spaceTimeWindow.value;
   const frame = useFrame(player);
@@ -213,14 +224,15 @@ function TimeWindowPicker() {
   );
 }
 
+/** The state and layout that ClusterDiagram draws, and its optional pointer and menu handlers. */
 interface ClusterDiagramProps {
   frame: Frame;
-  /** The source of the newest frame for everything that moves. By default, it is the given frame. */
+  /** The unthrottled frame, for animating messages and timers. Defaults to `frame`. */
   latest?: LatestFrame;
-  /** Whether playback is too fast to follow a single message. */
+  /** Whether to merge messages into a few SVG paths, because playback is too fast to click on one. */
   batched?: boolean;
   ring: Ring;
-  /** The magnification of the stage. */
+  /** The factor from diagram coordinates to CSS pixels. */
   scale?: number;
   clients: Client[];
   target?: MenuTarget | null;
@@ -230,6 +242,7 @@ interface ClusterDiagramProps {
   box?: { current: HTMLDivElement | null };
 }
 
+/** The default handler for diagrams without context menus. */
 const ignoreOpen: OpenMenu = () => {};
 
 /** The cluster as a ring. It is a pure function of the frame, so rewinding reproduces it exactly. */
@@ -304,7 +317,9 @@ export function ClusterDiagram(props: ClusterDiagramProps) {
   );
 }
 
-/** A separate SVG for a part of the stage. The browser can redraw the moving parts without the others. */
+/**
+ * One of the diagram's stacked SVG elements, so that the browser can repaint animated content on its own.
+ */
 function Layer({ ring: r, scale, children }: { ring: Ring; scale: number; children: ComponentChildren }) {
   return (
     // biome-ignore lint/a11y/noSvgWithoutTitle: the members and clients in it have names of their own.

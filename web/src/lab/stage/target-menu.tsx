@@ -10,7 +10,7 @@ import { roleLabel } from "./member-status";
 import { Menu } from "./menu";
 import { clientItems, clusterItems, linkItems, type MenuItem, memberItems, messageItems } from "./menu-items";
 
-/** The object on the stage that a context menu acts on. */
+/** The object in the diagram that a context menu acts on. An "arrow" is a delivered or dropped message. */
 export type MenuTarget =
   | { kind: "member"; id: number }
   | { kind: "link"; between: [number, number] }
@@ -19,6 +19,7 @@ export type MenuTarget =
   | { kind: "client"; name: string }
   | { kind: "cluster" };
 
+/** The object whose context menu is open, and the menu's position and callbacks. */
 interface TargetMenuProps {
   player: Player;
   target: MenuTarget;
@@ -27,7 +28,7 @@ interface TargetMenuProps {
   onClose: () => void;
 }
 
-/** The menu of a target; nothing if the target no longer exists. */
+/** The context menu for `target`: a member, link, message, client or the whole cluster. */
 export function TargetMenu({ player, target, ...rest }: TargetMenuProps) {
   const frame = useTextFrame(player, "time");
   const member = (id: number) => frame.members.find((m) => m.id === id);
@@ -55,8 +56,10 @@ export function TargetMenu({ player, target, ...rest }: TargetMenuProps) {
   }
 }
 
+/** The position and callbacks that every kind of context menu takes. */
 type CommonMenuProps = Omit<TargetMenuProps, "player" | "target">;
 
+/** The context menu of `member`, headed by a summary of its state. */
 function MemberMenu({ frame, member, ...rest }: { frame: Frame; member: Member } & CommonMenuProps) {
   return (
     <Menu
@@ -68,6 +71,7 @@ function MemberMenu({ frame, member, ...rest }: { frame: Frame; member: Member }
   );
 }
 
+/** The header of a member's menu: role, term, log indexes and disk state. */
 function MemberSummary({ member: m }: { member: Member }) {
   const facts = [
     m.unsyncedBytes > 0 ? `${m.unsyncedBytes} of ${m.diskBytes} bytes not yet on disk` : "",
@@ -135,6 +139,7 @@ function ArrowMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Common
   return <Menu label={title} header={header} items={items} {...rest} />;
 }
 
+/** The fields of a message that messageTitle needs. */
 type TitleFields = Pick<Message, "kind" | "from" | "to" | "client" | "read">;
 
 /** The title of a message: "S1 → S2 heartbeat". */
@@ -143,6 +148,7 @@ export function messageTitle(frame: Frame, m: TitleFields): string {
   return `${name(m.from)} → ${name(m.to)} ${m.read ? `${m.read} read, ` : ""}${messageKindLabels[m.kind]}`;
 }
 
+/** The header of a message's menu: its fields, and when it was sent and will arrive. */
 function MessageDetails({ frame, message: m }: { frame: Frame; message: Message }) {
   return (
     <div class="menu-head">
@@ -168,6 +174,7 @@ function MessageDetails({ frame, message: m }: { frame: Frame; message: Message 
   );
 }
 
+/** The context menu of `client`, headed by its pending request or last response, and its watches. */
 function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client } & CommonMenuProps) {
   const { name, request, since, response, outcome, workload, watches, member } = client;
   const header = (
@@ -191,7 +198,8 @@ function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client }
   return <Menu label={`Client ${name}`} header={header} items={clientItems(name, member)} {...rest} />;
 }
 
-function describeWait(client: Client, since: number): string {
+/** Says that `client` has waited `elapsed` simulated nanoseconds for its response. */
+function describeWait(client: Client, elapsed: number): string {
   const caveat = client.serializable ? ", which may be stale" : "";
-  return `has waited ${formatDuration(since)} for the response${caveat}`;
+  return `has waited ${formatDuration(elapsed)} for the response${caveat}`;
 }

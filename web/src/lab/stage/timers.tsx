@@ -2,12 +2,14 @@ import type { Frame, Role } from "../../engine/types";
 import { memberPosition, px, type Ring } from "../../shared/geometry";
 import { type LatestFrame, useAnimatedText } from "../ui/frame-hooks";
 
+/** The members whose timers are drawn, the unthrottled frame that animates them, and the layout. */
 interface TimersProps {
   members: Frame["members"];
   latest: LatestFrame;
   ring: Ring;
 }
 
+/** The roles in which a member runs an election or heartbeat timer. */
 const rolesWithTimer: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];
 
 /** The rings around the members. They show how much is left of the election or heartbeat timer. */
@@ -46,6 +48,7 @@ function RoleTimers({ role, latest, ring }: Omit<TimersProps, "members"> & { rol
   return <path class={`timer ${role}`} d={pathData} />;
 }
 
+/** Returns the radius, in pixels, of the countdown arc around each member. */
 function timerRadius(ring: Ring): number {
   return ring.radius - 2;
 }

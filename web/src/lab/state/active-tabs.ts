@@ -22,7 +22,9 @@ export function selectTab<G extends TabGroup>(group: G, tab: Tab<G>): void {
   (selectedTabs[group] as Signal<Tab>).value = tab;
 }
 
-/** Returns the selected tabs under their keys in a saved visit: "mainTab", "inspectorTab", "storeTab". */
+/**
+ * Returns each panel's selected tab for autosave, under the keys "mainTab", "inspectorTab" and "storeTab".
+ */
 export function savedTabs(): Record<string, unknown> {
   return Object.fromEntries(tabGroups.map((group) => [`${group}Tab`, selectedTabs[group].value]));
 }

@@ -8,6 +8,7 @@ export const collapsiblePanels = ["story", "inspector", "store", "console", "tim
 
 export type CollapsiblePanel = (typeof collapsiblePanels)[number];
 
+/** The localStorage key that records which panels the user has collapsed or expanded. */
 const storageKey = "castaway.folds";
 
 /** The panels that the user has explicitly collapsed (true) or expanded (false). */
@@ -16,6 +17,7 @@ const overrides = signal(loadOverrides());
 /** The window height, in pixels, below which a panel is collapsed by default. */
 const minWindowHeights: Partial<Record<CollapsiblePanel, number>> = { timeline: 1000, store: 780 };
 
+/** The current height of the window in pixels; Infinity outside a browser. */
 const windowHeight = signal(Infinity);
 
 if (typeof window !== "undefined") {
@@ -26,7 +28,7 @@ if (typeof window !== "undefined") {
   measure();
 }
 
-/** Parses the stored overrides, such as "story:1 timeline:0". Unknown tokens are ignored. */
+/** Reads from localStorage which panels the user has collapsed (true) or expanded (false). */
 function loadOverrides(): ReadonlyMap<CollapsiblePanel, boolean> {
   const tokens = new Set((readSetting(storageKey) ?? "").split(" "));
   return new Map(
@@ -36,6 +38,7 @@ function loadOverrides(): ReadonlyMap<CollapsiblePanel, boolean> {
   );
 }
 
+/** Encodes a panel's collapsed state for localStorage, such as "timeline:1". */
 function formatOverride(panel: CollapsiblePanel, collapsed: boolean): string {
   return `${panel}:${collapsed ? 1 : 0}`;
 }
@@ -48,10 +51,7 @@ export function canCollapse(): boolean {
 /** The height, in pixels, below which an embedded lab collapses the timeline. */
 const minEmbedHeight = 500;
 
-/**
- * Whether a panel shows only its title, or the timeline only one track. The default depends on the window
- * height.
- */
+/** Whether `panel` is collapsed: by the user's choice or, by default, because the window is too short. */
 export function isCollapsed(panel: CollapsiblePanel): boolean {
   if (urlParams.embed) return panel === "timeline" && windowHeight.value < minEmbedHeight;
   return canCollapse() && (overrides.value.get(panel) ?? windowHeight.value < (minWindowHeights[panel] ?? 0));

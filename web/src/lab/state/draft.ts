@@ -7,5 +7,5 @@ interface Draft {
   problem: Problem | null;
 }
 
-/** The current draft, or null. It survives switching to another tab. */
+/** The scenario editor's unapplied text, or null. It is global so that it survives switching tabs. */
 export const draft = signal<Draft | null>(null);

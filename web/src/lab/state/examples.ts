@@ -7,12 +7,13 @@ interface Example {
   text: string;
 }
 
-/** The scenarios of one topic. */
+/** A titled group of example scenarios in the scenario picker. */
 interface Topic {
   title: string;
   examples: readonly Example[];
 }
 
+/** The scenarios in examples/, bundled at build time. */
 const generalExamples = toExamples(
   import.meta.glob<string>("../../../../examples/*.scenario", {
     query: "?raw",
@@ -21,6 +22,7 @@ const generalExamples = toExamples(
   }),
 );
 
+/** The scenarios in examples/bugs/, each of which reproduces a known bug. */
 const bugExamples = toExamples(
   import.meta.glob<string>("../../../../examples/bugs/*.scenario", {
     query: "?raw",
@@ -29,7 +31,7 @@ const bugExamples = toExamples(
   }),
 );
 
-/** The topics with the names of their scenarios, in the recommended order. */
+/** The groups of the scenario picker in display order: a title, and space-separated scenario names. */
 const topicOrder: readonly [string, string][] = [
   ["Start here", "cas-counter front first-lesson calm compare-and-swap split-minority"],
   [
@@ -73,7 +75,7 @@ export const topics: readonly Topic[] = [
   { title: "Known bugs", examples: bugExamples },
 ].filter((topic) => topic.examples.length > 0);
 
-/** All bundled scenarios. The one for a known bug is named "bugs/" and the bug's name. */
+/** All bundled scenarios. A known bug's scenario is named "bugs/<bug name>". */
 export const examples: readonly Example[] = topics.flatMap((topic) => topic.examples);
 
 /** The example that opens by default. */
@@ -88,6 +90,7 @@ export async function fetchServedScenario(): Promise<string | null> {
   return response.ok ? response.text() : null;
 }
 
+/** Converts a map from file path to scenario text into examples, sorted by name. */
 function toExamples(files: Record<string, string>): Example[] {
   return Object.entries(files)
     .map(([path, text]) => {

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Cause } from "../../engine/types";
 
 /**
- * The violation that is being explained, or null. The timeline highlights its operations, the stage
- * highlights its members, and a banner between them describes it.
+ * The violation that the lab is explaining, or null. A banner describes it, and the diagrams highlight the
+ * operations and members involved.
  */
 export const highlightedViolation = signal<Cause | null>(null);

@@ -7,13 +7,16 @@ import { showNotice } from "./notice";
 interface LiveUpdate {
   /** A scenario with the cluster's inputs since the previous update. */
   run: string;
-  /** The time at which it ends, and the hash of all events up to then. */
+  /** The simulated time, in nanoseconds, at which this update ends. */
   until: number;
+  /** The hash of all the cluster's events up to `until`, which the replay must reproduce. */
   hash: string;
 }
 
-/** The polling intervals while the playhead is at the live edge, and while it is in the past. */
+/** The polling interval while playback tracks the live cluster's current time. */
 const livePollMs = 30;
+
+/** The polling interval while the user is viewing the live cluster's past. */
 const backgroundPollMs = 250;
 
 /**
@@ -48,6 +51,7 @@ export class LiveCluster implements LiveSource {
     return true;
   }
 
+  /** Fetches and replays updates after the simulated time `until`, until an error or disconnection. */
   async #poll(until: number): Promise<void> {
     const player = this.#player;
     for (let after = until; player.live.peek() === this; ) {
@@ -63,7 +67,7 @@ export class LiveCluster implements LiveSource {
     }
   }
 
-  /** Sends an action to the cluster. This is only possible at the live edge. */
+  /** Sends the scenario action `text` to the cluster. Fails while the user is viewing the past. */
   async act(text: string): Promise<Problem | undefined> {
     const rejection = this.#player.atLiveEdge.peek()
       ? await this.#postAction(text)
@@ -112,6 +116,7 @@ export class LiveCluster implements LiveSource {
     return fetch(path, { ...options, headers: { Authorization: `Bearer ${this.#token}` } });
   }
 
+  /** Records why the connection ended, and stops tracking the cluster's current time. */
   #end(reason: string): void {
     this.endReason.value = reason.trim();
     if (this.#player.atLiveEdge.peek()) this.#player.pause();

@@ -31,8 +31,8 @@ export async function openExample(player: Player, name: string): Promise<void> {
 }
 
 /**
- * Opens scenario text; from names its source in messages. Invalid text is shown in the editor with its
- * error.
+ * Opens the scenario `text` and returns whether it is valid. If not, shows it in the editor with its error.
+ * `from` names its source in the error message.
  */
 export async function openText(player: Player, text: string, from: string): Promise<boolean> {
   const problem = await player.open(text);
@@ -50,12 +50,12 @@ export async function openText(player: Player, text: string, from: string): Prom
   return true;
 }
 
-/** Removes the link from the URL once a different run is open. */
+/** Removes the URL's fragment, so that it no longer encodes a run that has been replaced. */
 function clearUrlFragment(): void {
   if (location.hash !== "") history.replaceState(null, "", location.href.replace(/#.*$/, ""));
 }
 
-/** Opens a file that was chosen or dropped. */
+/** Opens `file` as a scenario, or shows a notice if it is too large, binary or invalid. */
 export async function openFile(player: Player, file: File): Promise<void> {
   const name = file.name === "" ? "The file" : file.name;
   if (file.size > maxScenarioBytes) {
@@ -71,7 +71,7 @@ export async function openFile(player: Player, file: File): Promise<void> {
   await openText(player, text, name);
 }
 
-/** Decodes UTF-8. Returns null if it is not text. */
+/** Decodes `bytes` as UTF-8. Returns null if they are invalid or contain a NUL. */
 function decodeText(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
@@ -81,7 +81,7 @@ function decodeText(bytes: Uint8Array): string | null {
   }
 }
 
-/** Opens a link. On failure, it shows a notice and keeps the current run. */
+/** Opens the run encoded in the share link `link`. On failure, shows a notice and returns false. */
 export async function openLink(player: Player, link: string): Promise<boolean> {
   const problem = await player.openLink(link);
   if (problem) {

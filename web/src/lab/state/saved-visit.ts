@@ -4,8 +4,10 @@ import { currentExample } from "./examples";
 import { maxScenarioBytes } from "./open-scenario";
 import { captureViewState, type ViewState } from "./view-state";
 
-/** The storage key and the format version. Other versions are rejected. */
+/** The key of the autosaved run, in both sessionStorage and localStorage. */
 const storageKey = "castaway.run";
+
+/** The format version of the autosaved run. Other versions are rejected on load. */
 const version = 2;
 
 /** The run and the view state, as stored in the browser. The field names are part of the stored format. */
@@ -13,9 +15,9 @@ export interface SavedVisit extends SavedRun {
   version: number;
   /** The name of the bundled scenario, "" for none. */
   chosen: string;
-  /** The link that the page was opened with. */
+  /** The share link in the URL at the time of saving; "" for none. */
   link: string;
-  /** JSON stores the maximum speed, which is infinite, as null. */
+  /** The playback speed in simulated seconds per second; null for Infinity, which JSON can't encode. */
   speed: number | null;
   /** Whether idle time is skipped. Visits saved by older versions don't have it. */
   hurry?: boolean;
@@ -24,7 +26,10 @@ export interface SavedVisit extends SavedRun {
   edited: string;
 }
 
-/** Reads the last visit; "bad" if it can't be read. */
+/**
+ * Returns the autosaved run and UI state: null if there is none, "bad" if it is corrupt or of another
+ * version.
+ */
 export function loadVisit(): SavedVisit | "bad" | null {
   const text = readStorage();
   if (text === null) return null;
@@ -36,6 +41,7 @@ export function loadVisit(): SavedVisit | "bad" | null {
   }
 }
 
+/** Whether parsed JSON is a well-formed SavedVisit of the current format version. */
 function isVisit(value: unknown): value is SavedVisit {
   if (typeof value !== "object" || value === null) return false;
   const v = value as Record<string, unknown>;
@@ -58,15 +64,16 @@ function isVisit(value: unknown): value is SavedVisit {
   );
 }
 
-/** After a reload, a tab continues its own run. A new tab continues the last one of any tab. */
+/** Returns the autosaved JSON, or null. It prefers this browser tab's own copy to the latest of any tab. */
 function readStorage(): string | null {
   try {
     return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey);
   } catch {
-    return null; // storage may be forbidden
+    return null; // the browser may block access to storage
   }
 }
 
+/** Saves `text` for this browser tab (sessionStorage) and for new tabs (localStorage), ignoring errors. */
 function writeStorage(text: string): void {
   try {
     sessionStorage.setItem(storageKey, text);
@@ -76,7 +83,7 @@ function writeStorage(text: string): void {
   }
 }
 
-/** Deletes the saved visit. */
+/** Deletes the autosaved run and UI state from browser storage. */
 export function deleteVisit(): void {
   try {
     sessionStorage.removeItem(storageKey);
@@ -86,7 +93,10 @@ export function deleteVisit(): void {
   }
 }
 
-/** Saves the visit from now on: every second if it changed, and when the page is closed. */
+/**
+ * Saves the run and UI state every second if they changed, and when the page closes. `link` returns the
+ * share link in the current URL.
+ */
 export function startAutosave(player: Player, link: () => string): void {
   let last = "";
   const save = () => {

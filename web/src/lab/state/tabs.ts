@@ -8,20 +8,24 @@ export const tabs = {
   store: { store: "Store", leases: "Leases", watchers: "Watchers" },
 } as const;
 
+/** The name of a panel that has tabs. */
 export type TabGroup = keyof typeof tabs;
 
+/** Maps each tabbed panel to the union of its tab names. */
 type TabsByGroup = { [G in TabGroup]: Extract<keyof (typeof tabs)[G], string> };
 
-/** A tab of a group, or of any group. */
+/** The name of a tab in panel G, or in any panel if G is omitted. */
 export type Tab<G extends TabGroup = TabGroup> = TabsByGroup[G];
 
+/** The names of all panels that have tabs. */
 export const tabGroups = Object.keys(tabs) as TabGroup[];
 
+/** Returns the names of the tabs of the panel `group`, in display order. */
 export function tabsOf<G extends TabGroup>(group: G): Tab<G>[] {
   return Object.keys(tabs[group]) as Tab<G>[];
 }
 
-/** The values of the embed parameter: all tabs, and the views that have no tab. */
+/** The views that the ?embed= URL parameter can select: all tabs, and the panels without tabs. */
 export const embeddableViews = [
   ...tabGroups.flatMap((group) => tabsOf(group)),
   "timeline",
@@ -29,9 +33,13 @@ export const embeddableViews = [
   "verdict",
 ] as const;
 
+/** A part of the lab that the ?embed= URL parameter can select. */
 export type EmbeddableView = (typeof embeddableViews)[number];
 
-/** The panes of single-pane mode, in the order of their buttons. The keys are stored in saved visits. */
+/**
+ * The titles of the panes that phones and the presenter theme show one at a time, in button order. The keys
+ * are persisted in browser storage.
+ */
 export const panes = {
   main: "Cluster",
   timeline: "Timeline",
@@ -40,4 +48,5 @@ export const panes = {
   console: "Console",
 } as const;
 
+/** A section of the lab that fills the screen on phones and in the presenter theme. */
 export type Pane = keyof typeof panes;

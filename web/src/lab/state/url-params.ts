@@ -43,21 +43,22 @@ export function parseUrlParams(search: string, hash: string): UrlParams {
   };
 }
 
+/** Parses the comma-separated views of ?embed=, ignoring unknown names. Returns null if `value` is null. */
 function parseEmbed(value: string | null): ReadonlySet<EmbeddableView> | null {
   if (value === null) return null;
   const names = value.split(",");
   return new Set(embeddableViews.filter((view) => names.includes(view)));
 }
 
-const durationUnits: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
+const nanosecondsPerUnit: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
 
-/** Parses a time as in scenarios: "3.1s", "250ms". */
+/** Parses a duration such as "3.1s" or "250ms" into nanoseconds. Returns null if it is malformed. */
 function parseDuration(text: string): number | null {
   const found = /^(\d{1,9}(?:\.\d{1,9})?)(ns|us|ms|s|m)$/.exec(text);
-  return found ? Math.round(Number(found[1]) * (durationUnits[found[2] ?? ""] ?? 0)) : null;
+  return found ? Math.round(Number(found[1]) * (nanosecondsPerUnit[found[2] ?? ""] ?? 0)) : null;
 }
 
-/** Formats a time for parseDuration. */
+/** Formats `time`, in nanoseconds, for the at= URL parameter: "3.1s". */
 export function formatSeconds(time: number): string {
   return `${time / second}s`;
 }

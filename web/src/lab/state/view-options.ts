@@ -21,7 +21,7 @@ export function updateViewOptions(change: Partial<typeof viewOptions.value>): vo
   if (!same) viewOptions.value = next;
 }
 
-/** Shows the variables of a member, or its disk if that tab is open; 0 for the leader. */
+/** Opens the inspector on `member` (0 for the leader), at the Raft state tab unless the disk tab is open. */
 export function inspectMember(member: number): void {
   if (activeTab("inspector") === "logs") selectTab("inspector", "state");
   setCollapsed("inspector", false);

@@ -12,6 +12,7 @@ export const consoleMember = signal(0);
 /** The user's selections in the lab, to be restored after a reload. */
 export type ViewState = Record<string, unknown>;
 
+/** Returns the current selection of tabs, members and zoom level, for autosave. */
 export function captureViewState(): ViewState {
   return {
     ...viewOptions.value,

@@ -1,10 +1,10 @@
 import type { Branch } from "../../engine/types";
 import { formatTime } from "../../shared/time";
 
-/** A branch with its position in the tree. */
+/** A branch (an alternative continuation of the run) with its title and its depth in the tree of forks. */
 interface TreeItem {
   branch: Branch;
-  /** The number of branches between it and the root. */
+  /** The number of ancestors of the branch; 0 for a root. */
   depth: number;
   title: string;
 }

@@ -12,6 +12,7 @@ export function Branches({ player }: { player: Player }) {
   return useFrameSelector(player, (f) => f.branches.length > 1) ? <BranchTabs player={player} /> : null;
 }
 
+/** A tab for each branch of the run, with controls to compare branches and to delete the current branch. */
 function BranchTabs({ player }: { player: Player }) {
   const frame = useTextFrame(player, "branches");
   const items = branchTree(frame.branches);
@@ -82,8 +83,8 @@ function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
 }
 
 /**
- * Deletes the current branch. The engine can't delete the branch that it shows, so it first switches to the
- * parent.
+ * Switches to the parent branch and then deletes the branch just left, because the engine can't delete its
+ * current branch.
  */
 async function deleteCurrent(frame: Frame, player: Player): Promise<void> {
   const current = frame.branches.find((b) => b.id === frame.branch);

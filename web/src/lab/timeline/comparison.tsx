@@ -9,6 +9,7 @@ import { VerdictMark } from "../verdict/verdict";
 import { branchTitle } from "./branch-tree";
 import { Timeline } from "./timeline";
 
+/** The player whose branches are compared, and the callback that seeks to a simulated time. */
 interface BranchComparisonProps {
   player: Player;
   onSeek: (time: number) => void;
@@ -22,14 +23,16 @@ export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
   ) : null;
 }
 
+/** Adds the states of the current branch (`frame`) and of the other branch (`comparison`). */
 interface ComparisonViewProps extends BranchComparisonProps {
   frame: Frame;
   comparison: Comparison;
 }
 
+/** The timelines of two branches of the run, their first differing event, and a table of their states. */
 function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewProps) {
-  const currentTitle = titleOf(frame, frame.branch);
-  const otherTitle = titleOf(frame, comparison.branch);
+  const currentTitle = branchTitleById(frame, frame.branch);
+  const otherTitle = branchTitleById(frame, comparison.branch);
   // The other branch is simulated at least up to the playhead.
   const head = Math.max(frame.time, frame.branches.find((b) => b.id === comparison.branch)?.head ?? 0);
   const minAxisEnd = Math.max(frame.head, head);
@@ -82,7 +85,10 @@ function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewPro
   );
 }
 
-/** If no difference is known, searches again when the run has continued and is paused. */
+/**
+ * While the compared branches are identical, repeats the search for their first difference whenever playback
+ * is paused and the run has grown.
+ */
 function useFirstDifference(frame: Frame, comparison: Comparison, player: Player): void {
   const playing = player.playing.value;
   const same = comparison.at < 0;
@@ -91,11 +97,13 @@ function useFirstDifference(frame: Frame, comparison: Comparison, player: Player
   }, [same, playing, frame.head]);
 }
 
-function titleOf(frame: Frame, id: number): string {
+/** Returns the display title of the branch with ID `id`. */
+function branchTitleById(frame: Frame, id: number): string {
   const branch = frame.branches.find((b) => b.id === id);
   return branch ? branchTitle(branch) : "the other branch";
 }
 
+/** The comparison of two branches, their titles, and the callback that seeks to where they diverge. */
 interface DifferenceProps {
   comparison: Comparison;
   currentTitle: string;
@@ -103,7 +111,7 @@ interface DifferenceProps {
   onSeek: (time: number) => void;
 }
 
-/** Describes the first difference. */
+/** Shows the first event at which two branches of the run differ, with a button that seeks to it. */
 function FirstDifference({ comparison, currentTitle, otherTitle, onSeek }: DifferenceProps) {
   if (comparison.at < 0) return <p class="difference-text">No difference so far.</p>;
   return (
@@ -178,7 +186,7 @@ function SideBySide({
   );
 }
 
-/** One line of the table. A difference is marked by a sign, not only by colour. */
+/** A table row with one value from each of two branches. Differences get a ≠ sign as well as a colour. */
 function ComparisonRow({ name, left, right }: { name: string; left: string; right: string }) {
   const differs = left !== right;
   return (
@@ -193,11 +201,13 @@ function ComparisonRow({ name, left, right }: { name: string; left: string; righ
   );
 }
 
+/** Formats a member's role, term and last log index, or "–" if it does not exist. */
 function summarizeMember(member: Member | undefined): string {
   if (!member) return "–";
   return `${roleLabel(member)}, term ${member.term}, log ${member.last}`;
 }
 
+/** Returns the value of `key` in `store`, or "–" if it is not listed. */
 function storedValue(store: Store, key: string): string {
   return store.keys.find((k) => k.key === key)?.value ?? "–";
 }

@@ -1,9 +1,10 @@
 import type { Op } from "../../engine/types";
 import { OpShape } from "./op-bar";
 
+/** The fields of a client operation that determine the shape of its bar in the timeline. */
 type OpKind = Pick<Op, "outcome" | "serializable">;
 
-/** The shapes in the order of the legend. */
+/** The kinds of client operations that the timeline's legend explains, in display order. */
 const legendEntries: readonly (OpKind & { label: string })[] = [
   { outcome: "succeeded", serializable: false, label: "succeeded" },
   { outcome: "succeeded", serializable: true, label: "serializable read: may be stale" },
@@ -14,7 +15,7 @@ const legendEntries: readonly (OpKind & { label: string })[] = [
 
 /** The legend for operation bars. It lists only the shapes that occur. */
 export function TracksLegend({ ops }: { ops: readonly Op[] }) {
-  const present = new Set(ops.map((op) => labelOf(op)));
+  const present = new Set(ops.map((op) => legendLabel(op)));
   const shown = legendEntries.filter((k) => present.has(k.label));
   if (shown.length === 0) return null;
   return (
@@ -41,7 +42,8 @@ export function TracksLegend({ ops }: { ops: readonly Op[] }) {
   );
 }
 
-function labelOf(op: OpKind): string {
+/** Returns the legend's label for operations like `op`, or "" if the legend has none. */
+function legendLabel(op: OpKind): string {
   return (
     legendEntries.find((k) => k.outcome === op.outcome && k.serializable === op.serializable)?.label ?? ""
   );

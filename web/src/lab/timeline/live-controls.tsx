@@ -1,12 +1,16 @@
 import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "../state/notice";
 
+/** The connection to a running cluster, and the player that mirrors it. */
 interface LiveProps {
   live: LiveSource;
   player: Player;
 }
 
-/** The status of the live connection, or a button that returns to the live edge. */
+/**
+ * The status of the connection to a running cluster or, while viewing its past, a button back to the
+ * present.
+ */
 export function LiveStatus({ live, player }: LiveProps) {
   const ended = live.endReason.value;
   if (ended === "" && !player.atLiveEdge.value) {

@@ -5,17 +5,20 @@ import { describeOutcome } from "../console/transcript";
 import { Memo } from "../ui/memo";
 import { type Scale, toPixel } from "./scale";
 
+/** A client operation to draw in the timeline, with the time axis and the y coordinate of its row. */
 interface OpBarProps {
   op: Op;
   scale: Scale;
   y: number;
-  /** The end of the bar. For a pending operation, that is how far the run is simulated. */
+  /** The simulated time at which the bar ends: the operation's return, unless it is still pending. */
   until: number;
   highlighted: boolean;
 }
 
-/** The height of bars and their minimum width. */
+/** The height of an operation's bar in the timeline, in pixels. */
 const barHeight = 11;
+
+/** The minimum width of an operation's bar, in pixels, so that fast operations stay visible. */
 const minBarWidth = 6;
 
 /**
@@ -25,7 +28,7 @@ const minBarWidth = 6;
  * the operation took effect.
  */
 export function OpBar({ op, scale, y, until, highlighted }: OpBarProps) {
-  // In most frames, most operations do not change.
+  // Memoized, because few operations change from one frame to the next.
   return (
     <Memo deps={[op, until, scale, y, highlighted]}>
       {() => {
@@ -53,14 +56,14 @@ export function OpBar({ op, scale, y, until, highlighted }: OpBarProps) {
   );
 }
 
-/** Describes the operation in a sentence. */
+/** Returns the tooltip for `op`: its client, request and outcome, and when it took effect. */
 function describeOp(op: Op): string {
   const kind = op.serializable ? " (serializable: the response may be stale)" : "";
   const effect = op.effect > 0 ? `; took effect at ${formatTime(op.effect)}, revision ${op.revision}` : "";
   return `${op.client}: ${op.request}${kind} → ${describeOutcome(op)}${effect}`;
 }
 
-/** The bar without its tick, also for the legend. */
+/** Draws the bar for an operation's outcome, in the timeline or in its legend. */
 export function OpShape(props: {
   op: Pick<Op, "outcome" | "serializable">;
   x: number;
@@ -101,8 +104,8 @@ export function OpShape(props: {
 }
 
 /**
- * A tick at the time when the operation took effect. If that was after the end of the bar, a line connects
- * them.
+ * Draws a tick at x coordinate `at`, where an operation took effect. If that is beyond the operation's bar,
+ * which spans `from` to `until`, a line connects the two.
  */
 function EffectTick({ at, from, until, y }: { at: number; from: number; until: number; y: number }) {
   const connector = at > until + 1 ? `M${px(until)} ${y + barHeight / 2}H${px(at)}` : "";

@@ -25,12 +25,14 @@ export function PlaybackControls({ player, children }: { player: Player; childre
   );
 }
 
+/** The player to control, and whether it has a user action to undo or redo. */
 interface PlaybackButtonsProps {
   player: Player;
   canUndo: boolean;
   canRedo: boolean;
 }
 
+/** The buttons to play, pause, step, jump to either end of the run, undo and redo. */
 const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsProps) => {
   const playing = player.playing.value;
   return (
@@ -72,6 +74,7 @@ const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsP
   );
 });
 
+/** A toolbar button's label, shortcut hint (`keys`), click handler (`run`) and icon (`children`). */
 interface IconButtonProps {
   label: string;
   keys: string;
@@ -80,6 +83,7 @@ interface IconButtonProps {
   children: ComponentChildren;
 }
 
+/** An icon-only button that calls `run`. Its tooltip shows `label` and the keyboard shortcut `keys`. */
 function IconButton({ label, keys, disabled, run, children }: IconButtonProps) {
   return (
     <button
@@ -95,6 +99,7 @@ function IconButton({ label, keys, disabled, run, children }: IconButtonProps) {
   );
 }
 
+/** The kinds of events that have previous and next buttons, with their labels and shortcut keys. */
 const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
   { mark: "election", label: "election", key: "E" },
   { mark: "commit", label: "commit", key: "O" },
@@ -103,7 +108,10 @@ const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
   { mark: "caption", label: "mark", key: "M" },
 ];
 
-/** Buttons that go to the next or previous event of a kind. */
+/**
+ * Buttons that seek to the next or previous election, commit, response or fault. `marked` adds a pair for
+ * the scenario's named moments.
+ */
 const FindButtons = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
   return (
     <div class="find-buttons">
@@ -134,6 +142,7 @@ const FindButtons = memoized(({ player, marked }: { player: Player; marked: bool
   );
 });
 
+/** The playback speed dropdown and the "skip idle" checkbox. */
 const SpeedControls = memoized(({ player }: { player: Player }) => {
   return (
     <>
@@ -182,7 +191,7 @@ function HaltMessage({ player }: { player: Player }) {
   );
 }
 
-/** The time at the playhead. */
+/** Shows the simulated time, the event count, and whether playback is live, rewound or halted. */
 function PlayheadStatus({ player }: { player: Player }) {
   const past = useFrameSelector(player, (f) => f.time < f.head);
   const live = player.live.value;
@@ -204,7 +213,7 @@ function PlayheadStatus({ player }: { player: Player }) {
 /** During playback, the clock is updated once in this many animation frames. */
 const clockInterval = 3;
 
-/** The clock. Its width depends only on the number of characters, as in Digits. */
+/** Shows the simulated time. Its width is fixed per character count, so that updates cause no reflow. */
 function Clock({ player }: { player: Player }) {
   const shown = useRef({ text: "", frames: 0 });
   const text = useAnimatedText(() => {
@@ -222,6 +231,7 @@ function Clock({ player }: { player: Player }) {
   );
 }
 
+/** Shows the number of simulator events up to the playhead, with their hash as a tooltip. */
 function EventCount({ player }: { player: Player }) {
   const { events, time, hash } = useTextFrame(player, "time");
   return (

@@ -1,10 +1,10 @@
 /** The y coordinates of the timeline's tracks, in pixels. */
 export interface Rows {
-  /** The members that have a track, in order. */
+  /** The IDs of the members that have a row in the timeline, from top to bottom. */
   members: readonly number[];
-  /** The top of the first track. The marks are above it, if there are any. */
+  /** The y coordinate of the first member's row, below the scenario's captions if there are any. */
   top: number;
-  /** The distance between tracks. */
+  /** The vertical distance between member rows, in pixels. */
   memberPitch: number;
   clientPitch: number;
   clientsTop: number;
@@ -12,23 +12,29 @@ export interface Rows {
   height: number;
 }
 
+/** The height of the time axis with its tick labels, in pixels. */
 const axisHeight = 22;
+
+/** The height of the time axis without tick labels, in pixels. */
 const unlabelledAxisHeight = 10;
+
+/** The pixels reserved above the timeline for the scenario's captions and the violation marker. */
 const marksHeight = 18;
 
-/** The distances between the tracks of members and of clients, and between the two groups. */
+/** The row spacing of each timeline density, in pixels. `gap` separates member rows from client rows. */
 const pitches = {
   roomy: { memberPitch: 19, clientPitch: 18, gap: 8 },
   dense: { memberPitch: 16, clientPitch: 14, gap: 4 },
   collapsed: { memberPitch: 0, clientPitch: 16, gap: 22 },
 };
 
+/** The options that determine the timeline's vertical layout. */
 interface RowsOptions {
   /** Whether to use less space, for a short window. */
   dense?: boolean;
   /** Whether the axis has no tick labels. */
   hideLabels?: boolean;
-  /** Whether there are marks above the tracks. */
+  /** Whether to reserve room at the top for the scenario's captions and the violation marker. */
   marks?: boolean;
   /** Whether the members share one track. */
   collapsed?: boolean;
@@ -45,12 +51,12 @@ export function layOutRows(members: readonly number[], clients: number, options:
   return { members, top, memberPitch, clientPitch, clientsTop, axis, height };
 }
 
-/** The top of a member's track. */
+/** Returns the y coordinate of the top of the timeline row for the member with ID `member`. */
 export function memberRow(r: Rows, member: number): number {
   return r.top + Math.max(0, r.members.indexOf(member)) * r.memberPitch;
 }
 
-/** The top of a client's track. Clients are numbered from 0. */
+/** Returns the y coordinate of the top of the timeline row for the client at index `client`. */
 export function clientRow(r: Rows, client: number): number {
   return r.clientsTop + client * r.clientPitch;
 }

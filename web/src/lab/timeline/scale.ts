@@ -5,20 +5,25 @@ export interface Scale {
   /** The ends of the axis, in pixels. */
   left: number;
   right: number;
-  /** The times at its ends. */
+  /** The times at the left and right ends of the axis, in simulated nanoseconds. */
   from: number;
   until: number;
 }
 
-/** The shortest span of an axis, so that the first milliseconds do not fill it. */
+/**
+ * The shortest duration that the unzoomed time axis covers, so that a run's first moments do not fill it.
+ */
 const minSpan = second / 2;
 
-/** The axis spans within one power of ten. With these steps, a run fills at least two thirds of the axis. */
+/**
+ * The multipliers by which the time axis grows within a power of ten. They are close enough that a run fills
+ * at least two thirds of the axis.
+ */
 const spanFactors = [1, 1.5, 2, 3, 4, 6, 8];
 
 /**
- * The span of the axis for a run up to head. It grows in steps, so that the bars
- * do not move all the time while the run continues.
+ * Rounds the run's length `head`, in nanoseconds, up to the duration of the time axis. The axis grows in
+ * steps, so that the timeline does not rescale on every frame.
  */
 export function niceSpan(head: number): number {
   for (let base = minSpan; ; base *= 10) {
@@ -27,6 +32,7 @@ export function niceSpan(head: number): number {
   }
 }
 
+/** Yields the candidate distances between axis ticks, in milliseconds: 2, 5, 10, 20, 50, … */
 function* tickSteps(): Generator<number> {
   for (let power = 1; power < 1e9; power *= 10) {
     yield power * 2;
@@ -35,11 +41,12 @@ function* tickSteps(): Generator<number> {
   }
 }
 
+/** Returns the x coordinate of `time`, which is in simulated nanoseconds. */
 export function toPixel(scale: Scale, time: number): number {
   return scale.left + ((scale.right - scale.left) * (time - scale.from)) / (scale.until - scale.from);
 }
 
-/** The time at a pixel, but at most head, because later times are not simulated yet. */
+/** Returns the simulated time at the pixel `x`, capped at `head`, the latest time simulated so far. */
 export function toTime(scale: Scale, x: number, head: number): number {
   const width = Math.max(1, scale.right - scale.left);
   const fraction = Math.min(1, Math.max(0, (x - scale.left) / width));

@@ -47,6 +47,7 @@ export function TimelinePanel({ player }: { player: Player }) {
   );
 }
 
+/** The player whose current branch the timeline shows, and the callback that seeks to a simulated time. */
 interface BranchTimelineProps {
   player: Player;
   /** Whether to show only a single track with the leaders. */

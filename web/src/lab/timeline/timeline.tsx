@@ -16,15 +16,16 @@ import { LeaderTrack, MemberTracks, OpTracks } from "./tracks";
 import { viewport, zoomIn, zoomOut } from "./viewport";
 import type { TimeRange } from "./zoom";
 
+/** The roles, faults and operations that a timeline draws (`tracks`), and its display options. */
 interface TimelineProps {
   tracks: Tracks;
-  /** The current members. Former members have tracks too. */
+  /** The IDs of the current members. Former members that appear in `tracks` also get a row. */
   members: readonly number[];
-  /** How far the run was simulated when the tracks were made. */
+  /** The latest simulated time that `tracks` covers, in nanoseconds. */
   head: number;
-  /** Moves the playhead. */
+  /** Supplies the playback position. */
   player: Player;
-  /** The minimum end of the axis, so that two timelines can have the same one. */
+  /** The axis extends at least to this simulated time, so that two compared timelines share a scale. */
   minAxisEnd?: number;
   /** Whether to omit the tick labels, because the timeline below shows them. */
   hideLabels?: boolean;
@@ -32,17 +33,18 @@ interface TimelineProps {
   difference?: number;
   /** Whether the members share one track, which shows who leads. */
   collapsed?: boolean;
-  /** Whether this is the other branch of a comparison. */
+  /** Whether this is the second timeline of a branch comparison, which has no slider or highlights. */
   secondary?: boolean;
   onSeek: (time: number) => void;
 }
 
-/** The maximum distance of the playhead from the visible part, in pixels. */
+/** The range of the animation that positions the playhead, in pixels to either side of x = 0. */
 const maxPlayheadOffset = 1e5;
 
+/** An empty list of operation IDs with a stable identity, so that memoized components do not re-render. */
 const noOps: readonly number[] = [];
 
-/** The movement of the mouse wheel for one step of the zoom. */
+/** The accumulated WheelEvent.deltaY that zooms the timeline by one step. */
 const wheelStep = 50;
 
 /** The timeline of the run: roles, faults, operations and the playhead. */
@@ -58,7 +60,7 @@ export function Timeline(props: TimelineProps) {
   const { width } = useSize(box, { width: 1000, height: 190 });
   const dense = useMediaQuery("(max-height: 780px) and (min-width: 901px)") || comparing;
   const ids = trackMembers(tracks, props.members).join(" ");
-  // The axis is updated at once, so that the playhead is always inside.
+  // The axis length bypasses render throttling, so that the playhead never runs off its end.
   const span = useFrameSelector(player, (f) => niceSpan(Math.max(f.head, props.minAxisEnd ?? 0)));
   const shown = viewport.value;
   const scale = useMemo(() => axisScale(width, shown, span), [width, shown, span]);
@@ -70,8 +72,8 @@ export function Timeline(props: TimelineProps) {
       layOutRows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, hideLabels, collapsed }),
     [ids, tracks.clients.length, dense, marks, hideLabels, collapsed],
   );
-  // While the run grows, open spans are drawn to the end of the axis, and a mask attached to the playhead
-  // hides the future. So the bars always reach the playhead, although they are rendered less often.
+  // While the run grows, unfinished bars are drawn to the end of the axis, and a mask attached to the
+  // playhead hides the excess. They thus appear to grow smoothly, although they are seldom re-rendered.
   const grows = useFrameSelector(player, (f) => f.time === f.head) && player.playing.value && !comparing;
   const openEnd = grows ? scale.until : head;
   const highlighted = (!props.secondary && highlightedViolation.value?.ops) || noOps;
@@ -80,7 +82,8 @@ export function Timeline(props: TimelineProps) {
     onSeek(toTime(scale, x, head));
   };
   return (
-    // Keyboards and screen readers use the slider and the event log instead.
+    // This element handles only the pointer. Keyboard and screen reader users have the slider and the event
+    // log.
     <div
       class="timeline"
       ref={box}
@@ -91,7 +94,7 @@ export function Timeline(props: TimelineProps) {
         seekTo(event);
       }}
       onWheel={(event) => {
-        if (!event.ctrlKey) return; // browsers also set it for a pinch on a touchpad
+        if (!event.ctrlKey) return; // browsers also set ctrlKey for a pinch on a touchpad
         event.preventDefault();
         wheelDelta.current += event.deltaY;
         if (Math.abs(wheelDelta.current) < wheelStep) return;
@@ -155,6 +158,7 @@ export function Timeline(props: TimelineProps) {
   );
 }
 
+/** The player and time scale that position the playhead. `axis` is the y coordinate of the time axis. */
 interface PlayheadProps {
   player: Player;
   scale: Scale;
@@ -200,16 +204,21 @@ function withoutIdleClients(tracks: Tracks): Tracks {
   return { ...tracks, clients: tracks.clients.filter((name) => tracks.ops.some((op) => op.client === name)) };
 }
 
-/** All current and former members, in order. */
-function trackMembers(tracks: Tracks, now: readonly number[]): number[] {
-  return [...new Set([...now, ...tracks.roles.map((r) => r.member)])].sort((a, b) => a - b);
+/** Returns the sorted IDs of the members in `current` and of all former members in `tracks`. */
+function trackMembers(tracks: Tracks, current: readonly number[]): number[] {
+  return [...new Set([...current, ...tracks.roles.map((r) => r.member)])].sort((a, b) => a - b);
 }
 
+/**
+ * Returns the time axis for a timeline `width` pixels wide. It covers the zoomed range `shown` or, if that
+ * is null, the first `span` nanoseconds.
+ */
 function axisScale(width: number, shown: TimeRange | null, span: number): Scale {
   const { from, until } = shown ?? { from: 0, until: span };
   return { left: width < 600 ? 44 : 64, right: width - 16, from, until };
 }
 
+/** The y coordinate of the playhead's handle, and the callback that seeks to a simulated time. */
 interface SliderProps {
   y: number;
   player: Player;

@@ -9,20 +9,21 @@ import { OpBar } from "./op-bar";
 import { clientRow, memberRow, type Rows } from "./rows";
 import { axisTicks, type Scale, toPixel } from "./scale";
 
+/** The timeline's data (`tracks`), with its horizontal (`scale`) and vertical (`rows`) layout. */
 interface TracksProps {
   tracks: Tracks;
   scale: Scale;
   rows: Rows;
-  /** How far the run is simulated. */
+  /** The latest time simulated so far, in nanoseconds. */
   head: number;
-  /** The time up to which spans that have not ended are drawn. */
+  /** The simulated time up to which ongoing roles, faults and operations are drawn. */
   openEnd: number;
   hideLabels: boolean | undefined;
   /** The IDs of the operations that are highlighted because they contradict each other. */
   highlighted: readonly number[];
 }
 
-/** The timeline without the playhead and the operations: names, roles, faults, marks and axis. */
+/** Draws a timeline row for each member with its roles and faults, plus the row names, captions and axis. */
 export function MemberTracks({
   tracks,
   scale,
@@ -112,19 +113,19 @@ export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<T
   );
 }
 
-/** The number of operations in one group. */
+/** The number of consecutive client operations that share one SVG element in the timeline. */
 const opsPerGroup = 32;
 
 /**
- * The operations in groups by their numbers. There are many operations, and only the newest change. Each
- * group is a separate SVG element, because a browser redraws an SVG as a whole.
+ * Draws the client operations, in groups of consecutive IDs. Each group is a separate SVG element, because
+ * browsers repaint an SVG as a whole, and only the newest operations change.
  */
 export function OpTracks({ tracks, openEnd, ...rest }: Omit<TracksProps, "hideLabels" | "head">) {
   return (
     <>
       {groupOps(tracks.ops).map((ops) => (
         <OpGroup
-          key={groupOf(ops[0])}
+          key={opGroupIndex(ops[0])}
           ops={ops}
           clients={tracks.clients}
           openEnd={ops.some((op) => op.return === 0) ? openEnd : 0}
@@ -135,25 +136,29 @@ export function OpTracks({ tracks, openEnd, ...rest }: Omit<TracksProps, "hideLa
   );
 }
 
-function groupOf(op: Op | undefined): number {
+/** Returns the index of the group of opsPerGroup consecutive operation IDs that contains `op`. */
+function opGroupIndex(op: Op | undefined): number {
   return Math.floor((op?.id ?? 0) / opsPerGroup);
 }
 
+/** Splits `ops`, which must be sorted by ID, into groups that each cover opsPerGroup IDs. */
 function groupOps(ops: readonly Op[]): Op[][] {
   const found: Op[][] = [];
   for (const op of ops) {
     const last = found.at(-1);
-    if (last && groupOf(last[0]) === groupOf(op)) last.push(op);
+    if (last && opGroupIndex(last[0]) === opGroupIndex(op)) last.push(op);
     else found.push([op]);
   }
   return found;
 }
 
+/** The operations that share one SVG element, and the names of all clients in row order. */
 interface OpGroupProps extends Omit<TracksProps, "tracks" | "hideLabels" | "head"> {
   ops: Op[];
   clients: readonly string[];
 }
 
+/** Draws the bars of `ops` in one SVG element, which re-renders only if they or the layout change. */
 function OpGroup({ ops, clients, scale, rows, openEnd, highlighted }: OpGroupProps) {
   return (
     <Memo deps={[...ops, clients, scale, rows, openEnd, highlighted]}>
@@ -175,8 +180,9 @@ function OpGroup({ ops, clients, scale, rows, openEnd, highlighted }: OpGroupPro
   );
 }
 
+/** The content to clip, and the time axis and height in pixels that bound it. */
 interface ClipProps {
-  /** Set if it is a separate SVG element above the others. */
+  /** The CSS class for use as a standalone overlay. Omit it when nesting inside another SVG. */
   class?: string;
   scale: Scale;
   height: number;
@@ -208,6 +214,7 @@ function spanEnd(until: number, openEnd: number): number {
   return until === 0 ? openEnd : until;
 }
 
+/** Labels each client's row in the timeline. */
 function ClientNames({ tracks, rows }: Pick<TracksProps, "tracks" | "rows">) {
   return (
     <>
@@ -218,6 +225,7 @@ function ClientNames({ tracks, rows }: Pick<TracksProps, "tracks" | "rows">) {
   );
 }
 
+/** The label at the left of a timeline row, truncated to 7 characters. */
 function TrackName({ name, y }: { name: string; y: number }) {
   const short = name.length > 7 ? `${name.slice(0, 6)}…` : name;
   return (
@@ -227,6 +235,7 @@ function TrackName({ name, y }: { name: string; y: number }) {
   );
 }
 
+/** Draws the horizontal time axis and its ticks at height `y`. */
 function Axis({ scale, y, hideLabels }: { scale: Scale; y: number; hideLabels: boolean }) {
   return (
     <Memo deps={[scale, y, hideLabels]}>
@@ -250,7 +259,9 @@ function Axis({ scale, y, hideLabels }: { scale: Scale; y: number; hideLabels: b
   );
 }
 
-/** The marks of the scenario and of the first violation, above the tracks. */
+/**
+ * Draws flags above the timeline for the scenario's captions and named moments, and for the first violation.
+ */
 function Marks({ tracks, scale, rows }: Pick<TracksProps, "tracks" | "scale" | "rows">) {
   const shown = tracks.marks.filter((m) => m.time >= scale.from && m.time <= scale.until);
   return (
@@ -284,12 +295,13 @@ function Marks({ tracks, scale, rows }: Pick<TracksProps, "tracks" | "scale" | "
   );
 }
 
-interface RoleProps {
+/** A period that a member spent in one role, drawn at height `y` up to the simulated time `until`. */
+interface RoleBarProps {
   span: RoleSpan;
   scale: Scale;
   y: number;
   until: number;
-  /** Whether the bar has the name of the member, because the track has none. */
+  /** Whether to label the bar with the member's name, for a row that all members share. */
   showName?: boolean;
 }
 
@@ -297,8 +309,8 @@ interface RoleProps {
  * The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed
  * members.
  */
-function RoleBar({ span, scale, y, until, showName }: RoleProps) {
-  const x = toPixel(scale, Math.max(span.from, scale.from)); // keeps its text visible
+function RoleBar({ span, scale, y, until, showName }: RoleBarProps) {
+  const x = toPixel(scale, Math.max(span.from, scale.from)); // clamped to keep the label in view
   const width = Math.max(1, toPixel(scale, until) - x);
   const title = <title>{`${roleLabel({ role: span.role, isolated: false })}, term ${span.term}`}</title>;
   if (span.role === "follower" || span.role === "down") {
@@ -323,7 +335,7 @@ function RoleBar({ span, scale, y, until, showName }: RoleProps) {
   );
 }
 
-/** Whether another fault of the same member covers the label of this one. */
+/** Whether another fault of the same member starts during `span`, and would thus overlap its label. */
 function isCovered(span: FaultSpan, faults: readonly FaultSpan[], head: number): boolean {
   const last = spanEnd(span.until, head);
   return faults.some(
@@ -331,18 +343,19 @@ function isCovered(span: FaultSpan, faults: readonly FaultSpan[], head: number):
   );
 }
 
-interface FaultProps {
+/** The period of a fault, and the timeline layout in which to draw it. */
+interface FaultBandProps {
   span: FaultSpan;
   scale: Scale;
   rows: Rows;
   head: number;
   openEnd: number;
-  /** Whether there is no room for its label. */
+  /** Whether to omit the fault's label, because a later fault overlaps it. */
   covered: boolean;
 }
 
-/** A fault as a frame around the tracks of the affected members. */
-function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultProps) {
+/** Draws a box on the timeline row of each affected member for the duration of a fault. */
+function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultBandProps) {
   const x = toPixel(scale, span.from);
   const width = Math.max(3, toPixel(scale, spanEnd(span.until, head)) - x);
   const first = span.members[0];
@@ -371,7 +384,7 @@ function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultProps) {
   );
 }
 
-/** The label of a fault at the end of its band, where the bars have no text. */
+/** Draws a fault's label right-aligned at `x`, the end of the fault, to stay clear of the role labels. */
 function FaultLabel({ x, y, label }: { x: number; y: number; label: string }) {
   const width = label.length * 6.4 + 8;
   return (

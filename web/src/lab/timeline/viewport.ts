@@ -5,12 +5,15 @@ import { scrollToInclude, type TimeRange, zoomRange } from "./zoom";
 /** The time range that the timeline shows, null for the whole run. It always includes the playhead. */
 export const viewport = signal<TimeRange | null>(null);
 
+/** The playback position (`time`) and the latest time simulated so far (`head`), in nanoseconds. */
 type PlayheadPosition = Pick<Frame, "time" | "head">;
 
+/** Zooms the timeline in by one step around the playhead. */
 export function zoomIn({ time, head }: PlayheadPosition): void {
   viewport.value = zoomRange(viewport.peek(), true, time, head);
 }
 
+/** Zooms the timeline out by one step around the playhead. */
 export function zoomOut({ time, head }: PlayheadPosition): void {
   viewport.value = zoomRange(viewport.peek(), false, time, head);
 }

@@ -7,7 +7,7 @@ export interface TimeRange {
   until: number;
 }
 
-/** The length of the viewport at maximum zoom. */
+/** The simulated time that the timeline shows at maximum zoom. */
 const minRangeLength = 10 * millisecond;
 
 /** Returns the range unchanged if it contains the time, or else centered on that time. */
@@ -19,8 +19,8 @@ export function scrollToInclude(range: TimeRange, time: number): TimeRange {
 }
 
 /**
- * Zooms a range in or out by one step, keeping the given time fixed on the screen. Null stands for the
- * whole run, up to head.
+ * Zooms `range` in or out by one step, keeping `time` fixed on the screen. A null range or result stands for
+ * the whole run, which ends at `head`.
  */
 export function zoomRange(
   range: TimeRange | null,
@@ -36,7 +36,9 @@ export function zoomRange(
   return { from, until: from + width };
 }
 
-/** The next shorter or longer of 1, 2, 5, 10, 20, … */
+/**
+ * Returns the nearest duration in the series 1, 2, 5, 10, 20, … below `width` if zoomIn, or else above it.
+ */
 function nextWidth(width: number, zoomIn: boolean): number {
   const unit = 10 ** Math.floor(Math.log10(width));
   const round = [0.5, 1, 2, 5, 10].map((n) => n * unit);

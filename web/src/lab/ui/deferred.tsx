@@ -1,13 +1,14 @@
 import { Component, type ComponentChildren } from "preact";
 import type { Player } from "../../shared/playback/player";
 
+/** The content whose rendering is delayed during playback, and the length of the delay. */
 interface DeferredProps {
   player: Player;
   /** The delay in animation frames. */
   frames: number;
   /** When this value changes, the content is rendered at once. */
   flushKey?: unknown;
-  /** Renders the content. It is a function, because an element would hold references to older ones. */
+  /** Renders the content. Passing an element instead would keep earlier render trees in memory. */
   children: () => ComponentChildren;
 }
 

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 
+/** The state and content of a modal dialog. `children` are rendered only while it is open. */
 interface DialogProps {
   open: boolean;
   title: string;

@@ -1,7 +1,4 @@
-/**
- * A number that changes during playback. Its width depends only on the number of digits, so that a change
- * does not cause a new layout of what is around it.
- */
+/** Shows a rapidly changing number. Its width is fixed per digit count, so that updates cause no reflow. */
 export function Digits({ of }: { of: number }) {
   const text = String(of);
   return (

@@ -3,23 +3,24 @@ import { useMemo } from "preact/hooks";
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 
-/** The newest frame. A component that reads its value is rendered in every animation frame. */
+/** A signal with the newest simulation state. A component that reads it re-renders on every update. */
 export interface LatestFrame {
   readonly value: Frame;
 }
 
-/** Returns the newest frame, for components that are rendered in every animation frame. */
+/** Returns the newest simulation state, and re-renders the component on every update, without throttling. */
 export function useFrame(player: Player): Frame {
   return latestFrame(player).value;
 }
 
+/** Returns the player's frame signal, typed as non-null. A run must be open. */
 export function latestFrame(player: Player): LatestFrame {
   return player.frame as LatestFrame;
 }
 
 /**
- * A text or attribute that changes in every animation frame. It is updated without rendering the component
- * around it.
+ * Returns a signal with the result of `compute`. Used as text or an attribute, it updates the DOM without
+ * re-rendering the component.
  */
 export function useAnimatedText(compute: () => string, deps: readonly unknown[]): ReadonlySignal<string> {
   return useMemo(() => computed(compute), deps);
@@ -33,11 +34,10 @@ export function useFrameSelector<T extends string | number | boolean | null>(
   return useComputed(() => compute(player.frame.value as Frame)).value;
 }
 
-/**
- * The minimum time between two updates of a panel during playback, in animation frames. Text needs more time,
- * because people read it.
- */
+/** The minimum number of animation frames between updates of a text panel, so that it stays readable. */
 const textInterval = 24;
+
+/** The minimum number of animation frames between updates of a diagram during playback. */
 const diagramInterval = 12;
 
 /**
@@ -45,17 +45,25 @@ const diagramInterval = 12;
  * and only if one of the named fields has changed. Panels that name the same fields render together.
  */
 export function useTextFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
-  return useScheduled(player, textInterval, fields);
+  return useThrottledFrame(player, textInterval, fields);
 }
 
-/** Like useTextFrame, but for diagrams, which are updated more often. */
+/**
+ * Returns the newest frame. During playback, re-renders the component at most every diagramInterval
+ * animation frames, and only if one of `fields` changed.
+ */
 export function useDiagramFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
-  return useScheduled(player, diagramInterval, fields);
+  return useThrottledFrame(player, diagramInterval, fields);
 }
 
-function useScheduled(player: Player, interval: number, fields: (keyof Frame)[]): Frame {
+/**
+ * Returns the newest frame. During playback, re-renders the component at most every `interval` animation
+ * frames, and only if one of `fields` changed.
+ */
+function useThrottledFrame(player: Player, interval: number, fields: (keyof Frame)[]): Frame {
   const newest = player.frame.peek() as Frame;
-  // Reading the signal subscribes the component. It always shows the newest frame, also when it is rendered for another reason.
+  // Read the throttled signal only to subscribe. Its value may be stale if something else caused this
+  // render.
   void player.scheduler.subscribe(newest, interval, fields).value;
   return newest;
 }

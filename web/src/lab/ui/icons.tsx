@@ -11,18 +11,21 @@ function Icon({ children }: { children: ComponentChildren }) {
   );
 }
 
+/** A check mark icon. */
 export const Check = () => (
   <Icon>
     <path class="stroke" d="M3 8.5 6.5 12 13 4.5" />
   </Icon>
 );
 
+/** An × icon, for close buttons and violations. */
 export const Cross = () => (
   <Icon>
     <path class="stroke" d="M4 4l8 8M12 4l-8 8" />
   </Icon>
 );
 
+/** A question mark icon, for help and for undecided verdicts. */
 export const Question = () => (
   <Icon>
     <path class="stroke" d="M5 6a3 3 0 1 1 4 2.8c-.8.4-1 .8-1 1.7" />
@@ -42,6 +45,7 @@ export const Pause = () => (
   </Icon>
 );
 
+/** The icon for seeking to the start of the run. */
 export const ToStart = () => (
   <Icon>
     <path d="M2.5 3h2v10h-2zM13.5 3v10L5.5 8z" />
@@ -60,6 +64,7 @@ export const StepForward = () => (
   </Icon>
 );
 
+/** The icon of the light/dark theme toggle. */
 export const HalfMoon = () => (
   <Icon>
     <circle class="stroke" cx="8" cy="8" r="6" />
@@ -77,18 +82,21 @@ export function Fork({ depth }: { depth: number }) {
   );
 }
 
+/** A chevron that points right. */
 export const Next = () => (
   <Icon>
     <path class="stroke" d="M6 3.5 10.5 8 6 12.5" />
   </Icon>
 );
 
+/** A chevron that points left. */
 export const Previous = () => (
   <Icon>
     <path class="stroke" d="M10 3.5 5.5 8 10 12.5" />
   </Icon>
 );
 
+/** A chevron that points down, for collapsible panels. */
 export const Down = () => (
   <Icon>
     <path class="stroke" d="M4.5 6.5 8 10l3.5-3.5" />
@@ -107,12 +115,14 @@ export const Redo = () => (
   </Icon>
 );
 
+/** The icon for seeking to the end of the run. */
 export const ToEnd = () => (
   <Icon>
     <path d="M11.5 3h2v10h-2zM2.5 3v10l8-5z" />
   </Icon>
 );
 
+/** The icon for a network partition. */
 export const Scissors = () => (
   <Icon>
     <ScissorsShape />
@@ -135,6 +145,7 @@ export function CrownShape() {
   return <path class="crown" d="M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z" />;
 }
 
+/** The three-dot icon of the main menu. */
 export const Dots = () => (
   <Icon>
     <circle cx="3" cy="8" r="1.6" />

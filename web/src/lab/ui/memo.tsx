@@ -1,5 +1,6 @@
 import { Component, type ComponentChildren } from "preact";
 
+/** A render function, and the dependencies whose change makes Memo call it again. */
 interface MemoProps {
   /** The values on which the content depends. */
   deps: readonly unknown[];
@@ -7,13 +8,12 @@ interface MemoProps {
 }
 
 /**
- * Content that is rendered again only when one of its dependencies changes. An element in useMemo would do
- * the same, but it holds a reference to the tree in which it was first rendered, and thereby to ever older
- * elements.
+ * Re-renders its content only when one of `deps` changes. Caching an element with useMemo would leak memory,
+ * because the element references the tree in which it was first rendered.
  */
 export class Memo extends Component<MemoProps> {
   override shouldComponentUpdate(next: MemoProps): boolean {
-    // When a signal inside has changed, the props are the same object.
+    // Identical props mean that a signal read by the content triggered this update, so it must render.
     return next === this.props || next.deps.some((x, i) => x !== this.props.deps[i]);
   }
 

@@ -14,6 +14,7 @@ export function memoized<P extends object>(view: (props: P) => ComponentChildren
   return Memoized as unknown as FunctionComponent<P>;
 }
 
+/** Whether any property differs between `now` and `next`, compared with !==. */
 function shallowDiffers(now: object, next: object): boolean {
   const [a, b] = [now as Record<string, unknown>, next as Record<string, unknown>];
   return Object.keys({ ...a, ...b }).some((key) => a[key] !== b[key]);

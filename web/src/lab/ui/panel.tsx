@@ -5,14 +5,15 @@ import { type Tab, type TabGroup, tabs } from "../state/tabs";
 import { Digits } from "./digits";
 import { Down } from "./icons";
 
+/** The title bar, content and CSS class of a panel of the lab. */
 interface PanelProps {
   class: string;
   label: string;
-  /** The content at the right end of the bar. */
+  /** The content at the right end of the title bar. */
   aside?: ComponentChildren;
-  /** The content of the bar instead of the label. */
+  /** Replaces the label in the title bar, for example with tabs. */
   bar?: ComponentChildren;
-  /** The key of the panel's collapsed state. Without one, it can't be collapsed. */
+  /** The key under which the collapsed state is stored. A panel without a key can't be collapsed. */
   collapseKey?: CollapsiblePanel | undefined;
   children: ComponentChildren;
 }
@@ -52,6 +53,7 @@ export function PanelTitle({ label, collapseKey }: Pick<PanelProps, "label" | "c
 /** Numbers to show after the titles of tabs, unless they are 0. */
 type TabCounts<G extends TabGroup> = { [K in Tab<G>]?: number };
 
+/** The tabs to show in a panel's title bar. `open` is the selected tab. */
 interface TabsProps<G extends TabGroup> {
   label: string;
   collapseKey: CollapsiblePanel | undefined;
@@ -110,10 +112,11 @@ function Tabs<G extends TabGroup>({ label, group, open, counts, collapseKey }: T
   );
 }
 
+/** The props of a panel with tabs: which group of tabs it has, and how to render each. */
 interface TabPanelProps<G extends TabGroup> extends Omit<PanelProps, "bar" | "children"> {
   group: G;
   counts?: TabCounts<G>;
-  /** The content above the tab, whichever is open. */
+  /** Content shown below the title bar, regardless of the selected tab. */
   top?: ComponentChildren;
   /** Renders the content of each tab. */
   views: Record<Tab<G>, () => ComponentChildren>;

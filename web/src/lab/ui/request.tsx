@@ -25,6 +25,7 @@ export function RequestText({ text, outcome = "pending" }: { text: string; outco
   );
 }
 
+/** Returns the text before and after the first space of `line`, which must contain one. */
 function splitFirstWord(line: string): [string, string] {
   const at = line.indexOf(" ");
   return [line.slice(0, at), line.slice(at + 1)];

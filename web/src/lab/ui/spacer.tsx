@@ -1,3 +1,4 @@
+/** The left edge and size of the SVG viewBox that a Spacer fills. */
 interface SpacerProps {
   x?: number;
   width: number;
@@ -5,8 +6,8 @@ interface SpacerProps {
 }
 
 /**
- * An invisible rectangle as large as its SVG. With it, the bounds of the SVG do not change when something
- * moves inside, and the browser does not have to arrange the layers of the page again.
+ * An invisible rectangle that fills its SVG. It keeps the SVG's bounds constant while content moves, so that
+ * the browser need not recompute its compositing layers.
  */
 export function Spacer({ x = 0, width, height }: SpacerProps) {
   return <rect class="spacer" x={x} width={width} height={height} />;

@@ -13,7 +13,7 @@ import { Cross } from "../ui/icons";
 import { bugSearch } from "./bug-search";
 import { explainViolation, PropertyDefinition, useNarrative } from "./violation-banner";
 
-/** A button with the planted bug or the progress of the search. It opens the list of known bugs. */
+/** A button that shows the injected bug or the fuzzer's progress, and opens the list of known bugs. */
 export function BugPill({ frame }: { frame: Frame }) {
   const progress = bugSearch.running.value
     ? "searching …"
@@ -36,7 +36,9 @@ export function BugPill({ frame }: { frame: Frame }) {
   );
 }
 
-/** The list of known bugs, and what the user can do with the selected one. */
+/**
+ * A dialog that lists the known bugs. The user can inject one, watch an example, or fuzz for a failing run.
+ */
 export function BugDialog({ player }: { player: Player }) {
   const frame = useTextFrame(player, "bug");
   const dialog = useRef<HTMLDialogElement>(null);
@@ -81,6 +83,7 @@ export function BugDialog({ player }: { player: Player }) {
   );
 }
 
+/** Radio buttons for the known bugs. `value` is the name of the selected bug. */
 function BugList({ value, onChange }: { value: string; onChange: (name: string) => void }) {
   const list = useRef<HTMLFieldSetElement>(null);
   useEffect(() => {
@@ -105,13 +108,15 @@ function BugList({ value, onChange }: { value: string; onChange: (name: string) 
   );
 }
 
-interface DetailProps {
+/** The known bug to describe, and the run into which it can be injected. */
+interface BugDetailProps {
   bug: Bug;
   frame: Frame;
   player: Player;
 }
 
-function BugDetail({ bug, frame, player }: DetailProps) {
+/** Describes `bug`, with buttons to inject it, watch an example, or fuzz for a failing run. */
+function BugDetail({ bug, frame, player }: BugDetailProps) {
   const found = useNarrative(bug.name);
   const example = examples.find((s) => s.name === `bugs/${bug.name}`);
   return (
@@ -163,7 +168,7 @@ function BugDetail({ bug, frame, player }: DetailProps) {
   );
 }
 
-/** The progress of the search, and what it has found. */
+/** Shows the fuzzer's progress in searching for a run that triggers a bug, and its result. */
 function SearchProgress({ player }: { player: Player }) {
   const state = bugSearch.state.value;
   const problem = bugSearch.problem.value;
@@ -184,7 +189,7 @@ function SearchProgress({ player }: { player: Player }) {
         <Statistic name="behaviours seen" value={state.features.toLocaleString("en")} />
         <Statistic name="simulated" value={`${Math.round(state.simulated / 1e9).toLocaleString("en")} s`} />
       </dl>
-      {/* The sentence changes with the phase of the search, not with each number. */}
+      {/* Screen readers announce each change of this text, so it contains no counters. */}
       <p role="status">{describePhase(state, bugSearch.running.value, problem)}</p>
       {state.property && (
         <p class="soft">
@@ -217,6 +222,7 @@ function SearchProgress({ player }: { player: Player }) {
   );
 }
 
+/** One labelled counter of the fuzzer's progress. */
 function Statistic({ name, value }: { name: string; value: string }) {
   return (
     <div>
@@ -226,6 +232,7 @@ function Statistic({ name, value }: { name: string; value: string }) {
   );
 }
 
+/** Returns the status sentence of the bug search. `problem` is the error that ended it, or "". */
 function describePhase(state: SearchState, running: boolean, problem: string): string {
   if (problem) return `The search ended: ${problem}.`;
   if (state.done) return state.scenario ? `Found: ${state.property} is violated.` : "Nothing was found.";
@@ -234,14 +241,14 @@ function describePhase(state: SearchState, running: boolean, problem: string): s
   return "The fuzzer generates runs with random faults, and mutates those that reach new behaviour.";
 }
 
-/** Plants a bug, or removes it if the name is "", and starts the run again. */
+/** Restarts and plays the run with the bug `name` injected, or without a bug if `name` is "". */
 async function plantAndPlay(player: Player, name: string): Promise<void> {
   if (await player.plantBug(name)) return;
   closeOverlay();
   player.play();
 }
 
-/** Opens a bug's scenario at one step of its narrative. */
+/** Opens the bug's scenario text `run`, highlights its violation, and seeks to narrative.steps[step]. */
 async function openAtStep(player: Player, run: string, narrative: Narrative, step: number): Promise<void> {
   if (await player.open(run)) return;
   currentExample.value = `bugs/${narrative.name}`;

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Engine } from "../../engine/client";
 import type { SearchState } from "../../engine/types";
 
-/** The target duration of one search command. Progress is updated after each. */
+/** The target duration of one batch of fuzzer runs. The progress display updates after each batch. */
 const targetBatchMs = 250;
 
 /**
@@ -11,7 +11,7 @@ const targetBatchMs = 250;
 export class BugSearch {
   readonly state = signal<SearchState | null>(null);
   readonly running = signal(false);
-  /** Recent runs per second. */
+  /** The fuzzer's throughput, as an exponential moving average. */
   readonly runsPerSecond = signal(0);
   /** Whether the search has a result that the user has not seen yet. */
   readonly hasUnseenResult = signal(false);
@@ -46,6 +46,7 @@ export class BugSearch {
     this.running.value = false;
   }
 
+  /** Fuzzes in batches of about targetBatchMs, until the search finishes, fails or is stopped. */
   async #search(engine: Engine, bug: string): Promise<void> {
     let runs = 4;
     while (engine === this.#engine) {
@@ -74,6 +75,7 @@ export class BugSearch {
     }
   }
 
+  /** Adds a batch of `runs` that took elapsedMs to the moving average runsPerSecond. */
   #updateRate(runs: number, elapsedMs: number): void {
     const now = (runs * 1000) / Math.max(1, elapsedMs);
     this.runsPerSecond.value =

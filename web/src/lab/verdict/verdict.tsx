@@ -25,7 +25,7 @@ export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
   );
 }
 
-/** The verdict on the current run. */
+/** Shows the checkers' verdict on the history up to the playhead. */
 export function RunVerdict({ player }: { player: Player }) {
   return <VerdictChip verdict={useTextFrame(player, "time").verdict} />;
 }
@@ -66,6 +66,7 @@ function isVacuous(verdict: Verdict): boolean {
   return verdict.operations === 0 && verdict.result === "linearizable";
 }
 
+/** Shows how many client operations a verdict covers. */
 function OperationCount({ of: { operations: n } }: { of: Verdict }) {
   if (n === 0) return <>no operation yet</>;
   return (
@@ -80,6 +81,9 @@ export function VerdictPanel({ player }: { player: Player }) {
   return overlay.value === "verdict" ? <AllChecks player={player} /> : null;
 }
 
+/**
+ * The verdict popup's content: the overall result, the first violation, and the result for each property.
+ */
 function AllChecks({ player }: { player: Player }) {
   const { verdict } = useTextFrame(player, "time");
   const box = useRef<HTMLElement>(null);
@@ -131,6 +135,7 @@ function AllChecks({ player }: { player: Player }) {
   );
 }
 
+/** Returns the checker's reason for `verdict`, or else a general explanation of its result. */
 function explainVerdict(verdict: Verdict): string {
   if (verdict.reason) return verdict.reason;
   switch (verdict.result) {
@@ -168,9 +173,10 @@ function Violation({ player }: { player: Player }) {
   );
 }
 
-/** The engine's reason for a check that did not apply to the run so far. */
+/** The exact text by which the engine marks a check that does not apply to the run so far. */
 const notApplicableReason = "there was nothing to check";
 
+/** Lists the result for each checked property, followed by the properties with nothing to check yet. */
 function Checks({ checks }: { checks: readonly CheckResult[] }) {
   if (checks.length === 0) return null;
   const skipped = checks.filter((c) => c.reason === notApplicableReason);
@@ -188,6 +194,7 @@ function Checks({ checks }: { checks: readonly CheckResult[] }) {
   );
 }
 
+/** One checked property: its result, its name and its definition. */
 function CheckItem({ check }: { check: CheckResult }) {
   const Mark = resultIcons[check.result];
   return (

@@ -13,7 +13,10 @@ import { activePane } from "../state/view-state";
 import { useFrameSelector } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 
-/** Lazily loads a bug's narrative and scenario. Returns null until they are available. */
+/**
+ * Lazily loads the step-by-step explanation and the scenario text (`run`) of `bug`. Returns null until
+ * loaded.
+ */
 export function useNarrative(bug: string): { narrative: Narrative; run: string } | null {
   const [found, setFound] = useState<{ narrative: Narrative; run: string } | null>(null);
   useEffect(() => {
@@ -32,7 +35,7 @@ export function useNarrative(bug: string): { narrative: Narrative; run: string }
   return found;
 }
 
-/** The explanation of a violation, between the stage and the timeline. */
+/** A banner above the timeline that says which property was violated, when, and why. */
 export function ViolationBanner({ cause, player }: { cause: Cause; player: Player }) {
   const violation = useFrameSelector(player, (f) => f.tracks?.violation ?? -1);
   const bug = useFrameSelector(player, (f) => f.bug);
@@ -42,7 +45,7 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
     // The run or branch has changed, and the new one has no violation.
     if (violation < 0) highlightedViolation.value = null;
   }, [violation]);
-  // The steps are true only for the run that they were written for.
+  // A bug's written explanation applies only to its unmodified example scenario.
   const narrative = found?.run === scenario ? found.narrative : undefined;
   return (
     <section class="cause" aria-label="Cause">
@@ -80,7 +83,7 @@ export async function explainViolation(player: Player): Promise<void> {
   closeOverlay();
 }
 
-/** What a property means, for readers who see its name for the first time. */
+/** Shows the definition of the correctness property named `of`, such as ElectionSafety. */
 export function PropertyDefinition({ of }: { of: string }) {
   const meaning = meanings[of];
   return meaning ? <span class="soft">The rule: {meaning}</span> : null;
@@ -96,7 +99,7 @@ function NarrativeSteps({ narrative, player }: { narrative: Narrative; player: P
   return <Steps steps={narrative.steps} current={current} onPick={go} />;
 }
 
-/** The checker's explanation of a violation, for runs that have no narrative. */
+/** The checker's explanation of a violation, for runs that have no hand-written explanation. */
 function CheckerExplanation({ cause, bug }: { cause: Cause; bug: string }) {
   const planted = bugs.find((b) => b.name === bug);
   return (

@@ -7,12 +7,13 @@ import type { FigureFrame, FigureMember } from "./frame";
 import { type FigureLayout, pointBetween } from "./layout";
 import { MemberNode, roleLabel } from "./member";
 
+/** The cluster state that Figure draws, with its layout, highlights and annotations. */
 interface FigureProps {
   frame: FigureFrame;
   layout: FigureLayout;
   /** The members that are isolated from all others. */
   isolated: readonly number[];
-  /** The member whose isolation is previewed, 0 for none. */
+  /** The ID of a member around which to preview a partition boundary; 0 for none. */
   previewed?: number;
   /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
@@ -118,6 +119,7 @@ function SvgButton({
   );
 }
 
+/** Whether figures draw `m`. They show heartbeats, lost messages, and messages that make progress. */
 function isVisible(m: Message): boolean {
   return m.significant === true || m.lost || m.kind === "heartbeat";
 }
@@ -173,7 +175,7 @@ function InFlightMessage({
 export const scissorsPath =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
-/** Returns the quadratic curve that separates an isolated member from the center of the cluster. */
+/** Returns the quadratic Bézier curve that separates the member drawn at `at` from the other members. */
 export function isolationCurve(
   { members, radius, logs }: FigureLayout,
   at: Point,
@@ -214,6 +216,7 @@ function IsolationBoundary({ layout, at, preview }: { layout: FigureLayout; at: 
   );
 }
 
+/** The position, text and font size (in pixels) of an annotation in a figure. */
 interface NoteProps {
   at: Point;
   lines: readonly string[];
@@ -235,7 +238,8 @@ export function Note({ at, lines, size, kind = "" }: NoteProps): JSX.Element {
   );
 }
 
-interface EntryProps {
+/** The position, text and term of a log entry drawn in a figure. */
+interface LogEntryProps {
   at: Point;
   scale: number;
   label: string;
@@ -245,7 +249,7 @@ interface EntryProps {
 }
 
 /** A single log entry, drawn next to a member. */
-export function LogEntry({ at, scale, label, term, overwritten }: EntryProps): JSX.Element {
+export function LogEntry({ at, scale, label, term, overwritten }: LogEntryProps): JSX.Element {
   return (
     <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(${px(scale)})`}>
       <rect class={`f-entry ${termClass(term)}`} x="-21" y="-13" width="42" height="26" rx="5" />

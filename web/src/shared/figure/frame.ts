@@ -1,12 +1,12 @@
 import type { Frame, Member } from "../../engine/types";
 
-/** The fields of a member that a figure needs. */
+/** The subset of a member's state that the simplified cluster diagram (Figure) draws. */
 export type FigureMember = Pick<
   Member,
   "id" | "name" | "role" | "term" | "value" | "timerFrom" | "timerUntil" | "log" | "commit"
 >;
 
-/** The fields of a frame that a figure needs. */
+/** The subset of the simulation state that the simplified cluster diagram (Figure) draws. */
 export interface FigureFrame extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {
   members: readonly FigureMember[];
 }

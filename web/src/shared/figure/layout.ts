@@ -10,9 +10,9 @@ export interface FigureLayout {
   scale: number;
   /** The outer radius of a member. */
   radius: number;
-  /** The members, the first on top, clockwise. */
+  /** The centers of the members, indexed by ID - 1. On a ring they run clockwise from the top. */
   members: Point[];
-  /** The clients, from top to bottom. */
+  /** The centers of the clients' boxes. */
   clients: Point[];
   /** Whether the members form a row instead of a ring. */
   row?: boolean;
@@ -20,10 +20,10 @@ export interface FigureLayout {
   logs?: boolean;
 }
 
-/** The height at which the scale is 1, in pixels. */
+/** The figure height, in pixels, above which members and text are magnified. */
 const baseHeight = 580;
 
-/** Lays out a ring of members and two clients. Text grows on large screens, but never shrinks. */
+/** Lays out a ring of `count` members and two clients in `width` by `height` pixels. */
 export function layOutFigure(width: number, height: number, count: number): FigureLayout {
   const compact = width < 520;
   const scale = Math.max(1, Math.min(height / baseHeight, width / 780));
@@ -48,7 +48,7 @@ export function layOutFigure(width: number, height: number, count: number): Figu
   return { width, height, compact, scale, radius, members, clients };
 }
 
-/** Lays out members side by side, without clients. */
+/** Lays out `count` members side by side, without clients, in `width` by `height` pixels. */
 export function layOutRow(width: number, height: number, count: number): FigureLayout {
   const radius = Math.min(66, height / 2 - 28, (width / count) * 0.42);
   const at = (i: number) => ({ x: (width * (i + 0.5)) / count, y: height / 2 + 6 });
@@ -56,6 +56,7 @@ export function layOutRow(width: number, height: number, count: number): FigureL
   return { width, height, compact: width < 520, scale: 1, radius, members, clients: [], row: true };
 }
 
+/** A rectangle, given by the coordinates of its edges. */
 interface Box {
   left: number;
   right: number;
@@ -63,7 +64,7 @@ interface Box {
   bottom: number;
 }
 
-/** Returns points on a ring that fills a box, clockwise from the top. */
+/** Returns `count` points on an ellipse, clockwise from the top, stretched to fill `box`. */
 export function ringPoints(count: number, box: Box): Point[] {
   const unitCircle = Array.from({ length: count }, (_, i) => {
     const angle = (i * 2 * Math.PI) / count;
@@ -86,7 +87,10 @@ export function ringPoints(count: number, box: Box): Point[] {
   return unitCircle.map((p) => ({ x: x(p.x), y: y(p.y) }));
 }
 
-/** Returns the point at a fraction of the line from a to b, after trimming a margin from each end. */
+/**
+ * Returns the point at `fraction` of the line from `a` to `b`, after trimming `from` pixels off its start
+ * and `to` pixels off its end.
+ */
 export function pointBetween(a: Point, b: Point, fraction: number, from: number, to: number): Point {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const t = (from + (length - from - to) * fraction) / length;

@@ -1,19 +1,22 @@
 import { type Point, px } from "../geometry";
 import type { FigureMember } from "./frame";
 
+/** The member that MemberNode draws, with its center and radius in pixels. */
 interface MemberProps {
   member: FigureMember;
   at: Point;
   radius: number;
-  /** The simulated time, for its timer. */
+  /** The current time in simulated nanoseconds, for drawing the election timer. */
   now: number;
   /** Whether the member is isolated from all others. */
   isolated: boolean;
+  /** Whether the label shows the member's stored value ("number") or its term. */
   labels: "number" | "term";
-  /** Whether it has a red ring. */
+  /** Whether the member gets a red ring, because it is involved in a violation. */
   highlighted: boolean;
 }
 
+/** SVG path data for the crown that marks a leader. */
 const crownPath = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
 
 /** A member in a figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
@@ -54,12 +57,14 @@ export function MemberNode({ member, at, radius, now, isolated, labels, highligh
   );
 }
 
+/** The member to label, and its radius in pixels, which determines the font size. */
 interface LabelProps {
   member: FigureMember;
   radius: number;
   isolated: boolean;
 }
 
+/** The text inside a member: its name, the value that it stores, and its role unless it is a follower. */
 function ValueLabel({ member, radius, isolated }: LabelProps) {
   // "candidate" does not fit into a small hexagon. The shape and the note below it convey the role.
   const candidate = roleLabel(member, isolated) === "candidate";
@@ -80,6 +85,7 @@ function ValueLabel({ member, radius, isolated }: LabelProps) {
   );
 }
 
+/** The text inside a member: its name, role and term. */
 function TermLabel({ member, radius, isolated }: LabelProps) {
   // A small member has no room for the role, but its shape shows it.
   const small = radius < 40;
@@ -119,6 +125,7 @@ function timerFraction(m: FigureMember, now: number): number {
   return Math.min(1, Math.max(0, (m.timerUntil - now) / (m.timerUntil - m.timerFrom)));
 }
 
+/** Returns the SVG `points` attribute of a regular hexagon around the origin. */
 function hexagon(radius: number): string {
   return Array.from({ length: 6 }, (_, i) => {
     const angle = (i * Math.PI) / 3;

@@ -1,6 +1,9 @@
 import type { Frame, Message } from "../../engine/types";
 
-/** How far to advance simulated time, and whether to stop early when the cluster is no longer idle. */
+/**
+ * One step of playback: advance by `time` simulated nanoseconds. If `idle` is set, the step fast-forwards,
+ * and must stop as soon as the cluster becomes active.
+ */
 export interface PlaybackStep {
   time: number;
   idle: boolean;
@@ -8,16 +11,21 @@ export interface PlaybackStep {
 
 /** The exponential growth rate of the playback speed while the cluster is idle, per second. */
 const idleGrowthRate = 5.6;
-/** The longest tick in milliseconds. Time in which the tab was in the background does not count. */
+
+/**
+ * Caps the real time that one animation frame accounts for, so that playback does not jump after the tab was
+ * in the background.
+ */
 const maxTickMs = 100;
 
 /**
- * Controls the playback speed. It uses the selected speed while significant messages are in flight,
- * accelerates while the cluster is idle, and can hold playback to give the user time to read.
+ * Controls the playback speed. It uses the selected speed while votes, entries or client requests are in
+ * flight, accelerates while the cluster is idle, and can freeze playback to give the user time to read.
  */
 export class Pacer {
-  /** How long the cluster has been idle, and how much of the hold remains, in real milliseconds. */
+  /** How long the cluster has been idle, in real time. */
   #idleMs = 0;
+  /** How much longer playback stays frozen, in real time. */
   #holdMs = 0;
 
   /** Suspends playback for a while, so that the user can read what just happened. */
@@ -26,8 +34,8 @@ export class Pacer {
   }
 
   /**
-   * Returns the step for a tick, which is given in real milliseconds. Speeds are in simulated seconds per
-   * second.
+   * Returns how far to advance after `tick` real milliseconds, given the `messages` in flight. Both speeds
+   * are in simulated seconds per real second.
    */
   step(
     messages: readonly Pick<Message, "significant">[],
@@ -50,7 +58,8 @@ export class Pacer {
 }
 
 /**
- * Whether a partition changed, a member crashed, a leader was elected or a mark passed between two frames.
+ * Whether something worth a pause happened between two frames: a partition changed, a member crashed, a
+ * leader was elected, or playback passed a named moment of the scenario.
  */
 export function hasMilestone(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
@@ -69,12 +78,12 @@ const targetCallMs = 40;
  * times as long as the shortest recent call if that is more.
  */
 export class AdaptiveStep {
-  /** In virtual nanoseconds. */
+  /** The simulated time to advance per engine call, in nanoseconds. */
   length = 50e6;
-  /** The duration of the shortest recent call. */
+  /** The duration of the fastest recent engine call, which estimates the fixed cost of a call. */
   #minCallMs = targetCallMs;
 
-  /** Adapts the length to the duration of the last call, in milliseconds. */
+  /** Adjusts the step length, given that the last engine call took `elapsedMs`. */
   adapt(elapsedMs: number): void {
     this.#minCallMs = Math.min(elapsedMs, this.#minCallMs * 1.05);
     const factor = Math.max(targetCallMs, 3 * this.#minCallMs) / Math.max(1, elapsedMs);

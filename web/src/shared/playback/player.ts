@@ -6,19 +6,21 @@ import { defaultSpeed, maxSpeed } from "../time";
 import { AdaptiveStep, hasMilestone, Pacer, type PlaybackStep } from "./pacing";
 import { RenderScheduler } from "./scheduler";
 
-/** What the engine needs to restore a run. */
+/** A serialized simulation run and its playback position, from which the engine can restore both. */
 export interface SavedRun {
   /** The run with all its branches, in the engine's own format. */
   run: string;
-  /** The playhead, and how far the branches were simulated. */
+  /** The playback position, in simulated nanoseconds. */
   time: number;
+  /** The number of events up to the playback position. */
   events: number;
+  /** How far each branch was simulated, in nanoseconds. */
   heads: number[];
   /** The number of events of each branch. Runs saved by older versions don't have it. */
   counts?: number[];
 }
 
-/** A running cluster that feeds the player its run. */
+/** A connection to a running `castaway cluster` process, whose simulation the Player mirrors. */
 export interface LiveSource {
   /** Why the connection ended, "" while it is open. */
   readonly endReason: ReadonlySignal<string>;
@@ -42,33 +44,41 @@ interface CommandResult {
   problem: Problem | undefined;
 }
 
-/** The engine simulates at most this many events for one find command. */
+/**
+ * The maximum number of events that the engine simulates per command when it searches for the next election,
+ * commit or similar event.
+ */
 const findBudget = 20_000;
 /** A restore that takes longer than this shows a progress message. */
 const slowRestoreMs = 500;
-/** The maximum number of find commands for one key press. */
+
+/** How many engine commands Player.find sends before it gives up searching for an event. */
 const maxFindCommands = 40;
 /** The speed limit for skipping idle time, in simulated seconds per second. It keeps the skip visible. */
 const maxIdleSpeed = 1;
 
 /**
- * Up to this speed, playback holds for milestoneHoldMs after each milestone, so that the user sees the
- * change.
+ * The highest speed, in simulated seconds per second, at which playback briefly freezes after an election,
+ * crash or partition.
  */
 const maxSpeedWithHolds = 1 / 20;
+
+/** How long playback freezes after an election, crash or partition, so that the user notices it. */
 const milestoneHoldMs = 1500;
 
-/** Why playback stopped on its own: the scenario ended, or the simulation can't advance. */
+/**
+ * Why playback stopped on its own: the scenario ended ("end"), or the simulation can't advance ("still").
+ */
 type HaltReason = "" | "end" | "still";
 
 /**
- * The playhead. It sends commands to the engine, one at a time, and holds the
- * newest frame. While playing, each tick moves the time forward, unless the
- * engine is still busy.
+ * Controls playback of a simulation. It sends commands to the engine, one at a time, and publishes the
+ * newest frame. Methods that return a Problem resolve with undefined on success.
  */
 export class Player {
   readonly frame = signal<Frame | null>(null);
   readonly playing = signal(false);
+  /** The playback speed, in simulated seconds per real second. */
   readonly speed = signal(defaultSpeed);
   /** Whether playback accelerates while the cluster is idle. */
   readonly skipIdle = signal(true);
@@ -80,14 +90,14 @@ export class Player {
   readonly live = signal<LiveSource | null>(null);
   /** Whether the playhead tracks the live cluster's current time. */
   readonly atLiveEdge = signal(false);
-  /** Decides which panel shows a new frame when. */
+  /** Throttles the rendering of panels during playback. */
   readonly scheduler = new RenderScheduler();
   /** Why the engine has stopped, "" while it runs. */
   readonly fatalError = signal("");
   /** The link to the run in which the engine has panicked, starting with "#"; "" if there is none. */
   readonly panicLink = signal("");
 
-  /** Starts another engine, for work that must not disturb this one. */
+  /** Creates a separate engine, for background work such as the bug search. */
   readonly newEngine: () => Engine;
   readonly #pacer = new Pacer();
   readonly #fastestStep = new AdaptiveStep();
@@ -98,7 +108,7 @@ export class Player {
   #viewOptions: ViewOptions | null = null;
   /** Counts user commands, so that a long seek can detect that it has been superseded. */
   #userCommandCount = 0;
-  /** When the current command was sent, null if there is none. */
+  /** The performance.now() at which the pending command was sent; null if there is none. */
   #sentAt: number | null = null;
   /** The simulated times at which playback of the scenario starts and stops. */
   #startTime = 0;
@@ -115,24 +125,25 @@ export class Player {
     });
   }
 
-  /**
-   * Starts a scenario from its beginning. If that fails, it returns the reason and keeps the previous run.
-   */
+  /** Opens the scenario `text` at time 0. On failure, returns the problem and keeps the previous run. */
   open(text: string): Promise<Problem | undefined> {
     return this.#openRun({ kind: "open", text });
   }
 
-  /** Starts the run of a link, like open. */
+  /** Opens the run encoded in the share link `text`. On failure, keeps the previous run. */
   openLink(text: string): Promise<Problem | undefined> {
     return this.#openRun({ kind: "openLink", text });
   }
 
-  /** Restores a saved run with its playhead, like open. */
+  /** Restores a saved run and its playback position. On failure, keeps the previous run. */
   restore({ run, time, events, heads, counts = [] }: SavedRun): Promise<Problem | undefined> {
     return this.#openRun({ kind: "restore", text: run, time, events, heads, counts });
   }
 
-  /** Like open, but starts from the first update of a live cluster and tracks its current time. */
+  /**
+   * Starts mirroring the cluster `live`. `text` is a scenario with the cluster's inputs so far, and `hash`
+   * the event hash that replaying them must produce.
+   */
   async openLive(live: LiveSource, text: string, hash: string): Promise<Problem | undefined> {
     const problem = await this.#openRun({ kind: "follow", text, hash, seekToEnd: true });
     if (problem) return problem;
@@ -141,7 +152,10 @@ export class Player {
     return this.extendLive("", "");
   }
 
-  /** Appends an update to the live run. The playhead moves along if it is at the live edge. */
+  /**
+   * Replays the live cluster's new inputs in `text`, which must produce the event hash `hash`. The playhead
+   * advances if it is tracking the cluster's current time.
+   */
   async extendLive(text: string, hash: string): Promise<Problem | undefined> {
     let { frame, problem } = await this.request({
       kind: "extend",
@@ -155,6 +169,7 @@ export class Player {
     return problem;
   }
 
+  /** Sends a command that replaces the run, and resets the playback state if it succeeds. */
   async #openRun(command: Command): Promise<Problem | undefined> {
     if (this.fatalError.value !== "") this.#replaceEngine();
     let { frame, problem } = await this.request(command);
@@ -175,7 +190,7 @@ export class Player {
     return undefined;
   }
 
-  /** Replaces the text of the scenario and keeps the playhead. */
+  /** Replaces the scenario with `text`, and keeps the playback position. */
   edit(text: string): Promise<Problem | undefined> {
     return this.#send({ kind: "edit", text });
   }
@@ -200,7 +215,7 @@ export class Player {
     return this.open(this.#lastScenario);
   }
 
-  /** When the current command was sent, as in performance.now; null if there is none. */
+  /** The performance.now() at which the pending command was sent; null if there is none. */
   get pendingSince(): number | null {
     return this.#sentAt;
   }
@@ -211,7 +226,7 @@ export class Player {
     this.#onFatalError(reason);
   }
 
-  /** Plants a bug, or removes it if the name is "", and starts the run again. */
+  /** Restarts the run with the named bug injected, or without a bug if `bug` is "". */
   plantBug(bug: string): Promise<Problem | undefined> {
     return this.#send({ kind: "plant", text: bug });
   }
@@ -231,34 +246,34 @@ export class Player {
     return this.#send({ kind: "redo" });
   }
 
-  /** Moves the playhead. A new seek replaces those that still wait. */
+  /** Moves the playhead to `time`, in simulated nanoseconds. Replaces any seek that is still queued. */
   seek(time: number): Promise<Problem | undefined> {
     this.atLiveEdge.value = false;
     this.#dropQueued("seek");
     return this.#send({ kind: "seek", time: Math.max(0, Math.round(time)) });
   }
 
-  /** Moves by single events and pauses. */
+  /** Pauses, and moves the playhead by `events` simulator events; backwards if negative. */
   step(events: number): Promise<Problem | undefined> {
     this.pause();
     return this.#send({ kind: "step", events });
   }
 
-  /** Moves by a duration, which may be negative, and pauses. */
+  /** Pauses, and moves the playhead by `duration` simulated nanoseconds; backwards if negative. */
   seekBy(duration: number): Promise<Problem | undefined> {
     this.pause();
     if (duration > 0) return this.#send({ kind: "advance", time: duration });
     return this.seek((this.frame.value?.time ?? 0) + duration);
   }
 
-  /** Moves to the next or previous mark of a kind and pauses. */
+  /** Pauses, and seeks to the next (1) or previous (-1) event of the kind `mark`, such as an election. */
   async find(mark: MarkKind, direction: 1 | -1): Promise<Problem | undefined> {
     this.pause();
     for (let tries = 0; tries < maxFindCommands; tries++) {
       const before = this.frame.value?.events ?? 0;
       const problem = await this.#send({ kind: "find", mark, events: direction });
       const simulated = (this.frame.value?.events ?? 0) - before;
-      // If the engine did not exhaust its budget, it found the mark.
+      // If the engine stopped short of its event limit, it found the event.
       if (problem || simulated < findBudget || this.playing.value || this.#queue.length > 0) return problem;
     }
     return undefined;
@@ -270,7 +285,7 @@ export class Player {
     return this.#send({ kind: "showViolation" });
   }
 
-  /** Switches to another branch and keeps the time. */
+  /** Switches to the branch with ID `branch`, at the same simulated time. */
   switchTo(branch: number): Promise<Problem | undefined> {
     return this.#send({ kind: "switch", branch });
   }
@@ -303,7 +318,7 @@ export class Player {
     this.playTo(Number.POSITIVE_INFINITY);
   }
 
-  /** Plays up to a time, skipping idle periods, and pauses exactly there. */
+  /** Plays up to `time`, in simulated nanoseconds, skipping idle periods, and pauses exactly there. */
   playTo(time: number): void {
     this.#pauseAt = time;
     this.haltReason.value = "";
@@ -341,7 +356,7 @@ export class Player {
     return this.skipIdle.value || this.#pauseAt < Number.POSITIVE_INFINITY;
   }
 
-  /** Moves the time forward while playing. The argument is how much real time has passed. */
+  /** Advances playback by `milliseconds` of real time, unless paused or the engine is busy. */
   tick(milliseconds: number): void {
     const frame = this.frame.value;
     if (!frame || !this.playing.value || this.atLiveEdge.value || this.#busy || this.fatalError.value !== "")
@@ -384,13 +399,14 @@ export class Player {
     else if (stop !== this.#pauseAt) this.haltReason.value = "end";
   }
 
-  /** Drops the waiting commands of a kind. */
+  /** Removes the queued commands of `kind`, and resolves them as if they had succeeded. */
   #dropQueued(kind: Command["kind"]): void {
     const dropped = this.#queue.filter((o) => o.command.kind === kind);
     this.#queue = this.#queue.filter((o) => o.command.kind !== kind);
     for (const queued of dropped) queued.done({ frame: this.frame.value, problem: undefined });
   }
 
+  /** Queues a user command, which cancels a simulateTo in progress unless it only changes the view. */
   async #send(command: Command): Promise<Problem | undefined> {
     if (command.kind !== "setView") {
       this.#userCommandCount++;
@@ -408,6 +424,7 @@ export class Player {
     this.#busy = false;
   }
 
+  /** Sends `command` to the engine and publishes the new frame. Errors are returned, never thrown. */
   async #execute(command: Command): Promise<CommandResult> {
     const engine = this.#engine;
     this.#sentAt = performance.now();
@@ -432,6 +449,7 @@ export class Player {
     }
   }
 
+  /** Makes `frame` current, and renders it: throttled during playback, and otherwise at once. */
   #publish(frame: Frame, { kind }: Command): void {
     batch(() => {
       this.frame.value = frame;
@@ -440,6 +458,7 @@ export class Player {
     });
   }
 
+  /** Handles a command that the engine rejected. This is fatal if no run is open yet. */
   #onRejected(command: Command, problem: Problem): void {
     if (command.kind === "advance") this.playing.value = false;
     if (!this.frame.value) this.#onFatalError(problem.text);

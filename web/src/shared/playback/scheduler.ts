@@ -8,7 +8,7 @@ interface Subscriber {
   readonly fields: readonly (keyof Frame)[];
   /** The minimum time between two updates, in animation frames. */
   readonly interval: number;
-  /** The animation frame of their last update. */
+  /** The number of the animation frame in which the panels were last updated. */
   updatedAt: number;
 }
 
@@ -24,7 +24,8 @@ export class RenderScheduler {
   #deferred: (() => void)[][] = [];
 
   /**
-   * Returns a throttled frame signal for panels that read the given fields. Equal arguments share a signal.
+   * Returns a signal, initially `frame`, that during playback updates at most every `interval` animation
+   * frames, and only if one of `fields` changed. Equal intervals and fields share a signal.
    */
   subscribe(frame: Frame, interval: number, fields: readonly (keyof Frame)[]): ReadonlySignal<Frame> {
     const key = [interval, ...fields].join();
@@ -35,13 +36,13 @@ export class RenderScheduler {
     return subscriber.frame;
   }
 
-  /** Schedules a render for a later animation frame. No group is updated in that frame. */
+  /** Calls `render` after `frames` animation frames, in place of that frame's regular panel update. */
   defer(frames: number, render: () => void): void {
     for (let i = this.#deferred.length; i < frames; i++) this.#deferred.push([]);
     this.#deferred[frames - 1]?.push(render);
   }
 
-  /** Runs this animation frame's deferred renders, or else updates the most overdue group. */
+  /** Runs this animation frame's deferred renders, or else passes `frame` to the most overdue panels. */
   renderNext(frame: Frame): void {
     this.#frameCount++;
     const deferred = this.#deferred.shift() ?? [];

@@ -2,10 +2,10 @@ import { millisecond, second } from "../time";
 import { Pacer } from "./pacing";
 import type { Player } from "./player";
 
-/** In simulated seconds per second. At this speed, a message travels for about one real second. */
+/** The slow-motion speed, in simulated seconds per second. A message takes about one real second. */
 const slowSpeed = 1 / 150;
 
-/** How long each still frame is shown with reduced motion. */
+/** How long each still image is shown to users who prefer reduced motion. */
 const stillFrameMs = 2500;
 
 /**
@@ -26,7 +26,7 @@ export class SlowMotion {
     this.#onFrame = onFrame;
   }
 
-  /** Advances playback by a tick of real time. Does nothing before the first call of update. */
+  /** Advances playback by `milliseconds` of real time. Does nothing until update has been called once. */
   tick(milliseconds: number, maxIdleSpeed = Number.POSITIVE_INFINITY): void {
     if (this.#busy) return;
     const messages = this.#player.frame.peek()?.messages ?? [];
@@ -40,7 +40,7 @@ export class SlowMotion {
     });
   }
 
-  /** Jumps to a time at which the next significant messages are in mid-flight. */
+  /** Jumps to a time at which the next votes, entries or client requests are in mid-flight. */
   async #jumpToNextMessages(): Promise<void> {
     await this.#player.request({ kind: "advance", time: 4 * millisecond });
     await this.#player.request({ kind: "advance", time: second, stopAtActivity: true });
@@ -48,7 +48,7 @@ export class SlowMotion {
     this.#pacer.hold(stillFrameMs);
   }
 
-  /** Suspends ticks while work changes the run, then reports the new frame. */
+  /** Suspends playback while the callback `work` changes the run, and then calls onFrame. */
   async update(work: () => Promise<unknown>): Promise<void> {
     this.#busy = true;
     await work();
