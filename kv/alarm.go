@@ -1,6 +1,6 @@
 package kv
 
-// Alarm is a problem that all members remember until a client disarms the alarm.
+// Alarm is a type of etcd alarm, such as NOSPACE. A raised alarm is replicated, and stays until a client disarms it.
 type Alarm uint8
 
 // The alarms. In a request that lists alarms, NoAlarm means all of them.
@@ -13,7 +13,7 @@ const (
 	Corrupt
 )
 
-// AlarmAction is an action on alarms.
+// AlarmAction selects whether an AlarmRequest lists, raises or disarms alarms.
 type AlarmAction uint8
 
 // The actions on alarms.
@@ -26,7 +26,7 @@ const (
 // AlarmRequest lists, raises or disarms alarms.
 type AlarmRequest struct {
 	Action AlarmAction
-	// Member that the alarm is about. A request that lists alarms ignores it.
+	// Member is the ID of the member whose alarm is raised or disarmed. ListAlarms ignores it.
 	Member uint64
 	Alarm  Alarm
 }

@@ -14,16 +14,15 @@ import (
 //	field   = number value
 //	value   = integer | length bytes | request | { field } 0
 //
-// All integers are uvarints; signed ones are converted to uint64 first. Fields are in
-// ascending order of their numbers, and only if they are not zero. A list repeats its
-// field. So each request has exactly one encoding. New fields don't change the encodings of
-// earlier requests, so no version number is needed. An unknown field is an error, because a
+// All integers are uvarints; signed ones are converted to uint64 first. Fields are in ascending order of their numbers,
+// and only if they are not zero. A list repeats its field. So each request has exactly one encoding. New fields don't
+// change the encodings of earlier requests, so no version number is needed. An unknown field is an error, because a
 // member must not apply only half of a request.
 
 // ErrMalformed: the bytes are not the encoding of a request.
 var ErrMalformed = errors.New("kv: malformed request")
 
-// The kinds of requests.
+// The wire tags that identify the type of an encoded request.
 const (
 	kindRange = iota + 1
 	kindPut
@@ -39,7 +38,7 @@ const (
 	kindCommand
 )
 
-// The fields of each kind, and of a comparison.
+// The field numbers in the encoding of each request type, and of Compare.
 const (
 	spanKey = 1
 	spanEnd = 2
@@ -79,8 +78,8 @@ const (
 	compactRevision = 1
 
 	leaseID   = 1
-	leaseTTL  = 2 // in a grant
-	leaseKeys = 2 // in a request for the time to live
+	leaseTTL  = 2 // in a LeaseGrantRequest
+	leaseKeys = 2 // in a LeaseTimeToLiveRequest
 
 	alarmAction = 1
 	alarmMember = 2
@@ -90,12 +89,11 @@ const (
 	commandQuery = 2
 )
 
-// maxDepth limits how deeply transactions are nested. Validate allows one operation less at
-// each level, down to an empty transaction.
+// maxDepth is the deepest nesting of transactions that the decoder accepts. No valid request is deeper, because each
+// level uses up at least one of the MaxTxnOps operations.
 const maxDepth = MaxTxnOps + 1
 
-// AppendRequest appends the encoding of r to dst. Equal requests have equal encodings. A
-// nil list equals an empty one.
+// AppendRequest appends the encoding of r to dst. Equal requests have equal encodings. A nil list equals an empty one.
 func AppendRequest(dst []byte, r Request) []byte {
 	switch r := r.(type) {
 	case RangeRequest:
@@ -106,7 +104,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 		dst = appendSpan(append(dst, kindDeleteRange), r.Span)
 		dst = appendFlag(dst, deletePrevKV, r.PrevKV)
 	case TxnRequest:
-		// This is inline because mutual recursion would make every caller's buffer escape to the heap.
+		// Transactions are encoded here, not in a helper: mutual recursion would make dst escape to the heap.
 		dst = append(dst, kindTxn)
 		for _, c := range r.Compare {
 			dst = appendCompare(append(dst, txnCompare), c)
@@ -182,6 +180,7 @@ func appendCompare(dst []byte, c Compare) []byte {
 	return append(dst, 0)
 }
 
+// appendFlag appends the encoding of a boolean field to dst, or nothing if set is false.
 func appendFlag(dst []byte, field byte, set bool) []byte {
 	if set {
 		return appendNumber(dst, field, 1)
@@ -189,6 +188,7 @@ func appendFlag(dst []byte, field byte, set bool) []byte {
 	return dst
 }
 
+// appendNumber appends the field number and the uvarint n to dst, or nothing if n is 0.
 func appendNumber(dst []byte, field byte, n uint64) []byte {
 	if n == 0 {
 		return dst
@@ -196,6 +196,7 @@ func appendNumber(dst []byte, field byte, n uint64) []byte {
 	return binary.AppendUvarint(append(dst, field), n)
 }
 
+// appendText appends the field number and the length-prefixed s to dst, or nothing if s is empty.
 func appendText(dst []byte, field byte, s string) []byte {
 	if s == "" {
 		return dst
@@ -203,14 +204,13 @@ func appendText(dst []byte, field byte, s string) []byte {
 	return append(binary.AppendUvarint(append(dst, field), uint64(len(s))), s...)
 }
 
-// DecodeRequest decodes a request. It accepts exactly the encodings that AppendRequest
-// produces. The error wraps ErrMalformed and contains the offset. DecodeRequest does not
-// check whether the store accepts the request; see Validate. The result shares no memory
-// with b.
+// DecodeRequest decodes a request. It accepts exactly the encodings that AppendRequest produces. The error wraps
+// ErrMalformed and contains the offset. DecodeRequest does not check whether the store accepts the request; see
+// Validate. The result shares no memory with b.
 func DecodeRequest(b []byte) (Request, error) { return decode(wire.NewReader(b, ErrMalformed)) }
 
-// DecodeRequestString is DecodeRequest for a string. A large value may share its memory, so
-// that a log and a store hold it only once.
+// DecodeRequestString is like DecodeRequest, but large values in the result may alias s, so that the Raft log and the
+// store share one copy.
 func DecodeRequestString(s string) (Request, error) {
 	return decode(wire.NewStringReader(s, ErrMalformed))
 }
@@ -329,6 +329,7 @@ func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
 	return r
 }
 
+// txnRequest decodes a transaction that may contain up to depth further levels of transactions.
 func (d *decoder) txnRequest(depth int) (r TxnRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field) {
 		switch field {
@@ -345,6 +346,7 @@ func (d *decoder) txnRequest(depth int) (r TxnRequest) {
 	return r
 }
 
+// compare decodes one comparison of a transaction.
 func (d *decoder) compare() (c Compare) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -379,8 +381,7 @@ func (d *decoder) compactRequest() (r CompactRequest) {
 	return r
 }
 
-// leaseRequest reads the fields of all requests on leases: an ID, and a number that two of
-// them have.
+// leaseRequest decodes the lease request whose wire tag is kind.
 func (d *decoder) leaseRequest(kind uint64) Request {
 	var id LeaseID
 	var second uint64

@@ -2,14 +2,12 @@ package kv
 
 import "errors"
 
-// The errors of requests on keys. They have etcd's texts, because clients compare them
-// exactly.
+// The errors of requests on keys. They have etcd's texts, because clients compare them exactly.
 var (
 	// ErrEmptyKey: a request names no key.
 	ErrEmptyKey = errors.New("etcdserver: key is not provided")
-	// ErrKeyNotFound: a put with IgnoreValue or IgnoreLease names a key that does not
-	// exist, or an operation of a transaction is a nil Request (in etcd's protocol, an
-	// empty RequestOp).
+	// ErrKeyNotFound: a put with IgnoreValue or IgnoreLease names a key that does not exist, or an operation of a
+	// transaction is a nil Request (in etcd's protocol, an empty RequestOp).
 	ErrKeyNotFound = errors.New("etcdserver: key not found")
 	// ErrValueProvided: a put has both IgnoreValue and a value.
 	ErrValueProvided = errors.New("etcdserver: value is provided")
@@ -23,15 +21,13 @@ var (
 	ErrInvalidSort = errors.New("etcdserver: invalid sort option")
 	// ErrTooLarge: the encoded request is larger than MaxRequestBytes.
 	ErrTooLarge = errors.New("etcdserver: request is too large")
-	// ErrCompacted: a read at a revision that has been compacted, or a compaction that has
-	// already been done.
+	// ErrCompacted: a read at a revision that has been compacted, or a compaction that has already been done.
 	ErrCompacted = errors.New("etcdserver: mvcc: required revision has been compacted")
 	// ErrFutureRevision: a read or a compaction at a revision that does not exist yet.
 	ErrFutureRevision = errors.New("etcdserver: mvcc: required revision is a future revision")
-	// ErrNoSpace: a request could make the store grow, but the quota is used up or the
-	// alarm NoSpace is raised.
+	// ErrNoSpace: a request could make the store grow, but the quota is used up or the alarm NoSpace is raised.
 	ErrNoSpace = errors.New("etcdserver: mvcc: database space exceeded")
-	// ErrNoStateMachine: a command was sent, but there is no state machine for it.
+	// ErrNoStateMachine: a CommandRequest was sent, but no user-defined state machine is configured.
 	ErrNoStateMachine = errors.New("castaway: there is no state machine for commands")
 	// ErrCorrupt: the alarm Corrupt is raised.
 	ErrCorrupt = errors.New("etcdserver: corrupt cluster")
@@ -53,8 +49,7 @@ var (
 	ErrNoLeader = errors.New("etcdserver: no leader")
 	// ErrNotLeader: only the leader can do this, and this member is not the leader.
 	ErrNotLeader = errors.New("etcdserver: not leader")
-	// ErrLeaderChanged: the leader changed before the request was committed, or before the read
-	// was confirmed.
+	// ErrLeaderChanged: the leader changed before the request was committed, or before the read was confirmed.
 	ErrLeaderChanged = errors.New("etcdserver: leader changed")
 	// ErrTimeout: a read timed out while waiting for a leader.
 	ErrTimeout = errors.New("etcdserver: request timed out")
@@ -77,11 +72,9 @@ var (
 	ErrRootUserNotExist = errors.New("etcdserver: root user does not exist")
 )
 
-// The errors of requests that etcd's protocol can't express, or that no client of etcd
-// sends.
+// The errors of requests that etcd's protocol can't express, or that no client of etcd sends.
 var (
-	// ErrNotAnOperation: a transaction holds something other than a range, a put, a
-	// delete or a transaction.
+	// ErrNotAnOperation: a transaction holds something other than a range, a put, a delete or a transaction.
 	ErrNotAnOperation = errors.New("kv: a transaction may hold only ranges, puts, deletes and transactions")
 	// ErrUnknownAlarm: an alarm request has an unknown action or alarm.
 	ErrUnknownAlarm = errors.New("kv: unknown alarm or alarm action")
@@ -89,10 +82,9 @@ var (
 
 // Limits on requests. They are etcd's defaults.
 const (
-	// MaxTxnOps is the maximum number of comparisons in a transaction, and of operations in each branch. The limit of
-	// a nested transaction is reduced by the longest of its parent's three lists. Siblings are counted separately.
+	// MaxTxnOps is the maximum number of comparisons in a transaction, and of operations in each branch. A nested
+	// transaction gets its parent's limit minus the longest of the parent's Compare, Success and Failure lists.
 	MaxTxnOps = 128
-	// MaxRequestBytes is the maximum size of an encoded request: 1.5 MiB. It does not apply
-	// to reads.
+	// MaxRequestBytes is the maximum size of an encoded request: 1.5 MiB. It does not apply to reads.
 	MaxRequestBytes = 1536 * 1024
 )

@@ -108,8 +108,7 @@ func (r LeaseGrantRequest) String() string {
 // String returns the request as an etcdctl command, such as `lease revoke 1f`.
 func (r LeaseRevokeRequest) String() string { return "lease revoke " + r.ID.String() }
 
-// String returns the request as an etcdctl command, such as
-// `lease keep-alive --once 1f`.
+// String returns the request as an etcdctl command, such as `lease keep-alive --once 1f`.
 func (r LeaseKeepAliveRequest) String() string { return "lease keep-alive --once " + r.ID.String() }
 
 // String returns the request as an etcdctl command, such as `lease timetolive 1f`.
@@ -120,8 +119,7 @@ func (r LeaseTimeToLiveRequest) String() string {
 // String returns the request as an etcdctl command: `lease list`.
 func (LeaseListRequest) String() string { return "lease list" }
 
-// String returns the request in the style of etcdctl, such as `alarm list` or `alarm disarm
-// NOSPACE --member=2`.
+// String returns the request in the style of etcdctl, such as `alarm list` or `alarm disarm NOSPACE --member=2`.
 func (r AlarmRequest) String() string {
 	text := fmt.Sprintf("alarm %v", r.Action)
 	if r.Alarm != NoAlarm {
@@ -175,6 +173,7 @@ func (r TxnRequest) String() string {
 	return text
 }
 
+// formatBranch formats the operations of a transaction's Success or Failure branch, separated by semicolons.
 func formatBranch(ops []Request) string {
 	if len(ops) == 0 {
 		return "nothing"
@@ -189,8 +188,7 @@ func formatBranch(ops []Request) string {
 	return strings.Join(text, "; ")
 }
 
-// String returns the span as arguments of etcdctl: one key, a key and an end, `--prefix p`
-// or `--from-key k`.
+// String returns the span as arguments of etcdctl: one key, a key and an end, `--prefix p` or `--from-key k`.
 func (s Span) String() string {
 	switch {
 	case s.End == "":
@@ -253,6 +251,7 @@ func (o Operator) String() string {
 	}
 }
 
+// join formats each item with fmt.Sprint, and joins the results with separator.
 func join[T any](items []T, separator string) string {
 	text := make([]string, len(items))
 	for i, item := range items {

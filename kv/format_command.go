@@ -8,9 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Command returns r on one line in the syntax of etcdctl, as scenarios and consoles read
-// it. Except for a transaction, that is its String. etcdctl reads the parts of a
-// transaction from its input; here they are options:
+// Command returns r on one line in the syntax of etcdctl, as scenarios and consoles read it. Except for a transaction,
+// that is its String. etcdctl reads the parts of a transaction from its input; here they are options:
 //
 //	txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
 func Command(r Request) string {
@@ -32,7 +31,7 @@ func Command(r Request) string {
 	return text.String()
 }
 
-// quoteOperation returns an operation of a transaction as one word.
+// quoteOperation formats op, an operation of a transaction, as a single quoted argument of --then or --else.
 func quoteOperation(op Request) string {
 	text := Command(op)
 	quoted := Quote(text)

@@ -8,7 +8,7 @@ import (
 // String returns the pair as `key=value`.
 func (p KeyValue) String() string { return quoteIfNeeded(p.Key) + "=" + quoteIfNeeded(p.Value) }
 
-// String lists the pairs, and the total number if the limit hid some.
+// String lists the key-value pairs, followed by the total count if the result was truncated.
 func (r RangeResponse) String() string {
 	if r.Count == 0 {
 		return "(none)"
@@ -96,8 +96,7 @@ func (r AlarmResponse) String() string {
 // String returns the member's ID and the alarm, such as `2:NOSPACE`.
 func (a MemberAlarm) String() string { return fmt.Sprintf("%d:%v", a.Member, a.Alarm) }
 
-// String returns `SUCCESS` or `FAILURE` like etcdctl, with the responses of the branch that
-// ran.
+// String returns `SUCCESS` or `FAILURE` like etcdctl, with the responses of the branch that ran.
 func (r TxnResponse) String() string {
 	text := "FAILURE"
 	if r.Succeeded {

@@ -17,10 +17,9 @@ const MaxTTL TTL = 9_000_000_000
 // LeaseGrantRequest creates a lease, to which keys can then be attached. When the lease
 // expires, all of them are deleted in one revision.
 type LeaseGrantRequest struct {
-	// ID of the new lease. In a member's log it is never 0: the member that receives the
-	// request from a client chooses a positive one first.
+	// ID is the ID of the new lease. If a client sends 0, the receiving member picks a positive ID before proposing.
 	ID LeaseID
-	// TTL that is requested. If it is below the minimum, the minimum is granted.
+	// TTL is the requested time to live, in seconds. It is raised to the server's minimum if necessary.
 	TTL TTL
 }
 
@@ -73,7 +72,7 @@ type LeaseTimeToLiveResponse struct {
 	// etcd, it is also negative while an expired lease awaits its revocation, and can exceed Granted
 	// after an election, because a new leader extends all leases.
 	TTL TTL
-	// Granted is the full time to live, or 0 if the lease does not exist.
+	// Granted is the TTL with which the lease was granted, or 0 if the lease does not exist.
 	Granted TTL
 	// Keys attached to the lease, in ascending order, if they were requested.
 	Keys []string

@@ -45,15 +45,13 @@ type Span struct {
 
 // RangeRequest reads the keys of its span.
 //
-// It first removes keys outside the bounds on revisions, then sorts the rest, and then
-// applies the limit. There is one exception, as in etcd: with a target other than the key,
-// the order SortNone and no bounds, only the first Limit+1 keys in ascending order are
-// sorted.
+// It first removes keys outside the bounds on revisions, then sorts the rest, and then applies the limit. There is one
+// exception, as in etcd: with a target other than the key, the order SortNone and no bounds, only the first Limit+1
+// keys in ascending order are sorted.
 type RangeRequest struct {
 	Span
-	// Revision to read at. Zero or less means the newest one. Inside a transaction, a
-	// revision below -1 gives ErrCompacted, as in etcd, where -1 stands for "never
-	// compacted".
+	// Revision to read at. Zero or less means the newest one. Inside a transaction, a revision below -1 gives
+	// ErrCompacted, as in etcd, where -1 stands for "never compacted".
 	Revision Revision
 	// Limit is the largest number of keys to return; zero or less means all.
 	Limit int64
@@ -61,13 +59,11 @@ type RangeRequest struct {
 	// SortAscend. Pairs with equal targets are always in ascending order of their keys.
 	Order  SortOrder
 	Target SortTarget
-	// KeysOnly omits the values. As in etcd, it also omits the leases, unless the result is
-	// sorted by value.
+	// KeysOnly omits the values. As in etcd, it also omits the leases, unless the result is sorted by value.
 	KeysOnly bool
 	// CountOnly requests only the count.
 	CountOnly bool
-	// Limits for the mod and create revisions of the keys to return, both inclusive. 0
-	// means no limit.
+	// Limits for the mod and create revisions of the keys to return, both inclusive. 0 means no limit.
 	MinModRevision, MaxModRevision       Revision
 	MinCreateRevision, MaxCreateRevision Revision
 	// Serializable lets the member read its local state, which may be stale. The store ignores it.
@@ -102,7 +98,7 @@ type PutRequest struct {
 	Value string
 	// Lease to attach the key to. 0 detaches the key from its lease.
 	Lease LeaseID
-	// PrevKV requests the previous pair.
+	// PrevKV requests the key-value pair that the put replaces.
 	PrevKV bool
 	// IgnoreValue keeps the key's value, and IgnoreLease its lease. The key must exist, and
 	// the ignored field must be empty.
@@ -123,18 +119,16 @@ type CompactRequest struct {
 	Revision Revision
 }
 
-// TxnRequest is an atomic transaction. If all comparisons hold, it runs the operations in
-// Success, and otherwise those in Failure. All changes have the same revision. All
-// comparisons, including those of nested transactions, use the state before the
-// transaction. Reads see its earlier changes, unless they name a revision.
+// TxnRequest is an atomic transaction. If all comparisons hold, it runs the operations in Success, and otherwise those
+// in Failure. All changes have the same revision. All comparisons, including those of nested transactions, use the
+// state before the transaction. Reads see its earlier changes, unless they name a revision.
 type TxnRequest struct {
 	Compare []Compare
 	Success []Request
 	Failure []Request
 }
 
-// ReadOnly reports whether r can't change anything. As in etcd, a nested transaction counts
-// as a change.
+// ReadOnly reports whether r can't change anything. As in etcd, a nested transaction counts as a change.
 func ReadOnly(r Request) bool {
 	switch r := r.(type) {
 	case RangeRequest, LeaseTimeToLiveRequest, LeaseListRequest:
@@ -150,9 +144,8 @@ func ReadOnly(r Request) bool {
 	}
 }
 
-// Grows reports whether r could make the store larger. That is true for a put, a lease
-// grant, and a transaction with a put in either branch. These requests are refused when the
-// quota is used up.
+// Grows reports whether r could make the store larger. That is true for a put, a lease grant, and a transaction with a
+// put in either branch. These requests are refused when the quota is used up.
 func Grows(r Request) bool {
 	switch r := r.(type) {
 	case PutRequest, LeaseGrantRequest:
@@ -164,6 +157,7 @@ func Grows(r Request) bool {
 	}
 }
 
+// allRanges reports whether every operation in ops is a RangeRequest.
 func allRanges(ops []Request) bool {
 	for _, op := range ops {
 		if _, ok := op.(RangeRequest); !ok {
@@ -202,20 +196,19 @@ const (
 	NotEqual
 )
 
-// Compare is a condition of a transaction, which is tested on the state before it. It must
-// hold for every key of its span. If the key or all keys of the span are missing, version,
-// revisions and lease count as 0, and a comparison of the value is false, even with
-// NotEqual. As in etcd, an unknown target compares as equal, and an unknown operator always
-// holds.
+// Compare is a condition of a transaction, which is tested on the state before it. It must hold for every key of its
+// span. If the key or all keys of the span are missing, version, revisions and lease count as 0, and a comparison of
+// the value is false, even with NotEqual. As in etcd, an unknown target compares as equal, and an unknown operator
+// always holds.
 type Compare struct {
 	Key string
 	// End of the span that begins with Key; see Span. If it is empty, only Key is compared.
 	End      string
 	Target   Target
 	Operator Operator
-	// Number is compared with a version, create or mod revision or lease.
+	// Number is the operand if Target is the version, create revision, mod revision or lease.
 	Number int64
-	// Value is compared with a value.
+	// Value is the operand if Target is TargetValue.
 	Value string
 }
 

@@ -5,8 +5,7 @@ package kv
 type Response interface {
 	response()
 	String() string
-	// At is the revision in the response's header: the store's revision after
-	// the request.
+	// At is the revision in the response's header: the store's revision after the request.
 	At() Revision
 }
 
@@ -26,8 +25,7 @@ type RangeResponse struct {
 	KVs []KeyValue
 	// More reports whether there are more keys than the limit allowed.
 	More bool
-	// Count is the number of keys in the span, regardless of the limit and the bounds on
-	// revisions.
+	// Count is the number of keys in the span, regardless of the limit and the bounds on revisions.
 	Count int64
 }
 
@@ -57,8 +55,8 @@ type TxnResponse struct {
 	Header
 	// Succeeded reports whether all comparisons held, so that the branch Success ran.
 	Succeeded bool
-	// Responses holds the results of the operations of that branch, in order. Until the
-	// transaction's first change, they contain the revision before the transaction.
+	// Responses holds one response for each operation that ran. Responses that precede the first write carry the
+	// revision from before the transaction.
 	Responses []Response
 }
 
@@ -71,12 +69,10 @@ func (CompactResponse) response()     {}
 // Event is one change of one key, as watchers receive it.
 type Event struct {
 	Kind EventKind
-	// KV is the key after the change; after a deletion only its Key and
-	// ModRevision are set.
+	// KV is the key after the change; after a deletion only its Key and ModRevision are set.
 	KV KeyValue
-	// Prev is the pair before the revision, regardless of earlier changes in the same
-	// transaction. It is nil if there was none, if it was not requested, or if it has been
-	// compacted.
+	// Prev is the key-value pair as of the previous revision. It is nil if the key did not exist, or if the pair was
+	// not requested or has been compacted.
 	Prev *KeyValue
 }
 

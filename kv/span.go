@@ -1,10 +1,9 @@
 package kv
 
-// endOfKeys as the End of a span means that it has no upper bound.
+// endOfKeys is the Span.End of a span without an upper bound, as in etcd.
 const endOfKeys = "\x00"
 
-// Contains reports whether key is in the span. A span is empty if its End is not after its
-// Key.
+// Contains reports whether key is in the span. A span is empty if its End is not after its Key.
 func (s Span) Contains(key string) bool {
 	switch s.End {
 	case "":
@@ -27,6 +26,6 @@ func Prefix(prefix string) Span {
 			return Span{Key: prefix, End: prefix[:i] + string([]byte{prefix[i] + 1})}
 		}
 	}
-	// Every key at or after a sequence of 0xff bytes begins with it.
+	// The prefix consists of 0xff bytes, so it has no successor and the span has no upper bound.
 	return Span{Key: prefix, End: endOfKeys}
 }

@@ -6,15 +6,14 @@ import (
 	"strings"
 )
 
-// Validate returns an error if the state machine does not accept r. It follows etcd's rules
-// and the order of etcd's checks: first ErrTooManyOps, ErrEmptyKey, ErrInvalidSort,
-// ErrValueProvided, ErrLeaseProvided and ErrKeyNotFound in the order of the operations,
-// then ErrDuplicateKey, then ErrTooLarge. ErrNotAnOperation and ErrUnknownAlarm are for
-// requests that etcd's protocol can't express. Errors that depend on the state, such as a
-// future revision or an unknown lease, are found when the request is applied.
+// Validate returns an error if the state machine does not accept r. It follows etcd's rules and the order of etcd's
+// checks: first ErrTooManyOps, ErrEmptyKey, ErrInvalidSort, ErrValueProvided, ErrLeaseProvided and ErrKeyNotFound in
+// the order of the operations, then ErrDuplicateKey, then ErrTooLarge. ErrNotAnOperation and ErrUnknownAlarm are for
+// requests that etcd's protocol can't express. Errors that depend on the state, such as a future revision or an unknown
+// lease, are found when the request is applied.
 func Validate(r Request) error { return Limits{}.Validate(r) }
 
-// checkRequest checks everything except duplicate keys and the size.
+// checkRequest validates r, except for duplicate keys and its size. maxOps limits the operations of a transaction.
 func checkRequest(r Request, maxOps int) error {
 	switch r := r.(type) {
 	case CompactRequest,
@@ -32,8 +31,7 @@ func checkRequest(r Request, maxOps int) error {
 	}
 }
 
-// checkOp checks an operation of a transaction. maxOps limits the number of operations in a
-// nested transaction.
+// checkOp checks an operation of a transaction. maxOps limits the number of operations in a nested transaction.
 func checkOp(r Request, maxOps int) error {
 	switch r := r.(type) {
 	case nil:
@@ -98,7 +96,7 @@ func checkTxn(r TxnRequest, maxOps int) error {
 	return nil
 }
 
-// checkDuplicateKeys finds keys that a list of operations changes twice.
+// checkDuplicateKeys returns ErrDuplicateKey if ops, a branch of a transaction, changes a key twice.
 func checkDuplicateKeys(ops []Request) error {
 	if !mayHaveDuplicates(ops) {
 		return nil
@@ -107,8 +105,8 @@ func checkDuplicateKeys(ops []Request) error {
 	return err
 }
 
-// mayHaveDuplicates is a quick check. It returns false if a list obviously can't change a key
-// twice, so that small transactions are cheap.
+// mayHaveDuplicates is a cheap filter for checkDuplicateKeys: it returns false if ops can't possibly change a key
+// twice.
 func mayHaveDuplicates(ops []Request) bool {
 	changing := 0
 	for _, op := range ops {
@@ -122,18 +120,15 @@ func mayHaveDuplicates(ops []Request) bool {
 	return changing > 1
 }
 
-// writeSet are the keys that a list of operations may change, including all branches of its
-// nested transactions.
+// writeSet holds the keys that a transaction branch may put or delete, including in nested transactions.
 type writeSet struct {
 	puts []string // sorted
 	dels []Span   // sorted, disjoint, each a nonempty [Key, End)
 }
 
-// collectWriteSet collects the changes of ops, or returns ErrDuplicateKey. It follows etcd's
-// rules, including their gaps, because programs may rely on them. Deletions can overlap
-// each other. The two branches of a nested transaction can change the same key. A put in a
-// nested transaction can change a key that a later operation of the outer one deletes, but
-// not an earlier one. A deletion without an upper bound is ignored.
+// collectWriteSet returns the keys that ops may put or delete, or ErrDuplicateKey if they change a key twice. It
+// allows the same exceptions as etcd: overlapping deletions, one key in both branches of a nested transaction, a
+// nested put whose key a later nested transaction deletes, and deletions without an upper bound.
 func collectWriteSet(ops []Request) (writeSet, error) {
 	all := writeSet{dels: mergeSpans(directDeletes(ops))}
 	for _, op := range ops {
@@ -151,7 +146,7 @@ func collectWriteSet(ops []Request) (writeSet, error) {
 		}
 		// Only one branch runs, so a key that both branches put is put once.
 		puts := slices.Compact(sortedConcat(then.puts, otherwise.puts))
-		if slices.ContainsFunc(puts, all.deletes) {
+		if slices.ContainsFunc(puts, all.isDeleted) {
 			return writeSet{}, ErrDuplicateKey
 		}
 		all.puts = append(all.puts, puts...)
@@ -160,7 +155,7 @@ func collectWriteSet(ops []Request) (writeSet, error) {
 		}
 	}
 	puts := directPuts(ops)
-	if slices.ContainsFunc(puts, all.deletes) {
+	if slices.ContainsFunc(puts, all.isDeleted) {
 		return writeSet{}, ErrDuplicateKey
 	}
 	all.puts = sortedConcat(all.puts, puts)
@@ -170,6 +165,7 @@ func collectWriteSet(ops []Request) (writeSet, error) {
 	return all, nil
 }
 
+// directPuts returns the keys that ops put, ignoring nested transactions.
 func directPuts(ops []Request) (keys []string) {
 	for _, op := range ops {
 		if put, ok := op.(PutRequest); ok {
@@ -179,6 +175,7 @@ func directPuts(ops []Request) (keys []string) {
 	return keys
 }
 
+// directDeletes returns the bounded, non-empty spans that ops delete, ignoring nested transactions.
 func directDeletes(ops []Request) (spans []Span) {
 	for _, op := range ops {
 		del, ok := op.(DeleteRangeRequest)
@@ -189,8 +186,7 @@ func directDeletes(ops []Request) (spans []Span) {
 		if span.End == "" {
 			span.End = span.Key + "\x00"
 		}
-		// In this comparison a span without an upper bound ("\x00") is empty. That is a gap
-		// in etcd's check.
+		// This also skips spans without an upper bound (End "\x00"), as etcd's duplicate-key check does.
 		if span.Key < span.End {
 			spans = append(spans, span)
 		}
@@ -198,9 +194,8 @@ func directDeletes(ops []Request) (spans []Span) {
 	return spans
 }
 
-// deletes reports whether one of the spans contains key. That can only be the last one that
-// begins at or before key.
-func (c *writeSet) deletes(key string) bool {
+// isDeleted reports whether key lies in one of the deleted spans.
+func (c *writeSet) isDeleted(key string) bool {
 	after, _ := slices.BinarySearchFunc(c.dels, key, func(s Span, key string) int {
 		if s.Key <= key {
 			return -1

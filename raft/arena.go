@@ -1,11 +1,10 @@
 package raft
 
-// arenaSize is the number of values that are allocated at once.
+// arenaSize is the number of values in each block that an arena allocates.
 const arenaSize = 32
 
-// arena allocates the messages and records of replication in blocks, because allocating them
-// one by one costs more than processing them. Each value is used only once. A clone starts with
-// its own arena.
+// arena batch-allocates values of T, because one heap allocation per replication message costs more than processing
+// the message. Values are never reused.
 type arena[T any] struct {
 	block []T
 	// used is how many values of the block are in use.

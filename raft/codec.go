@@ -38,7 +38,7 @@ func AppendMessage(dst []byte, from, to ID, m Message) []byte {
 	for _, x := range [...]uint64{m.kind(), uint64(from), uint64(to)} {
 		c.out = binary.AppendUvarint(c.out, x)
 	}
-	m.codeFields(c)
+	m.encodeOrDecode(c)
 	frame := c.out[start:]
 	frame[0] = messageVersion
 	binary.LittleEndian.PutUint32(frame[lengthOffset:], uint32(len(frame)-headerSize))
@@ -57,7 +57,7 @@ func DecodeMessage(b []byte, to ID) (Receive, error) {
 	m := c.message()
 	from, receiver := ID(c.Uvarint()), ID(c.Uvarint())
 	if m != nil {
-		m.codeFields(c)
+		m.encodeOrDecode(c)
 	}
 	if err := c.End(); err != nil {
 		return Receive{}, err
@@ -69,7 +69,7 @@ func DecodeMessage(b []byte, to ID) (Receive, error) {
 	return Receive{From: from, Message: m}, nil
 }
 
-// checkFrame checks what all versions of the format have in common, and the version.
+// checkFrame verifies the length, checksum and format version in the header of the encoded message b.
 func checkFrame(b []byte) error {
 	if len(b) < headerSize {
 		return fmt.Errorf("%w: %d bytes are too short for a message", ErrMalformed, len(b))
@@ -87,11 +87,12 @@ func checkFrame(b []byte) error {
 	return nil
 }
 
+// checksum returns the CRC-32C of an encoded message, skipping its checksum field.
 func checksum(frame []byte) uint32 {
 	return crc32.Update(crc32.Checksum(frame[:checksumOffset], castagnoli), castagnoli, frame[headerSize:])
 }
 
-// codec encodes fields to out, or decodes them. Each message has a single codeFields method for both directions, so
+// codec encodes fields to out, or decodes them. Each message has a single encodeOrDecode method for both directions, so
 // that they can't diverge.
 type codec struct {
 	decoding bool
@@ -99,6 +100,7 @@ type codec struct {
 	out []byte
 }
 
+// codeUvarint encodes *x as a uvarint, or decodes into *x if c is decoding.
 func codeUvarint[T ~uint64 | ~int64](c *codec, x *T) {
 	if c.decoding {
 		*x = T(c.Uvarint())
@@ -107,6 +109,7 @@ func codeUvarint[T ~uint64 | ~int64](c *codec, x *T) {
 	}
 }
 
+// flag encodes *x as 0 or 1, or decodes into *x if c is decoding.
 func (c *codec) flag(x *bool) {
 	var n uint64
 	if *x {
@@ -120,6 +123,7 @@ func (c *codec) flag(x *bool) {
 	}
 }
 
+// text encodes *s with a length prefix, or decodes into *s if c is decoding.
 func (c *codec) text(s *string) {
 	n := uint64(len(*s))
 	codeUvarint(c, &n)
@@ -130,6 +134,7 @@ func (c *codec) text(s *string) {
 	}
 }
 
+// configuration encodes *x, or decodes into *x if c is decoding.
 func (c *codec) configuration(x *Configuration) {
 	if !c.decoding {
 		data := x.Encode()
@@ -144,6 +149,7 @@ func (c *codec) configuration(x *Configuration) {
 	}
 }
 
+// entries encodes *list, or decodes into *list if c is decoding.
 func (c *codec) entries(list *[]Entry) {
 	if c.decoding {
 		*list = readEntries(&c.Reader)
@@ -152,26 +158,26 @@ func (c *codec) entries(list *[]Entry) {
 	}
 }
 
-func (p *Position) codeFields(c *codec) {
+func (p *Position) encodeOrDecode(c *codec) {
 	codeUvarint(c, &p.Term)
 	codeUvarint(c, &p.Index)
 }
 
-func (id *RequestID) codeFields(c *codec) {
+func (id *RequestID) encodeOrDecode(c *codec) {
 	codeUvarint(c, &id.Member)
 	codeUvarint(c, &id.Incarnation)
 	codeUvarint(c, &id.Sequence)
 }
 
-func (e *ReplyHeader) codeFields(c *codec) {
+func (e *ReplyHeader) encodeOrDecode(c *codec) {
 	codeUvarint(c, &e.Round)
 	codeUvarint(c, &e.Sent)
 	codeUvarint(c, &e.Incarnation)
 	c.flag(&e.Lost)
 }
 
-func (s *Snapshot) codeFields(c *codec) {
-	s.Last.codeFields(c)
+func (s *Snapshot) encodeOrDecode(c *codec) {
+	s.Last.encodeOrDecode(c)
 	codeUvarint(c, &s.Size)
 	codeUvarint(c, &s.Checksum)
 	c.configuration(&s.Members)

@@ -1,6 +1,6 @@
 package raft
 
-// The kinds of messages.
+// The wire tags that identify the type of an encoded message.
 const (
 	kindRequestVote = iota + 1
 	kindRequestVoteReply
@@ -16,7 +16,7 @@ const (
 	kindReadIndexReply
 )
 
-// message reads the kind of a message and returns an empty one, nil if the kind is unknown.
+// message reads a wire tag and returns a zero message of that type, or nil if the tag is unknown.
 func (c *codec) message() Message {
 	switch kind := c.Uvarint(); kind {
 	case kindRequestVote:
@@ -62,48 +62,48 @@ func (*ForwardProposal) kind() uint64      { return kindForwardProposal }
 func (*ReadIndex) kind() uint64            { return kindReadIndex }
 func (*ReadIndexReply) kind() uint64       { return kindReadIndexReply }
 
-func (m *RequestVote) codeFields(c *codec) {
+func (m *RequestVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Last.codeFields(c)
+	m.Last.encodeOrDecode(c)
 	c.flag(&m.Transfer)
 }
 
-func (m *RequestVoteReply) codeFields(c *codec) {
+func (m *RequestVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-func (m *RequestPreVote) codeFields(c *codec) {
+func (m *RequestPreVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Last.codeFields(c)
+	m.Last.encodeOrDecode(c)
 }
 
-func (m *RequestPreVoteReply) codeFields(c *codec) {
+func (m *RequestPreVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-func (m *AppendEntries) codeFields(c *codec) {
+func (m *AppendEntries) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Prev.codeFields(c)
+	m.Prev.encodeOrDecode(c)
 	codeUvarint(c, &m.Commit)
 	codeUvarint(c, &m.Round)
 	codeUvarint(c, &m.Sent)
 	c.entries(&m.Entries)
 }
 
-func (m *AppendEntriesReply) codeFields(c *codec) {
+func (m *AppendEntriesReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Success)
 	codeUvarint(c, &m.Prev)
 	codeUvarint(c, &m.Match)
-	m.Conflict.codeFields(c)
-	m.ReplyHeader.codeFields(c)
+	m.Conflict.encodeOrDecode(c)
+	m.ReplyHeader.encodeOrDecode(c)
 }
 
-func (m *InstallSnapshot) codeFields(c *codec) {
+func (m *InstallSnapshot) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Snapshot.codeFields(c)
+	m.Snapshot.encodeOrDecode(c)
 	codeUvarint(c, &m.Offset)
 	codeUvarint(c, &m.Length)
 	codeUvarint(c, &m.Round)
@@ -111,33 +111,33 @@ func (m *InstallSnapshot) codeFields(c *codec) {
 	c.text(&m.Data)
 }
 
-func (m *InstallSnapshotReply) codeFields(c *codec) {
+func (m *InstallSnapshotReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Checksum)
 	codeUvarint(c, &m.Offset)
 	codeUvarint(c, &m.Match)
-	m.ReplyHeader.codeFields(c)
+	m.ReplyHeader.encodeOrDecode(c)
 }
 
-func (m *TimeoutNow) codeFields(c *codec) { codeUvarint(c, &m.Term) }
+func (m *TimeoutNow) encodeOrDecode(c *codec) { codeUvarint(c, &m.Term) }
 
-func (m *ForwardProposal) codeFields(c *codec) {
+func (m *ForwardProposal) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Leader)
-	m.Request.codeFields(c)
+	m.Request.encodeOrDecode(c)
 	c.text(&m.Data)
 	codeUvarint(c, &m.Number)
 }
 
-func (m *ReadIndex) codeFields(c *codec) {
+func (m *ReadIndex) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Request.codeFields(c)
+	m.Request.encodeOrDecode(c)
 	c.text(&m.Query)
 }
 
-func (m *ReadIndexReply) codeFields(c *codec) {
+func (m *ReadIndexReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
-	m.Request.codeFields(c)
+	m.Request.encodeOrDecode(c)
 	codeUvarint(c, &m.Index)
 	c.text(&m.Result)
 }

@@ -7,40 +7,33 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
-// Config configures one member. Except for ID and the timeouts, all members of a cluster
-// should use the same values.
+// Config configures one member. Except for ID and the timeouts, all members of a cluster should use the same values.
 type Config struct {
 	ID ID
-	// ElectionTimeout returns how long a member waits for a leader before it starts an
-	// election. Its arguments are the member, the term, and the number of earlier attempts in
-	// that term. Timeouts should differ between members (§5.2). It must be a pure function,
-	// and shorter values are raised to MinElectionTimeout. If it is nil, timeouts are spread
-	// from MinElectionTimeout to twice that.
+	// ElectionTimeout returns how long a member waits for a leader before it starts an election. Its arguments are the
+	// member, the term, and the number of earlier attempts in that term. Timeouts should differ between members (§5.2).
+	// It must be a pure function, and shorter values are raised to MinElectionTimeout. If it is nil, timeouts are
+	// spread from MinElectionTimeout to twice that.
 	ElectionTimeout func(ID, Term, int) time.Duration
 	// MinElectionTimeout is the lower bound of all election timeouts.
 	MinElectionTimeout time.Duration
-	// HeartbeatInterval is the longest time between two messages of a leader. It should be
-	// about ten times shorter than the election timeout and ten times longer than a round trip
-	// (§5.6).
+	// HeartbeatInterval is the longest time between two messages of a leader. It should be about ten times shorter than
+	// the election timeout and ten times longer than a round trip (§5.6).
 	HeartbeatInterval time.Duration
 	// MaxEntries is the largest number of entries in one message.
 	MaxEntries int
 	// MaxMessageBytes bounds the data in one message. A single entry may be larger.
 	MaxMessageBytes int
-	// MaxInflight and MaxInflightBytes bound the messages with entries that one follower has
-	// not acknowledged yet.
+	// MaxInflight and MaxInflightBytes bound the number and payload of unacknowledged AppendEntries per follower.
 	MaxInflight, MaxInflightBytes int
-	// MaxUncommittedBytes bounds the data in a leader's uncommitted entries. Above it,
-	// proposals are refused.
+	// MaxUncommittedBytes bounds the data in a leader's uncommitted entries. Above it, proposals are refused.
 	MaxUncommittedBytes int
 	// MaxChunk is the largest number of snapshot bytes in one message.
 	MaxChunk int
-	// KeepEntries is how many entries before a snapshot's end stay in the log, for followers
-	// that are slightly behind.
+	// KeepEntries is how many entries before a snapshot's end stay in the log, for followers that are slightly behind.
 	KeepEntries int
-	// MaxKeepEntries is how many stay at most while a leader sends an earlier snapshot, because
-	// its receiver continues from there. If the transfer takes longer, it starts again with a
-	// newer snapshot. With 0, it starts again whenever KeepEntries is not enough.
+	// MaxKeepEntries replaces KeepEntries as the limit while a follower is receiving an older snapshot, and will need
+	// the entries after that snapshot. If the follower falls further behind, it is sent a newer snapshot.
 	MaxKeepEntries int
 	// ClockDrift is the largest assumed difference between the rates of two members' clocks, in
 	// millionths. Lease reads are linearizable only if this assumption holds.
@@ -50,24 +43,19 @@ type Config struct {
 	Priority func(ID) int
 	Options  Options
 	Rules    Rules
-	// CheckInvariants makes every Step check the invariants and report the result in
-	// Output.Violation.
+	// CheckInvariants makes every Step check the invariants and report the result in Output.Violation.
 	CheckInvariants bool
 }
 
 // Options enables the parts of Raft that the thesis makes optional.
 type Options struct {
-	// PreVote: a candidate checks whether it would win before it increases its term (thesis
-	// §9.6).
+	// PreVote: a candidate checks whether it would win before it increases its term (thesis §9.6).
 	PreVote bool
-	// CheckQuorum: a leader steps down if no majority responds within an election timeout
-	// (thesis §6.2).
+	// CheckQuorum: a leader steps down if no majority responds within an election timeout (thesis §6.2).
 	CheckQuorum bool
-	// Stickiness: a member that has recently heard from a leader grants no votes (thesis
-	// §4.2.3).
+	// Stickiness: a member that has recently heard from a leader grants no votes (thesis §4.2.3).
 	Stickiness bool
-	// FastBacktrack: after a rejection, the leader skips all entries of a conflicting term at
-	// once (§5.3).
+	// FastBacktrack: after a rejection, the leader skips all entries of a conflicting term at once (§5.3).
 	FastBacktrack bool
 	// LeaseRead: a leader serves reads without a round of heartbeats if a majority has responded
 	// within an election timeout (thesis §6.4.1). It requires CheckQuorum and Stickiness.
@@ -75,10 +63,9 @@ type Options struct {
 	// Forward: followers pass proposals and reads on to the leader. Without it, they refuse
 	// them and name the leader, as in the paper (§8).
 	Forward bool
-	// EmptyHeartbeat: heartbeats and the first message of a new leader carry no entries, as in
-	// Figure 2 (Rules for Servers, Leaders). Missing entries follow once a reply shows where
-	// the logs agree. Without this option, heartbeats carry entries if the follower may receive
-	// some.
+	// EmptyHeartbeat: heartbeats and the first message of a new leader carry no entries, as in Figure 2 (Rules for
+	// Servers, Leaders). Missing entries follow once a reply shows where the logs agree. Without this option,
+	// heartbeats carry entries if the follower may receive some.
 	EmptyHeartbeat bool
 	// NoOp: a leader begins its term with an empty entry, which commits all earlier ones (§8). Without this option
 	// they are committed with the first client request, which in Figure 2 is an entry even if it only reads.
@@ -89,7 +76,7 @@ type Options struct {
 	BlockingSync bool
 }
 
-// PaperOptions returns the options of Figure 2: none.
+// PaperOptions returns the options for basic Raft as in Figure 2 of the paper, with every extension disabled.
 func PaperOptions() Options { return Options{} }
 
 // EtcdOptions returns the options that etcd uses in production.
@@ -145,5 +132,5 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// million is the unit of ClockDrift.
+// million is the denominator of Config.ClockDrift, which is in parts per million.
 const million = 1_000_000

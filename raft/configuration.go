@@ -20,15 +20,14 @@ type Configuration struct {
 	Learners []ID
 	// Promoting lists the learners that become voters once they have caught up with the leader.
 	Promoting []ID
-	// Demoting lists the outgoing voters that become learners when the joint configuration
-	// ends.
+	// Demoting lists the outgoing voters that become learners when the joint configuration ends.
 	Demoting []ID
 	// Removing lists the voters that leave the cluster in the same step in which the learners in
 	// Promoting become voters. Until then they vote.
 	Removing []ID
 }
 
-// lists returns all lists in the order of their encoding.
+// lists returns pointers to c's member lists (Voters, Outgoing and so on), in encoding order.
 func (c *Configuration) lists() [6]*[]ID {
 	return [6]*[]ID{&c.Voters, &c.Outgoing, &c.Learners, &c.Promoting, &c.Demoting, &c.Removing}
 }
@@ -36,12 +35,12 @@ func (c *Configuration) lists() [6]*[]ID {
 // Joint reports whether decisions need two majorities.
 func (c Configuration) Joint() bool { return len(c.Outgoing) > 0 }
 
-// IsVoter reports whether a member has a vote, in Voters or Outgoing.
+// IsVoter reports whether id is in Voters or Outgoing.
 func (c Configuration) IsVoter(id ID) bool {
 	return containsID(c.Voters, id) || containsID(c.Outgoing, id)
 }
 
-// IsMember reports whether a member belongs to the cluster, as a voter or learner.
+// IsMember reports whether id is a voter or a learner.
 func (c Configuration) IsMember(id ID) bool { return c.IsVoter(id) || containsID(c.Learners, id) }
 
 // Members returns all voters and learners in ascending order.

@@ -1,7 +1,6 @@
-// Package raft implements the Raft consensus algorithm. The members of a cluster agree
-// on one log of commands, and continue while a majority of them is running. Programs use
-// it to replicate a state machine of their own; package replica does so with a key-value
-// store. The example runs three members in one process.
+// Package raft implements the Raft consensus algorithm. The members of a cluster agree on one log of commands, and
+// continue while a majority of them is running. Programs use it to replicate a state machine of their own; package
+// replica does so with a key-value store. The example runs three members in one process.
 //
 // A Node does no I/O. The driver, which is the program around it, passes events to Step and executes the Output:
 //
@@ -21,9 +20,8 @@
 //   - on the disk: [Record], [Snapshot]; package replica/wal encodes records and recovers them
 //   - to inspect a member, and to inject bugs: [State], [Violation], [Rules]
 //
-// It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus
-// Algorithm (Extended Version)", 2014 (cited as §), and Ongaro's thesis
-// "Consensus: Bridging Theory and Practice", 2014 (cited as thesis §).
+// It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014
+// (cited as §), and Ongaro's thesis "Consensus: Bridging Theory and Practice", 2014 (cited as thesis §).
 // docs/internals/raft.md maps each part of Figure 2 of the paper to a function.
 //
 // # Writes and sends
@@ -35,8 +33,7 @@
 //
 // # Time and randomness
 //
-// The time passed to Step is the member's own monotonic clock, which may differ from
-// all others. There is no ticker: Output.Wake says when the next timer expires. There
-// is no randomness: election timeouts come from Config.ElectionTimeout, a function
-// of member, term and attempt.
+// The time passed to Step is the member's own monotonic clock, which may differ from all others. There is no ticker:
+// Output.Wake says when the next timer expires. There is no randomness: election timeouts come from
+// Config.ElectionTimeout, a function of member, term and attempt.
 package raft

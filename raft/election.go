@@ -17,9 +17,9 @@ type electionState struct {
 	timeout time.Duration
 	// lastLeaderContact is when this member last heard from a leader.
 	lastLeaderContact time.Duration
-	// abstainUntil keeps a restarted member out of elections while a leader's lease may still rely on it.
+	// abstainUntil keeps a restarted member out of elections until any read lease that it granted has expired.
 	abstainUntil time.Duration
-	// granted and refused list the members that replied, in ascending order.
+	// granted and refused list the members that granted or refused this candidate their vote, in ascending order.
 	granted, refused []ID
 }
 
@@ -29,14 +29,14 @@ func (n *Node) resetElectionTimer() {
 	n.election.deadline = n.now + n.election.timeout
 }
 
-// setAttempt chooses the timeout for the next election in this term (§5.2).
+// setAttempt records how many elections this member has tried in its term, and picks a new election timeout (§5.2).
 func (n *Node) setAttempt(attempt int) {
 	timeout := n.config.ElectionTimeout(n.config.ID, n.term, attempt)
 	n.election.attempt, n.election.timeout = attempt, max(timeout, n.config.MinElectionTimeout)
 }
 
-// expireElectionTimer ends the election timeout now, unless a leader may hold a lease that relies on
-// this member waiting for all of it (thesis §6.4.1).
+// expireElectionTimer makes the election timer fire now. It does nothing while a leader's read lease may rely on this
+// member waiting out the full timeout (thesis §6.4.1).
 func (n *Node) expireElectionTimer() {
 	if n.supportsLease() {
 		n.ignore(Sticky)
@@ -50,9 +50,8 @@ func (n *Node) mayCampaign() bool {
 	return n.config.Rules.MayCampaign(n.mayBeVoter(), n.hasLostEntries())
 }
 
-// mayBeVoter reports whether this member has a vote, or had one and does not know that its
-// removal is committed. In that case it may be the only member whose log is complete enough to
-// lead, although its own vote does not count (thesis §4.2.2).
+// mayBeVoter reports whether this member is a voter, or was one and its removal is not known to be committed. Such a
+// member must still campaign, because no other log may be complete enough to win (thesis §4.2.2).
 func (n *Node) mayBeVoter() bool {
 	if n.members.IsVoter(n.config.ID) {
 		return true
@@ -93,8 +92,8 @@ func (n *Node) becomePreCandidate() {
 	n.countPreVote(n.config.ID, true)
 }
 
-// becomeCandidate implements Figure 2, Candidates: increment the term, vote for self, reset the timer,
-// and send RequestVote to all others. The member's own vote counts once it is durable.
+// becomeCandidate increments the term, votes for this member and requests votes (Figure 2, Candidates). The member's
+// own vote counts once it is durable. transfer is set if the leader requested the election with TimeoutNow.
 func (n *Node) becomeCandidate(transfer bool) {
 	n.role = Candidate
 	n.election.granted, n.election.refused = n.election.granted[:0], n.election.refused[:0]
@@ -104,9 +103,8 @@ func (n *Node) becomeCandidate(transfer bool) {
 	n.broadcast(&RequestVote{Term: n.term, Last: n.log.last(), Transfer: transfer})
 }
 
-// handleRequestVote implements Figure 2, RequestVote RPC, receiver. It also replies to candidates that
-// are not in this member's configuration, because the entry that adds them may not have arrived
-// yet (thesis §4.1).
+// handleRequestVote implements Figure 2, RequestVote RPC, receiver. It also replies to candidates that are not in this
+// member's configuration, because the entry that adds them may not have arrived yet (thesis §4.1).
 func (n *Node) handleRequestVote(from ID, m *RequestVote) {
 	if m.Term > n.term {
 		n.ignore(Sticky)
@@ -129,8 +127,7 @@ func (n *Node) grantVote(candidate ID) {
 	n.resetElectionTimer()
 }
 
-// handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis
-// §9.6).
+// handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis §9.6).
 func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
 	if m.Term > n.term && !n.ignoresCandidates() &&
 		n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.lastForVoting()) {
@@ -140,8 +137,7 @@ func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
 	n.send(from, &RequestPreVoteReply{Term: n.term}, 0)
 }
 
-// handleRequestVoteReply implements Figure 2, Candidates: a candidate with votes from a majority
-// becomes leader.
+// handleRequestVoteReply implements Figure 2, Candidates: a candidate with votes from a majority becomes leader.
 func (n *Node) handleRequestVoteReply(from ID, m *RequestVoteReply) {
 	if n.role != Candidate {
 		n.ignore(Stale)
@@ -158,19 +154,21 @@ func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
 	n.countPreVote(from, m.Granted)
 }
 
+// countVote records from's vote, cast in term, and becomes leader if that completes a quorum.
 func (n *Node) countVote(from ID, term Term, granted bool) {
 	if n.recordVote(from, term, granted) {
 		n.becomeLeader()
 	}
 }
 
+// countPreVote records from's pre-vote, and starts the real election if that completes a quorum.
 func (n *Node) countPreVote(from ID, granted bool) {
 	if n.recordVote(from, n.term, granted) {
 		n.becomeCandidate(false)
 	}
 }
 
-// recordVote records a member's vote and reports whether a majority has granted its votes.
+// recordVote records from's vote, cast in term, and reports whether this candidate has now won.
 func (n *Node) recordVote(from ID, term Term, granted bool) bool {
 	e := &n.election
 	counted := containsID(e.granted, from) || containsID(e.refused, from)
@@ -186,10 +184,11 @@ func (n *Node) recordVote(from ID, term Term, granted bool) bool {
 	return n.hasQuorum(e.granted)
 }
 
+// ignoreVote reports in Output.Ignored why from's vote does not count. counted is set if from had already voted.
 func (n *Node) ignoreVote(from ID, counted bool) {
 	switch {
 	case from == n.config.ID:
-		// Its own vote may be reported durable more than once.
+		// The candidate's own vote is counted again on each Written input, which is not worth reporting.
 	case !n.members.IsVoter(from):
 		n.ignore(UnknownSender)
 	case counted:
@@ -199,8 +198,8 @@ func (n *Node) ignoreVote(from ID, counted bool) {
 	}
 }
 
-// ignoresCandidates reports whether this member takes no part in elections, because it has
-// recently heard from a leader (thesis §4.2.3) or may still support a lease.
+// ignoresCandidates reports whether this member disregards vote requests, because it has recently heard from a leader
+// (thesis §4.2.3) or a leader's read lease may rely on it.
 func (n *Node) ignoresCandidates() bool {
 	if !n.config.Options.Stickiness {
 		return false
@@ -209,9 +208,8 @@ func (n *Node) ignoresCandidates() bool {
 		n.leader != 0 && n.now < n.election.lastLeaderContact+n.config.MinElectionTimeout
 }
 
-// supportsLease reports whether a leader may hold a lease that relies on this member. The
-// leader may be one of an earlier term, because a term can increase without an election. A vote
-// in the new term would end that lease too early (thesis §6.4.1).
+// supportsLease reports whether a leader's read lease may still rely on this member not voting (thesis §6.4.1). That
+// includes leaders of earlier terms, because the term can increase without an election.
 func (n *Node) supportsLease() bool {
 	e := &n.election
 	return n.config.Options.LeaseRead &&

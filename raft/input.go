@@ -7,8 +7,8 @@ type Input interface{ input() }
 // Wake reports that time has passed. Pass it no later than Output.Wake; an early one does no harm.
 type Wake struct{}
 
-// Campaign ends the election timeout now, so that a member that does not lead starts an
-// election. It is ignored while a leader may hold a lease that relies on full timeouts.
+// Campaign makes the election timer fire now, so that a non-leader starts an election. It is ignored while a leader's
+// read lease may rely on this member.
 type Campaign struct{}
 
 // Receive delivers a message from another member.
@@ -24,8 +24,7 @@ type Propose struct {
 	Data    string
 }
 
-// ProposeBatch proposes several commands that are replicated together. Step does not keep the
-// slice.
+// ProposeBatch proposes several commands that are replicated together. Step does not keep the slice.
 type ProposeBatch struct {
 	Proposals []Propose
 }
@@ -38,16 +37,16 @@ type Read struct {
 	Query string
 }
 
-// QueryResponse is the response of a leader's driver to the Query in a ReadReady.
+// QueryResponse is the input that carries the leader's result for a follower's Read.Query, such as a lease's remaining
+// time. The node sends Result on to that follower.
 type QueryResponse struct {
 	Read   ReadReady
 	Result string
 }
 
-// Change requests a membership change. Target must have no Outgoing and no Demoting members.
-// If it differs in more than one voter, the leader uses a joint configuration in between. The
-// request is complete when a ConfigChange entry with its ID and without Outgoing members is
-// committed.
+// Change requests a membership change. Target must have no Outgoing and no Demoting members. If it differs in more than
+// one voter, the leader uses a joint configuration in between. The request is complete when a ConfigChange entry with
+// its ID and without Outgoing members is committed.
 type Change struct {
 	Request RequestID
 	Target  Configuration
@@ -59,7 +58,7 @@ type Transfer struct {
 	To ID
 }
 
-// Written reports that all writes up to Number are durable.
+// Written is the input by which the driver reports that all Output.Writes up to Number are durable.
 type Written struct {
 	Number uint64
 }

@@ -84,12 +84,12 @@ func (n *Node) checkInvariants() *Violation {
 	return cmp.Or(n.checkConfigurations(), n.checkFollowers(), n.checkSends())
 }
 
-// hasOrCompacted reports whether an entry is in the log or was compacted.
+// hasOrCompacted reports whether the entry at p is in the log or was compacted.
 func (n *Node) hasOrCompacted(p Position) bool {
 	return p.Index < n.log.base.Index || n.log.contains(p)
 }
 
-// checkConfigurations checks invariant 10.
+// checkConfigurations checks that the configurations' indexes ascend and lie within the log (invariant 10).
 func (n *Node) checkConfigurations() *Violation {
 	last := n.log.last().Index
 	for k := range n.configurations {
@@ -100,7 +100,7 @@ func (n *Node) checkConfigurations() *Violation {
 	return nil
 }
 
-// checkFollowers checks the invariants of a leader.
+// checkFollowers checks a leader's per-follower progress and byte counts (invariants 5, 12 and 13).
 func (n *Node) checkFollowers() *Violation {
 	last := n.log.last().Index
 	for i := range n.lead.progress {
@@ -124,7 +124,7 @@ func (n *Node) checkFollowers() *Violation {
 	return nil
 }
 
-// checkSends checks invariant 9.
+// checkSends checks that no outgoing message can leave before its term is durable (invariant 9).
 func (n *Node) checkSends() *Violation {
 	if n.durableWrite >= n.termWrite {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/cow"
 )
 
-// log holds the entries after a base, and tracks which of them are on disk.
+// log holds the uncompacted Raft entries, which follow the position base, and tracks which of them are on disk.
 //
 //	base │ 4 5 6 7 8 9
 //	           ▲     last
@@ -15,17 +15,14 @@ import (
 // The base is at or before the end of the snapshot, because some entries that the snapshot
 // includes are kept for followers that are slightly behind.
 type log struct {
-	// base is the position before the first entry. Invariant 11: base ≤ end of the snapshot ≤
-	// delivered.
+	// base is the position just before the first entry. It is never after the snapshot's last entry (invariant 11).
 	base    Position
 	entries cow.Vector[Entry]
 	// end is the position of the last entry, or base if there is none.
 	end Position
-	// durable is the last index up to which all entries are on disk. Invariant 4: durable ≤
-	// last.
+	// durable is the last index up to which all entries are on disk. Invariant 4: durable ≤ last.
 	durable Index
-	// pending lists the writes of entries after durable, in ascending order of number and last
-	// index.
+	// pending lists the writes of entries after durable, in ascending order of number and last index.
 	pending []pendingWrite
 }
 
@@ -63,8 +60,7 @@ func (l *log) contains(p Position) bool {
 	return ok && t == p.Term
 }
 
-// slice returns up to limit entries from i on. It may return fewer, but at least one if there
-// is any.
+// slice returns up to limit entries from i on. It may return fewer, but at least one if there is any.
 func (l *log) slice(i Index, limit int) []Entry {
 	from, to := int(i-l.first()), l.entries.Len()
 	if from >= to {
@@ -83,19 +79,19 @@ func (l *log) between(after, last Index) []Entry {
 	return list
 }
 
-// append adds entries to the end of the log. The caller must write them.
+// append adds entries to the in-memory log. The caller must persist them.
 func (l *log) append(entries []Entry) {
 	l.entries.Extend(entries)
 	l.end = entries[len(entries)-1].Position()
 }
 
-// add adds one entry. The caller must write it.
+// add adds e to the in-memory log. The caller must persist it.
 func (l *log) add(e Entry) {
 	l.entries.Append(e)
 	l.end = e.Position()
 }
 
-// trackWrite records that the write with this number contains the entries up to last.
+// trackWrite records that the log will be durable up to index last once the Write with the given number is.
 func (l *log) trackWrite(number uint64, last Index) {
 	l.pending = append(l.pending, pendingWrite{number, last})
 }
@@ -141,10 +137,10 @@ func (l *log) compact(i Index) {
 	l.base = Position{t, i}
 }
 
-// reset empties the log and sets its base. The caller must write it.
+// reset empties the in-memory log, so that the next entry follows base. The caller must persist the change.
 func (l *log) reset(base Position) { *l = log{base: base, end: base} }
 
-// markDurable records that all writes up to number are durable.
+// markDurable advances the durable index, given that every Write up to number is on disk.
 func (l *log) markDurable(number uint64) {
 	k := 0
 	for k < len(l.pending) && l.pending[k].number <= number {
@@ -154,8 +150,7 @@ func (l *log) markDurable(number uint64) {
 	l.pending = l.pending[:copy(l.pending, l.pending[k:])]
 }
 
-// writeCovering returns the number of the write that makes the log durable up to i, 0 if it already
-// is.
+// writeCovering returns the Write.Number that makes the log durable up to index i, or 0 if it already is.
 func (l *log) writeCovering(i Index) uint64 {
 	if i <= l.durable {
 		return 0

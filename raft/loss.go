@@ -10,8 +10,8 @@ package raft
 //   - it acknowledges only entries that it has. A leader probes every restarted follower
 //     from scratch, and so forgets earlier acknowledgements.
 
-// lastForVoting returns the position with which a candidate's log is compared (§5.4.1): the end of the log, or its
-// end before a loss if that is later.
+// lastForVoting returns the position with which a candidate's log is compared (§5.4.1): the end of this member's log
+// or, if the disk has lost entries, where the log used to end.
 func (n *Node) lastForVoting() Position {
 	if last := n.log.last(); n.lost == (Position{}) || UpToDate(last, n.lost) {
 		return last
@@ -19,10 +19,10 @@ func (n *Node) lastForVoting() Position {
 	return n.lost
 }
 
-// hasLostEntries reports whether lost entries are still missing.
+// hasLostEntries reports whether the disk has lost log entries that this member has not received again yet.
 func (n *Node) hasLostEntries() bool { return n.lost != Position{} }
 
-// checkRecovered records the recovery once the log on disk has reached its former end.
+// checkRecovered clears the record of entries lost by the disk once the durable log has regained its former end.
 func (n *Node) checkRecovered() {
 	if !n.hasLostEntries() {
 		return

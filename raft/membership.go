@@ -19,18 +19,18 @@ func (n *Node) refreshMembers() {
 	for k > 0 && !n.config.Rules.ConfigurationCounts(n.configurations[k].index, n.commit) {
 		k--
 	}
-	placed := &n.configurations[k]
-	if placed.index == n.membersIndex {
+	active := &n.configurations[k]
+	if active.index == n.membersIndex {
 		return
 	}
-	n.members, n.membersIndex = placed.Configuration, placed.index
+	n.members, n.membersIndex = active.Configuration, active.index
 	if n.role == Leader {
 		n.lead.progress = n.progressFor(n.members, n.lead.progress, n.commit+1)
 	}
 }
 
-// progressFor returns the progress of all other members of c. It keeps the known ones. New
-// members start with next.
+// progressFor returns a progress for each member of c but this one. It reuses the elements of known, and starts new
+// members at index next.
 func (n *Node) progressFor(c Configuration, known []progress, next Index) []progress {
 	var list []progress
 	for _, id := range c.Members() {
@@ -63,8 +63,7 @@ func (n *Node) trackConfigurations(entries []Entry) {
 	n.refreshMembers()
 }
 
-// truncateConfigurations removes the configurations after last, whose entries were removed from
-// the log.
+// truncateConfigurations removes the configurations after last, whose entries were removed from the log.
 func (n *Node) truncateConfigurations(last Index) {
 	k := len(n.configurations)
 	for k > 1 && n.configurations[k-1].index > last {
@@ -74,8 +73,7 @@ func (n *Node) truncateConfigurations(last Index) {
 	n.refreshMembers()
 }
 
-// configurationAt returns the configuration in force at index i. A snapshot contains that one,
-// not the newest.
+// configurationAt returns the configuration in force at log index i.
 func (n *Node) configurationAt(i Index) Configuration {
 	k := len(n.configurations) - 1
 	for k > 0 && n.configurations[k].index > i {
@@ -140,14 +138,14 @@ func leaveJoint(c Configuration) Configuration {
 	return Configuration{Voters: c.Voters, Learners: learners, Promoting: c.Promoting}
 }
 
-// promoteLearners returns the configuration after the promotion of all learners that are to become
-// voters, and the removal of the voters that they replace.
+// promoteLearners returns c with the learners in c.Promoting made voters, and the voters in c.Removing removed.
 func promoteLearners(c Configuration) Configuration {
 	voters := slices.Concat(c.Voters, c.Promoting)
 	slices.Sort(voters)
 	return Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
 }
 
+// appendConfiguration appends a ConfigChange entry for c to the leader's log, puts c in force and replicates it.
 func (n *Node) appendConfiguration(request RequestID, c Configuration) {
 	n.appendAsLeader(Entry{Kind: ConfigChange, Request: request, Data: c.Encode()})
 	n.trackConfigurations(n.log.slice(n.log.last().Index, 1))
@@ -171,7 +169,7 @@ func (n *Node) advanceChange() {
 	case newest.Joint():
 		n.appendConfiguration(newest.request, leaveJoint(newest.Configuration))
 	case n.config.Rules.MustStepDown(voter):
-		n.replicateAll() // the others learn that it is committed
+		n.replicateAll() // send the commit index of this leader's removal before stepping down
 		n.becomeFollower(n.term, 0)
 	case len(newest.Promoting) > 0 && n.haveCaughtUp(newest.Promoting):
 		n.appendConfiguration(RequestID{}, firstChangeStep(newest.Configuration, promoteLearners(newest.Configuration)))
@@ -185,9 +183,8 @@ type catchUpRound struct {
 	startedAt time.Duration
 }
 
-// haveCaughtUp reports whether learners have caught up: the last round took no longer than an
-// election timeout. After a longer one, another round begins, because clients have kept
-// writing. All learners take part in the same round, so that none is far behind at its end.
+// haveCaughtUp reports whether all learners finished the current catch-up round within an election timeout, and so may
+// be promoted (thesis §4.2.1). If they took longer, it starts another round.
 func (n *Node) haveCaughtUp(learners []ID) bool {
 	round := &n.lead.catchUp
 	for {

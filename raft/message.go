@@ -5,11 +5,10 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// kind and codeFields describe the message's encoding.
+	// kind and encodeOrDecode describe the message's encoding.
 	kind() uint64
-	codeFields(*codec)
-	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that
-	// the sender would start.
+	encodeOrDecode(*codec)
+	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that the sender would start.
 	MessageTerm() Term
 }
 
@@ -29,8 +28,7 @@ type RequestVoteReply struct {
 	Granted bool
 }
 
-// RequestPreVote checks whether the receiver would grant a vote, before the sender increases its
-// term (thesis §9.6).
+// RequestPreVote checks whether the receiver would grant a vote, before the sender increases its term (thesis §9.6).
 type RequestPreVote struct {
 	// Term is the term of the election that the sender would start: one above its own.
 	Term Term
@@ -44,8 +42,7 @@ type RequestPreVoteReply struct {
 	Granted bool
 }
 
-// AppendEntries replicates entries. Without entries it is a heartbeat (Figure 2, AppendEntries
-// RPC).
+// AppendEntries replicates entries. Without entries it is a heartbeat (Figure 2, AppendEntries RPC).
 type AppendEntries struct {
 	Term Term
 	// Prev is the position of the entry just before Entries.
@@ -53,10 +50,9 @@ type AppendEntries struct {
 	Entries []Entry
 	// Commit is the leader's commit index.
 	Commit Index
-	// Round numbers the rounds of messages with which the leader confirms that it still leads
-	// (thesis §6.4).
+	// Round numbers the rounds of messages with which the leader confirms that it still leads (thesis §6.4).
 	Round uint64
-	// Sent is when the message was sent, by the leader's clock. Leases start at this time.
+	// Sent is the send time by the leader's clock. If a quorum replies, the leader's read lease starts at this time.
 	Sent time.Duration
 }
 
@@ -64,21 +60,19 @@ type AppendEntries struct {
 type AppendEntriesReply struct {
 	Term    Term
 	Success bool
-	// Prev is the index of the request's Prev. It identifies late rejections.
+	// Prev echoes AppendEntries.Prev.Index, so that the leader can recognize a stale rejection.
 	Prev Index
-	// Match, on success, is the last index up to which the log is known to agree with the
-	// leader's.
+	// Match, on success, is the last index up to which the log is known to agree with the leader's.
 	Match Index
-	// Conflict, on failure, is the term of the follower's entry at Prev and the first index of
-	// that term. If the follower's log is too short, it is the index after its end, with term 0
-	// (§5.3).
+	// Conflict, on failure, is the term of the follower's entry at Prev and the first index of that term. If the
+	// follower's log is too short, it is the index after its end, with term 0 (§5.3).
 	Conflict Position
 	ReplyHeader
 }
 
 // ReplyHeader holds the fields that all replies to a leader have.
 type ReplyHeader struct {
-	// Round and Sent are copied from the request.
+	// Round and Sent echo the request's ReadIndex heartbeat round and send time.
 	Round uint64
 	Sent  time.Duration
 	// Incarnation is the replying member's incarnation. Lost means that it has lost a part of its log and has not
@@ -91,10 +85,10 @@ type ReplyHeader struct {
 type InstallSnapshot struct {
 	Term     Term
 	Snapshot Snapshot
-	// Offset and Length describe the chunk. The driver of the sending member fills in Data.
+	// Offset and Length are the chunk's byte range in the snapshot file. The sender's driver reads it into Data.
 	Offset, Length uint64
 	Data           string
-	// Round and Sent have the same meaning as in AppendEntries.
+	// Round is the leader's ReadIndex heartbeat round, and Sent the send time by its clock. The reply echoes both.
 	Round uint64
 	Sent  time.Duration
 }
@@ -117,8 +111,8 @@ type TimeoutNow struct {
 	Term Term
 }
 
-// ForwardProposal passes a client's command to the leader. Only the named leader accepts it,
-// only in that term, and only once. It is never forwarded again.
+// ForwardProposal passes a client's command from a follower to the leader. It is accepted only by Leader, only in
+// Term, and only once. It is never forwarded a second time.
 type ForwardProposal struct {
 	Term    Term
 	Leader  ID
@@ -133,7 +127,7 @@ type ForwardProposal struct {
 type ReadIndex struct {
 	Term    Term
 	Request RequestID
-	// Query is copied from Read.Query. It is usually empty.
+	// Query is an optional opaque request for state that only the leader has; see Read.Query.
 	Query string
 }
 

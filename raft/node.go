@@ -18,20 +18,18 @@ type Node struct {
 	// lost is the last position of the log before the disk lost a part of it, zero if nothing
 	// is missing. Invariant 14: a member that has lost entries is neither candidate nor leader.
 	lost Position
-	// configurations lists the configurations in the log, by index. The first one is in force
-	// at the log's base, and the newest is in force now: members. Invariant 10: the indices
-	// ascend, and none is after the last entry.
+	// configurations lists the membership configurations in the log by ascending index (invariant 10), starting with
+	// the one in force before the first entry. members is the newest of them, which is in force now.
 	configurations []configurationEntry
 	members        Configuration
-	// membersIndex is the index of the entry that introduced members.
+	// membersIndex is the log index of the configuration that is in force.
 	membersIndex Index
 
 	// Volatile state.
 	role Role
 	// leader is the leader of this term, 0 if unknown.
 	leader ID
-	// commit is the highest index known to be committed. Invariant 2: delivered ≤ commit ≤
-	// last.
+	// commit is the highest index known to be committed. Invariant 2: delivered ≤ commit ≤ last.
 	commit Index
 	// delivered is the highest index that was returned in Output.Committed.
 	delivered Index
@@ -46,12 +44,12 @@ type Node struct {
 
 	// now is the latest time passed to Step. It never decreases.
 	now time.Duration
-	// lastWrite is the number of the newest write.
+	// lastWrite is the sequence number (Write.Number) of the newest record handed to the driver.
 	lastWrite uint64
-	// durableWrite is the number of the newest write known to be durable.
+	// durableWrite is the highest Write.Number that the driver has reported durable.
 	durableWrite uint64
-	// termWrite is the number of the write with the current term and vote. All sends wait for
-	// it.
+	// termWrite is the Write.Number of the record with the current term and vote. No message leaves before it is
+	// durable.
 	termWrite uint64
 
 	out Output
@@ -59,15 +57,14 @@ type Node struct {
 	appends arena[AppendEntries]
 	replies arena[AppendEntriesReply]
 	records arena[Append]
-	// previous is the state after the previous step, for the invariants.
+	// previous is the state after the previous Step, which checkInvariants compares with the current state.
 	previous invariantState
 	// committedConflict is the index of a committed entry that a leader tried to replace, 0 for none.
 	committedConflict Index
 }
 
-// Step processes one input at local time now and returns the work for the driver. The first
-// input after a start should be a Wake, which starts the timers. The output is valid until the
-// next Step.
+// Step processes one input at local time now and returns the work for the driver. The first input after a start should
+// be a Wake, which starts the timers. The output is valid until the next Step.
 func (n *Node) Step(now time.Duration, in Input) *Output {
 	n.beginStep(now)
 	switch in := in.(type) {
@@ -105,7 +102,7 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 	return &n.out
 }
 
-// beginStep resets the output of the previous step.
+// beginStep advances the clock to now and clears the previous step's output.
 func (n *Node) beginStep(now time.Duration) {
 	n.now = max(n.now, now)
 	n.out.reset()
@@ -114,17 +111,16 @@ func (n *Node) beginStep(now time.Duration) {
 	}
 }
 
-// startTimers starts the timers of a new incarnation.
+// startTimers starts the election timer on the first Step after a start or restart.
 func (n *Node) startTimers() {
 	n.setAttempt(0)
 	n.resetElectionTimer()
-	n.election.lastLeaderContact = -n.config.MinElectionTimeout // never
+	n.election.lastLeaderContact = -n.config.MinElectionTimeout // no leader contact yet
 	if n.config.Options.LeaseRead && n.incarnation > 1 {
-		// A leader may hold a lease that relies on this member.
+		// Before it crashed, this member may have acknowledged a heartbeat on which a leader's read lease relies.
 		n.election.abstainUntil = n.now + n.config.MinElectionTimeout
 	}
-	// The crash may have happened after the missing entries were written, but before the
-	// record of their recovery.
+	// The previous incarnation may have regained its lost entries, but crashed before it recorded that in the WAL.
 	n.checkRecovered()
 }
 
@@ -151,8 +147,7 @@ func (n *Node) nextWake() time.Duration {
 	return n.election.deadline
 }
 
-// maxTerm and maxIndex bound the values that are accepted. No correct cluster ever reaches
-// them.
+// maxTerm and maxIndex bound the terms and indexes accepted from messages and from disk, to rule out overflow.
 const (
 	maxTerm  = Term(1) << 62
 	maxIndex = Index(1) << 62
@@ -212,7 +207,7 @@ func (n *Node) adoptsTerm(m Message) bool {
 	return true
 }
 
-// ignore records why the input is ignored. Only the first reason counts.
+// ignore sets Output.Ignored to why, unless this step has already set a reason.
 func (n *Node) ignore(why IgnoreReason) {
 	if n.out.Ignored == NotIgnored {
 		n.out.Ignored = why
@@ -245,8 +240,8 @@ func (n *Node) enterTerm(term Term) {
 	}
 }
 
-// setTermVote changes term and vote and writes both as one record. Consecutive changes in one
-// step share a record.
+// setTermVote sets currentTerm and votedFor, and persists both in one record. Consecutive changes in one step share
+// the record.
 func (n *Node) setTermVote(term Term, vote ID) {
 	if n.config.Rules.WritesVoteSeparately() {
 		n.write(TermVote{n.term, vote})
@@ -259,22 +254,22 @@ func (n *Node) setTermVote(term Term, vote ID) {
 	n.termWrite = n.write(TermVote{term, vote})
 }
 
-// write adds a record to the output and returns its number.
+// write queues r for the driver to persist, and returns the Write.Number that it assigned.
 func (n *Node) write(r Record) uint64 {
 	n.lastWrite++
 	n.out.Writes = append(n.out.Writes, Write{n.lastWrite, r})
 	return n.lastWrite
 }
 
-// writeEntries writes entries that were added to the log.
+// writeEntries queues entries, which are already in the in-memory log, for the driver to persist.
 func (n *Node) writeEntries(entries []Entry) {
 	r := n.records.alloc()
 	r.Entries = entries
 	n.log.trackWrite(n.write(r), entries[len(entries)-1].Index)
 }
 
-// send adds a message to the output. It is sent once the write with number after and the record
-// of the current term are durable.
+// send queues m for member to. The driver holds m back until the current term and vote are durable, and so is the
+// Write whose number is after (0 for none).
 func (n *Node) send(to ID, m Message, after uint64) {
 	after = n.config.Rules.SendAfter(after, n.termWrite)
 	if after <= n.durableWrite {
@@ -283,16 +278,17 @@ func (n *Node) send(to ID, m Message, after uint64) {
 	n.out.Sends = append(n.out.Sends, Send{to, after, m})
 }
 
-// replyHeader returns the common fields of replies to a leader.
+// replyHeader returns the header for a reply to a leader, echoing the request's heartbeat round and send time.
 func (n *Node) replyHeader(round uint64, sent time.Duration) ReplyHeader {
 	return ReplyHeader{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.hasLostEntries()}
 }
 
-// staleheader is the header for a message of an earlier term. It confirms no round and no lease: the
-// sender may lead the current term too, in which it numbers its rounds from 1 again.
+// staleReplyHeader returns the header for rejecting a message of an earlier term. It echoes no heartbeat round or send
+// time, because the sender may lead the current term too, and would take them for a confirmation.
 func (n *Node) staleReplyHeader() ReplyHeader { return n.replyHeader(0, 0) }
 
-// handleWritten counts this member's own vote and its own copy of entries, now that they are durable.
+// handleWritten notes that every Write up to number is durable, so that this member's own vote and entries now count
+// toward quorums.
 func (n *Node) handleWritten(number uint64) {
 	n.durableWrite = max(n.durableWrite, min(number, n.lastWrite))
 	n.log.markDurable(n.durableWrite)

@@ -18,8 +18,7 @@ type Output struct {
 	// Chunks are parts of a snapshot to write to a file, in order. After the last one, the
 	// driver reports the result with SnapshotReceived.
 	Chunks []Chunk
-	// Installed is a snapshot that replaces the state of the state machine before Committed is
-	// applied, or nil.
+	// Installed is a snapshot that replaces the state of the state machine before Committed is applied, or nil.
 	Installed *Snapshot
 	// Ignored says why the input was ignored, or NotIgnored.
 	Ignored IgnoreReason
@@ -46,23 +45,20 @@ func (o *Output) reset() {
 
 // Write is a record to append to the log on disk.
 type Write struct {
-	// Number counts the writes of one incarnation, from 1.
+	// Number is the write's sequence number, counted from 1 after each restart. Send.After and Written refer to it.
 	Number uint64
 	Record Record
 }
 
-// Record is one of Base, TermVote, *Append, Truncate and Loss. Restore rebuilds a member from
-// its records.
+// Record is a write-ahead log record: Base, TermVote, *Append, Truncate or Loss. Restore replays them.
 type Record interface{ record() }
 
-// Base is a checkpoint of all persistent state, which replaces all earlier records. Every log on disk starts with
-// one.
+// Base is a checkpoint of all persistent state, which replaces all earlier records. Every log on disk starts with one.
 type Base struct {
 	TermVote
 	// Lost is where the log ended before the disk lost entries, or zero; see Loss.
 	Lost Position
-	// Snapshot describes the newest snapshot. In a new log it contains only the first
-	// configuration.
+	// Snapshot describes the newest snapshot. In a new log it contains only the first configuration.
 	Snapshot Snapshot
 	// Entries holds all entries after the snapshot.
 	Entries []Entry
@@ -72,13 +68,13 @@ type Base struct {
 type Snapshot struct {
 	// Last is the position of the last entry that the snapshot includes.
 	Last Position
-	// Members is the configuration in force at that position.
+	// Members is the configuration in force at the snapshot's last entry.
 	Members  Configuration
 	Size     uint64
 	Checksum uint64
 }
 
-// sameFile reports whether both describe the same file.
+// sameFile reports whether s and t describe the same snapshot file.
 func (s *Snapshot) sameFile(t *Snapshot) bool {
 	return s.Last == t.Last && s.Size == t.Size && s.Checksum == t.Checksum
 }
@@ -122,13 +118,13 @@ func (Loss) record()     {}
 // Send is a message to another member.
 type Send struct {
 	To ID
-	// After is the number of the write that must be durable before the message is sent, 0 for
-	// none.
+	// After is the number of the write that must be durable before the message is sent, 0 for none.
 	After   uint64
 	Message Message
 }
 
-// ReadReady completes a Read, or passes a follower's query to the leader's driver.
+// ReadReady reports that a linearizable read may be served once Index is applied. On a leader, it may instead carry a
+// follower's Query for the driver to evaluate.
 type ReadReady struct {
 	Request RequestID
 	// Index must be applied before the read is served.
@@ -183,14 +179,13 @@ type IgnoreReason uint8
 const (
 	// NotIgnored: the input was processed.
 	NotIgnored IgnoreReason = iota
-	// Stale: it belongs to an earlier term, round or incarnation.
+	// Stale: the input belongs to an earlier term, heartbeat round or incarnation.
 	Stale
-	// UnknownSender: it is a reply from a non-member, or a vote from a non-voter.
+	// UnknownSender: the input is a reply from a non-member, or a vote from a non-voter.
 	UnknownSender
-	// Malformed: no correct member sends such a message, there was none in the input, or a
-	// proposal has the RequestID of another member or incarnation.
+	// Malformed: the message is nil or invalid, or a proposal has the RequestID of another member or incarnation.
 	Malformed
-	// Sticky: it requests a vote while this member hears from a leader (thesis §4.2.3).
+	// Sticky: the input would disrupt a leader from which this member has recently heard (thesis §4.2.3).
 	Sticky
 	// Duplicate: the same request or reply was processed before.
 	Duplicate

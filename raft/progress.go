@@ -5,14 +5,12 @@ import "time"
 // progress is what a leader knows about one other member (Figure 2, nextIndex and matchIndex).
 type progress struct {
 	id ID
-	// match is the last index up to which the member's log is known to agree, durably.
-	// Invariant 5: match < next.
+	// match is the highest index known to be durably replicated on the follower. Invariant 5: match < next.
 	match Index
 	// next is the first entry to send.
 	next  Index
 	state progressState
-	// paused means that the single message this state allows is in flight. The next heartbeat
-	// tries again.
+	// paused is set while a probe or a snapshot chunk is in flight. The next heartbeat clears it, to allow a retry.
 	paused bool
 	// inflight lists the unacknowledged messages with entries, oldest first, and inflightBytes
 	// is the size of their data. Invariant 13: inflightBytes ≥ 0, and 0 if there are none.
@@ -20,8 +18,8 @@ type progress struct {
 	inflightBytes int
 	// sentCommit is the highest commit index sent to the member.
 	sentCommit Index
-	// ackedRound is the highest confirmation round that the member has acknowledged. ackedSendTime is when the latest
-	// acknowledged message was sent, by the leader's clock.
+	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged. ackedSendTime is when
+	// the latest acknowledged message was sent, by the leader's clock.
 	ackedRound    uint64
 	ackedSendTime time.Duration
 	// lastContact is when the member last replied.
@@ -46,8 +44,7 @@ type progressState uint8
 const (
 	// probing: one message at a time, until a reply shows where the logs agree.
 	probing progressState = iota
-	// replicating: entries are sent without waiting for replies, up to the limits in Config
-	// (thesis §10.2.2).
+	// replicating: entries are sent without waiting for replies, up to the limits in Config (thesis §10.2.2).
 	replicating
 	// snapshotting: the leader's log no longer contains the entries that the member needs, so a
 	// snapshot is sent, one chunk at a time.
@@ -58,8 +55,8 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// advanceMatch records that the member's log agrees up to match. first is the first entry in the
-// leader's log.
+// advanceMatch records that the follower's log matches up to index match, and resumes pipelining. first is the
+// leader's first uncompacted index; a follower that is still before it keeps receiving its snapshot.
 func (p *progress) advanceMatch(match, first Index) {
 	p.match = max(p.match, match)
 	p.next = max(p.next, match+1)
@@ -75,7 +72,7 @@ func (p *progress) advanceMatch(match, first Index) {
 	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])]
 }
 
-// becomeProbing searches for the last common entry, starting at next.
+// becomeProbing stops pipelining, and probes backward from index next for the last entry that both logs share.
 func (p *progress) becomeProbing(next Index) {
 	p.next = max(p.match+1, next)
 	p.state, p.paused = probing, false
@@ -88,7 +85,7 @@ func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.state, p.pendingSnapshot, p.offset = snapshotting, s, 0
 }
 
-// trackSent records a message with entries.
+// trackSent records, for flow control, an AppendEntries that ends at index last and carries bytes of entry data.
 func (p *progress) trackSent(last Index, bytes int) {
 	if p.state == probing {
 		p.paused = true
@@ -99,7 +96,7 @@ func (p *progress) trackSent(last Index, bytes int) {
 	p.inflightBytes += bytes
 }
 
-// canSend reports whether entries may be sent now.
+// canSend reports whether flow control allows another AppendEntries with entries to this follower.
 func (p *progress) canSend(c *Config) bool {
 	if p.state == replicating {
 		return len(p.inflight) < c.MaxInflight && p.inflightBytes < c.MaxInflightBytes
@@ -107,23 +104,22 @@ func (p *progress) canSend(c *Config) bool {
 	return !p.paused
 }
 
-// observeIncarnation records the incarnation in a reply and reports whether the reply counts.
-// One from an earlier incarnation does not. A restarted follower is probed from scratch,
-// because its disk may have lost acknowledged entries without noticing.
-func (p *progress) observeIncarnation(e ReplyHeader) bool {
-	if e.Incarnation < p.incarnation {
+// observeIncarnation records the follower's restart count from a reply, and returns false if the reply predates a
+// restart. A restarted follower is probed from scratch, because its disk may have lost acknowledged entries.
+func (p *progress) observeIncarnation(header ReplyHeader) bool {
+	if header.Incarnation < p.incarnation {
 		return false
 	}
-	if e.Incarnation > p.incarnation && p.incarnation > 0 {
+	if header.Incarnation > p.incarnation && p.incarnation > 0 {
 		p.match = 0
 		p.becomeProbing(p.next)
 	}
-	p.incarnation = e.Incarnation
+	p.incarnation = header.Incarnation
 	return true
 }
 
-// advancesSnapshot reports whether a reply moves the snapshot transfer to a new offset. A reply to a duplicate chunk
-// does not. If each of those triggered another chunk, duplicates would multiply for the rest of the transfer.
+// advancesSnapshot reports whether m moves the snapshot transfer to a new offset. Replies to duplicate chunks do not:
+// if each triggered another chunk, the duplicates would multiply.
 func (p *progress) advancesSnapshot(m *InstallSnapshotReply) bool {
 	return p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum &&
 		m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset

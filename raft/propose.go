@@ -46,14 +46,12 @@ func (n *Node) proposeBatch(in ProposeBatch) {
 	}
 }
 
-// isLocalRequest reports whether a request has the ID and incarnation of this member. A leader drops other
-// requests that are forwarded to it, and their responses would never arrive.
+// isLocalRequest reports whether request was issued by this member since its last restart.
 func (n *Node) isLocalRequest(request RequestID) bool {
 	return request.Member == n.config.ID && request.Incarnation == n.incarnation
 }
 
-// mayAppend reports whether the leader accepts another request with that many bytes, and
-// refuses the request if not.
+// mayAppend reports whether the leader can accept a proposal of the given size. If not, it refuses request.
 func (n *Node) mayAppend(request RequestID, bytes int) bool {
 	switch {
 	case n.lead.transfer.to != 0:
@@ -66,22 +64,21 @@ func (n *Node) mayAppend(request RequestID, bytes int) bool {
 	return false
 }
 
-// fitsUncommitted reports whether bytes more may be uncommitted. If everything is committed, a proposal
-// may have any size. So may the first entry of a term, because earlier entries can't be committed
-// without it.
+// fitsUncommitted reports whether a proposal of the given size stays within Config.MaxUncommittedBytes. Any size fits
+// if nothing is uncommitted, or as a term's first entry, without which earlier entries can't be committed.
 func (n *Node) fitsUncommitted(bytes int) bool {
 	return n.lead.uncommitted == 0 || n.log.last().Term < n.term ||
 		n.lead.uncommitted+bytes <= n.config.MaxUncommittedBytes
 }
 
+// forward sends a client's proposal to the leader.
 func (n *Node) forward(in Propose) {
 	m := &ForwardProposal{Term: n.term, Leader: n.leader, Request: in.Request, Data: in.Data, Number: n.numForwarded}
 	n.numForwarded++
 	n.send(n.leader, m, 0)
 }
 
-// mayForward reports whether the request can be forwarded to a leader, and refuses the request
-// if not.
+// mayForward reports whether the request can be forwarded to a leader, and refuses the request if not.
 func (n *Node) mayForward(request RequestID) bool {
 	switch {
 	case n.leader == 0:
@@ -94,6 +91,7 @@ func (n *Node) mayForward(request RequestID) bool {
 	return false
 }
 
+// refuse reports in Output.Refused that request will never take effect.
 func (n *Node) refuse(request RequestID, reason RefusalReason) {
 	n.out.Refused = append(n.out.Refused, Refusal{request, reason, n.leader})
 }
@@ -109,7 +107,7 @@ func (n *Node) handleForwardProposal(from ID, m *ForwardProposal) {
 	case !n.forwards.markSeen(from, m.Request.Incarnation, m.Number):
 		n.ignore(Duplicate)
 	case n.lead.transfer.to != 0 || !n.fitsUncommitted(len(m.Data)):
-		// The member that forwarded it refuses it when it applies an entry of a later term.
+		// Drop the proposal. The forwarding member fails the request once it applies an entry of a later term.
 	default:
 		n.appendAsLeader(Entry{Request: m.Request, Data: m.Data})
 		n.replicateAll()
@@ -119,25 +117,25 @@ func (n *Node) handleForwardProposal(from ID, m *ForwardProposal) {
 // forwardTracker records which forwarded proposals a leader has accepted in its term.
 type forwardTracker []seenProposals
 
-// seenProposals is the set of proposal numbers that have arrived from one incarnation of a member: all
-// below next, except those in gaps.
+// seenProposals is the set of ForwardProposal.Numbers received from one incarnation of a follower, for deduplication:
+// every number below next, except for the ranges in gaps.
 type seenProposals struct {
 	member      ID
 	incarnation Incarnation
 	next        uint64
-	// gaps are ascending, disjoint and not empty.
+	// gaps are the ranges of proposal numbers below next that have not arrived: ascending, disjoint and non-empty.
 	gaps []gap
 }
 
-// gap is a range [from, to) of proposal numbers that were overtaken or lost.
+// gap is a range [from, to) of ForwardProposal.Numbers that have not arrived, because of reordering or loss.
 type gap struct{ from, to uint64 }
 
-// maxGaps bounds the memory for one member, because the gap of a lost message never closes.
-// Proposals in older gaps count as duplicates.
+// maxGaps bounds how many ranges of missing forwarded proposals a leader remembers per follower, since a lost message
+// never arrives. Beyond it, the oldest range is forgotten and its proposals are dropped as duplicates.
 const maxGaps = 1 << 14
 
-// markSeen records a proposal and reports whether it is new. It rejects those of earlier incarnations,
-// for which no client waits any more.
+// markSeen records the forwarded proposal with the given number, and reports whether it is new. It returns false for a
+// proposal from before member's last restart, for which no client waits any more.
 func (f *forwardTracker) markSeen(member ID, incarnation Incarnation, number uint64) bool {
 	i, known := slices.BinarySearchFunc(*f, member, func(o seenProposals, m ID) int { return cmp.Compare(o.member, m) })
 	if !known {
@@ -150,12 +148,12 @@ func (f *forwardTracker) markSeen(member ID, incarnation Incarnation, number uin
 	return incarnation == o.incarnation && o.add(number)
 }
 
-// has reports whether a member has forwarded any proposal.
+// has reports whether member has forwarded a proposal to this leader.
 func (f *forwardTracker) has(member ID) bool {
 	return slices.ContainsFunc(*f, func(o seenProposals) bool { return o.member == member })
 }
 
-// add adds a number to the set and reports whether it was missing.
+// add inserts a forwarded proposal's number, and reports whether the number is new.
 func (o *seenProposals) add(number uint64) bool {
 	if number >= o.next {
 		o.gaps, o.next = append(o.gaps, gap{o.next, number + 1}), number+1

@@ -2,14 +2,13 @@ package raft
 
 import "slices"
 
-// quorumMetric selects a value that a leader tracks for every member, to find out what a majority
-// has reached.
+// quorumMetric selects a value that a leader tracks for every member, to find out what a majority has reached.
 type quorumMetric uint8
 
 const (
-	// metricMatch: the last index up to which the logs agree, durably.
+	// metricMatch selects the match index: the last entry that is durably replicated on the member.
 	metricMatch quorumMetric = iota
-	// metricAckedRound: the newest confirmation round acknowledged.
+	// metricAckedRound selects the newest ReadIndex heartbeat round that the member has acknowledged.
 	metricAckedRound
 	// metricLastContact: when the member last replied.
 	metricLastContact
@@ -17,7 +16,8 @@ const (
 	metricAckedSendTime
 )
 
-// leaderMetric returns the leader's value for itself. For entries it counts only what is durable.
+// leaderMetric returns the leader's own value of m for computing a quorum. Its match index covers only durable
+// entries.
 func (n *Node) leaderMetric(m quorumMetric) uint64 {
 	switch m {
 	case metricMatch:
@@ -30,7 +30,7 @@ func (n *Node) leaderMetric(m quorumMetric) uint64 {
 	panic("raft: unknown metric")
 }
 
-// metric returns the value for a follower.
+// metric returns the follower's value of m, such as its match index, for computing a quorum.
 func (p *progress) metric(m quorumMetric) uint64 {
 	switch m {
 	case metricMatch:
@@ -45,8 +45,8 @@ func (p *progress) metric(m quorumMetric) uint64 {
 	panic("raft: unknown metric")
 }
 
-// quorumValue returns the highest value that a majority of the voters has reached. In a joint
-// configuration both majorities must have reached it (§6).
+// quorumValue returns the highest value of m, such as the match index, that a majority of the voters has reached. In a
+// joint configuration, both majorities must have reached it (§6).
 func (n *Node) quorumValue(m quorumMetric) uint64 {
 	value := n.majorityValue(n.members.Voters, m)
 	if n.members.Joint() {
@@ -55,6 +55,7 @@ func (n *Node) quorumValue(m quorumMetric) uint64 {
 	return value
 }
 
+// majorityValue returns the highest value of m, such as the match index, that a majority of voters has reached.
 func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
 	var space [8]uint64
 	values := space[:0]
@@ -82,6 +83,7 @@ func (n *Node) hasQuorum(list []ID) bool {
 		(!n.members.Joint() || n.isMajority(list, n.members.Outgoing))
 }
 
+// isMajority reports whether list contains a majority of voters.
 func (n *Node) isMajority(list, voters []ID) bool {
 	count := 0
 	for _, id := range list {

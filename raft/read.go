@@ -16,7 +16,8 @@ type readState struct {
 	retryAt   time.Duration
 }
 
-// queuedRead is one read at the leader. Round 0 means that no round has started for it yet.
+// queuedRead is a ReadIndex request that waits at the leader for a quorum to acknowledge the heartbeats of round,
+// which is 0 until they are sent.
 type queuedRead struct {
 	from    ID
 	request RequestID
@@ -63,9 +64,8 @@ func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 	n.queueRead(queuedRead{from: from, request: m.Request, query: m.Query})
 }
 
-// requireCommitInTerm delays a read with a query until an entry of this term is committed. Before
-// that, an entry that only a deposed leader has can still be committed (Figure 8), and may
-// contradict the result: for example, the expiry of a lease that this leader has renewed.
+// requireCommitInTerm makes reads wait for a commit in this term, if query (see Read.Query) is not empty. Until then a
+// deposed leader's entry can still be committed (Figure 8), and could revoke a lease that the query renews.
 func (n *Node) requireCommitInTerm(query string) {
 	if query != "" {
 		n.ensureEntryInTerm()
@@ -83,6 +83,7 @@ func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
 	n.out.Reads = append(n.out.Reads, ReadReady{Request: m.Request, Index: m.Index, Result: m.Result})
 }
 
+// queueRead completes r at once if the leader holds a read lease, and otherwise queues r for a round of heartbeats.
 func (n *Node) queueRead(r queuedRead) {
 	if n.mayRead() && n.holdsLease() {
 		r.index = n.commit
@@ -96,7 +97,7 @@ func (n *Node) queueRead(r queuedRead) {
 	n.serveReads()
 }
 
-// holdsLease reports whether no other member can be leader yet (thesis §6.4.1).
+// holdsLease reports whether this leader's read lease is valid, so that no other leader can exist (thesis §6.4.1).
 func (n *Node) holdsLease() bool {
 	if !n.config.Options.LeaseRead || n.lead.leaseEnded {
 		return false
@@ -108,8 +109,8 @@ func (n *Node) holdsLease() bool {
 	return n.config.Rules.LeaseHolds(sent, n.now, n.config.MinElectionTimeout, n.config.ClockDrift)
 }
 
-// serveReads completes the reads whose round a majority has acknowledged. Then it starts one round
-// for all waiting reads, so that reads are batched.
+// serveReads completes the reads whose heartbeat round a quorum has acknowledged. Unless a round is still in flight,
+// it then starts a single round for all remaining reads.
 func (n *Node) serveReads() {
 	n.releaseReads()
 	if len(n.reads.queue) > 0 && n.reads.queue[0].round == 0 && n.mayRead() {
@@ -118,15 +119,14 @@ func (n *Node) serveReads() {
 	}
 }
 
-// mayRead reports whether this leader knows the latest commit index (§8). That also holds if its whole log is
-// committed, because the log contains everything that earlier leaders committed (§5.4).
+// mayRead reports whether this leader's commit index is current enough for reads: it has committed an entry of its own
+// term (§8), or its whole log, which contains everything that earlier leaders committed (§5.4).
 func (n *Node) mayRead() bool {
 	t, _ := n.log.term(n.commit)
 	return n.commit == n.log.last().Index || n.config.Rules.MayRead(t, n.term)
 }
 
-// startRound sends heartbeats to confirm that this member still leads. The reads of the round
-// will see everything that is committed now.
+// startRound assigns the commit index to all queued reads, and sends heartbeats to confirm that this member leads.
 func (n *Node) startRound() {
 	n.lead.round++
 	for i := range n.reads.queue {
@@ -135,6 +135,7 @@ func (n *Node) startRound() {
 	n.heartbeat()
 }
 
+// releaseReads completes the queued reads whose heartbeat round a quorum has acknowledged.
 func (n *Node) releaseReads() {
 	confirmed := n.quorumValue(metricAckedRound)
 	k := 0
@@ -148,6 +149,7 @@ func (n *Node) releaseReads() {
 	n.reads.queue = slices.Delete(n.reads.queue, 0, k)
 }
 
+// releaseRead delivers r's read index: to the driver if r is local or has a query, and otherwise to the follower.
 func (n *Node) releaseRead(r queuedRead) {
 	if r.from == n.config.ID || r.query != "" {
 		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.query})
@@ -165,8 +167,7 @@ func (n *Node) sendQueryResponse(in QueryResponse) {
 	}
 }
 
-// abortReads refuses this member's reads when the leader changes. Other members refuse their
-// own reads.
+// abortReads fails the pending reads of local clients with LeaderChanged, and drops those forwarded by followers.
 func (n *Node) abortReads() {
 	for _, r := range n.reads.queue {
 		if r.from == n.config.ID {

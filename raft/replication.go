@@ -5,27 +5,26 @@ import (
 	"time"
 )
 
-// leaderState is a leader's state, created anew for each term (Figure 2, volatile state on
-// leaders).
+// leaderState is a leader's state, created anew for each term (Figure 2, volatile state on leaders).
 type leaderState struct {
-	// progress lists the other members, by ascending ID.
+	// progress holds the replication state of every other member, by ascending ID.
 	progress []progress
 	// nextHeartbeat is when the next heartbeat is due (§5.2).
 	nextHeartbeat time.Duration
 	// nextQuorumCheck is when the leader next checks whether it hears from a majority (thesis §6.2)
 	// and whether a member with a higher priority should lead.
 	nextQuorumCheck time.Duration
-	// round is the newest confirmation round (thesis §6.4).
+	// round numbers the latest round of heartbeats sent to confirm leadership for ReadIndex (thesis §6.4).
 	round uint64
 	// uncommitted is the size of the data in uncommitted entries. Invariant 13: ≥ 0, and 0 if
 	// all entries are committed.
 	uncommitted int
 	transfer    leaderTransfer
-	// committedBy is the configuration whose majority has decided on the commit index.
+	// committedBy is the configuration whose quorum last advanced the commit index.
 	committedBy Configuration
 	// catchUp is the current catch-up round of the learners that are being promoted.
 	catchUp catchUpRound
-	// leaseEnded means that reads in this term need a confirmation round.
+	// leaseEnded is set once a leadership transfer has voided the read lease. Reads then need a round of heartbeats.
 	leaseEnded bool
 }
 
@@ -38,16 +37,15 @@ func (l *leaderState) nextWake() time.Duration {
 	return due
 }
 
-// becomeLeader implements Figure 2, Leaders, upon election: send heartbeats at once. With the
-// option NoOp, an empty entry of the new term makes it possible to commit the entries of earlier
-// terms (§8).
+// becomeLeader implements Figure 2, Leaders, upon election: send heartbeats at once. With the option NoOp, an empty
+// entry of the new term makes it possible to commit the entries of earlier terms (§8).
 func (n *Node) becomeLeader() {
 	n.role, n.leader = Leader, n.config.ID
 	n.forwards = nil
 	n.lead = leaderState{
 		nextQuorumCheck: n.now + n.config.MinElectionTimeout,
 		progress:        n.progressFor(n.members, nil, n.log.last().Index+1),
-		// Entries of earlier leaders.
+		// Uncommitted entries of earlier leaders count toward Config.MaxUncommittedBytes too.
 		uncommitted: n.log.dataSize(n.commit, n.log.last().Index),
 	}
 	if n.config.Options.NoOp {
@@ -65,20 +63,20 @@ func (n *Node) ensureEntryInTerm() {
 	}
 }
 
-// appendAsLeader appends and writes an entry of the leader's term.
+// appendAsLeader appends e to the log with the current term and next index, and queues it to be persisted.
 func (n *Node) appendAsLeader(e Entry) {
 	n.stageEntry(e)
 	n.writeStaged(n.log.last().Index)
 }
 
-// stageEntry adds an entry of the leader's term to the log without writing it.
+// stageEntry appends e to the in-memory log with the current term and next index. writeStaged persists it.
 func (n *Node) stageEntry(e Entry) {
 	e.Term, e.Index = n.term, n.log.last().Index+1
 	n.lead.uncommitted += len(e.Data)
 	n.log.add(e)
 }
 
-// writeStaged writes the leader's new entries from i on.
+// writeStaged queues the leader's entries from index i on for the driver to persist.
 func (n *Node) writeStaged(i Index) {
 	for last := n.log.last().Index; i <= last; {
 		entries := n.log.slice(i, int(last-i)+1)
@@ -125,16 +123,15 @@ func (n *Node) heartbeat() {
 	}
 }
 
-// replicateAll sends every follower what it may receive now.
+// replicateAll sends every follower the entries that it lacks, as far as flow control allows.
 func (n *Node) replicateAll() {
 	for i := range n.lead.progress {
 		n.replicate(&n.lead.progress[i])
 	}
 }
 
-// replicate sends a follower the entries that it lacks, up to the limits in Config, or a
-// snapshot if the log no longer contains them. It also sends the commit index if no message
-// with entries did.
+// replicate sends a follower the entries that it lacks, up to the limits in Config, or a snapshot if the log no longer
+// contains them. It also sends the commit index if no message with entries did.
 func (n *Node) replicate(p *progress) {
 	if p.next < n.log.first() {
 		n.sendChunk(p)
@@ -150,7 +147,7 @@ func (n *Node) replicate(p *progress) {
 	}
 }
 
-// nextBatch returns the entries for one message from i on, and the size of their data.
+// nextBatch returns as many entries from index i on as fit in one AppendEntries, and the size of their data.
 func (n *Node) nextBatch(i Index) (entries []Entry, bytes int) {
 	entries = n.log.slice(i, n.config.MaxEntries)
 	for k := range entries {
@@ -170,8 +167,8 @@ func (n *Node) sendAppend(p *progress, entries []Entry) {
 	n.send(p.id, n.appendMessage(prev, entries), 0)
 }
 
-// appendMessage returns the message for a follower. Followers with the same next entry share
-// one, because within a term the entries after prev never change.
+// appendMessage returns an AppendEntries with entries after prev. It reuses the previous message if that is identical,
+// so that followers at the same index share one allocation.
 func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
 	m := n.appends.newest()
 	if m == nil || m.Term != n.term || m.Prev != prev || len(m.Entries) != len(entries) ||
@@ -182,7 +179,7 @@ func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
 	return m
 }
 
-// recordLeaderContact follows a leader and resets the election timer (§5.2).
+// recordLeaderContact becomes a follower of leader in term, and resets the election timer (§5.2).
 func (n *Node) recordLeaderContact(term Term, leader ID) {
 	if n.term != term || n.leader != leader || n.role != Follower {
 		n.becomeFollower(term, leader)
@@ -228,7 +225,7 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 	n.acknowledge(from, m, n.config.Rules.AckIndex(verified, n.log.last().Index))
 }
 
-// commitTo implements Figure 2, AppendEntries 5.
+// commitTo raises a follower's commit index to i, if i is higher (Figure 2, AppendEntries 5).
 func (n *Node) commitTo(i Index) {
 	if i > n.commit {
 		n.commit = i
@@ -236,9 +233,8 @@ func (n *Node) commitTo(i Index) {
 	}
 }
 
-// acknowledge replies that the log agrees up to match, once that part is durable. Heartbeats
-// are acknowledged immediately with what is durable now, so that a slow disk does not look like a
-// failed member.
+// acknowledge replies that the log agrees up to match, once that part is durable. Heartbeats are acknowledged
+// immediately with what is durable now, so that a slow disk does not look like a failed member.
 func (n *Node) acknowledge(from ID, m *AppendEntries, match Index) {
 	if len(m.Entries) == 0 {
 		match = min(match, n.log.durable)
@@ -249,8 +245,7 @@ func (n *Node) acknowledge(from ID, m *AppendEntries, match Index) {
 	n.send(from, reply, n.log.writeCovering(match))
 }
 
-// wellFormed reports whether the entries continue Prev without a gap and contain only valid
-// configurations.
+// wellFormed reports whether the entries continue Prev without a gap and contain only valid configurations.
 func (m *AppendEntries) wellFormed() bool {
 	at := m.Prev
 	for i := range m.Entries {
@@ -291,8 +286,8 @@ func (n *Node) mergeEntries(entries []Entry) bool {
 	return true
 }
 
-// withTail appends the entries that follow a conflict in the log, if a replaced rule keeps
-// them.
+// withTail returns entries unchanged, unless an injected bug disables Rules.ConflictRemovesTail. Then it appends the
+// existing log entries after them, so that those survive the truncation.
 func (n *Node) withTail(entries []Entry) []Entry {
 	last := entries[len(entries)-1].Index
 	if n.config.Rules.ConflictRemovesTail() || n.log.last().Index <= last {
@@ -327,9 +322,9 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	n.afterReply(p)
 }
 
-// acceptReply processes the common fields of a reply. It returns nil if the reply must be
-// ignored.
-func (n *Node) acceptReply(from ID, term Term, e ReplyHeader) *progress {
+// acceptReply updates the contact time and heartbeat round of follower from, and returns its progress. It returns nil
+// if the reply is stale or from a non-member.
+func (n *Node) acceptReply(from ID, term Term, header ReplyHeader) *progress {
 	p := n.progressOf(from)
 	switch {
 	case term != n.term || n.role != Leader:
@@ -338,17 +333,18 @@ func (n *Node) acceptReply(from ID, term Term, e ReplyHeader) *progress {
 	case p == nil:
 		n.ignore(UnknownSender)
 		return nil
-	case !p.observeIncarnation(e):
+	case !p.observeIncarnation(header):
 		n.ignore(Stale)
 		return nil
 	}
 	p.lastContact = n.now
-	p.ackedRound = max(p.ackedRound, min(e.Round, n.lead.round))
-	p.ackedSendTime = max(p.ackedSendTime, min(e.Sent, n.now))
+	p.ackedRound = max(p.ackedRound, min(header.Round, n.lead.round))
+	p.ackedSendTime = max(p.ackedSendTime, min(header.Sent, n.now))
 	return p
 }
 
-// afterReply continues the work that a reply may have unblocked.
+// afterReply resumes what a reply from follower p may have unblocked: commits, reads, learner promotion, replication
+// and leadership transfer.
 func (n *Node) afterReply(p *progress) {
 	id := p.id
 	if p.match > n.commit {
@@ -361,7 +357,7 @@ func (n *Node) afterReply(p *progress) {
 		n.advanceChange()
 	}
 	if p = n.progressOf(id); p == nil {
-		return // this member has stepped down, or the other was removed
+		return // this member has stepped down, or the follower was removed
 	}
 	n.replicate(p)
 	if p.id == n.lead.transfer.to {
@@ -369,8 +365,7 @@ func (n *Node) afterReply(p *progress) {
 	}
 }
 
-// backtrack moves next back after a rejection, unless a later reply has made it obsolete
-// (§5.3).
+// backtrack lowers p.next after the rejection m, unless m is stale (§5.3).
 func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 	if p.state == snapshotting || m.Prev <= p.match || m.Prev >= p.next ||
 		p.state == probing && m.Prev != p.next-1 {
@@ -391,19 +386,18 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 
 // skipConflict returns the next index to try: the one after our last entry of the conflicting
 // term, or the follower's first index of that term if we have none (§5.3).
-func (n *Node) skipConflict(c Position) Index {
-	if c.Term == 0 {
-		return c.Index
+func (n *Node) skipConflict(conflict Position) Index {
+	if conflict.Term == 0 {
+		return conflict.Index
 	}
-	after := n.log.firstOfTerm(c.Term + 1)
-	if t, _ := n.log.term(after - 1); t == c.Term {
+	after := n.log.firstOfTerm(conflict.Term + 1)
+	if t, _ := n.log.term(after - 1); t == conflict.Term {
 		return after
 	}
-	return c.Index
+	return conflict.Index
 }
 
-// progressOf returns the progress of a member, nil if this member does not lead or does not
-// know the other.
+// progressOf returns the progress of follower id, or nil if this member does not lead or id is not a follower.
 func (n *Node) progressOf(id ID) *progress {
 	if n.role != Leader {
 		return nil

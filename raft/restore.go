@@ -2,9 +2,8 @@ package raft
 
 import "fmt"
 
-// Restore starts a member from the records on its disk: the last Base, and all records after
-// it, oldest first. A new member needs a Base with the initial configuration. The incarnation
-// must be higher than at every earlier start.
+// Restore starts a member from the records on its disk: the last Base, and all records after it, oldest first. A new
+// member needs a Base with the initial configuration. The incarnation must be higher than at every earlier start.
 func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (*Node, error) {
 	if err := config.validate(); err != nil {
 		return nil, err
@@ -40,7 +39,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	return n, nil
 }
 
-// replay applies a record that an earlier incarnation wrote.
+// replay applies the write-ahead log record r during Restore.
 func (n *Node) replay(r Record) error {
 	switch r := r.(type) {
 	case TermVote:
@@ -81,7 +80,7 @@ func (n *Node) replayAppend(entries []Entry) error {
 	return nil
 }
 
-// Base returns a record that contains everything the disk must remember.
+// Base returns a checkpoint record of all persistent state: term, vote, snapshot metadata and later entries.
 func (n *Node) Base() Base {
 	return Base{
 		TermVote: TermVote{n.term, n.vote}, Lost: n.lost, Snapshot: n.snapshot,

@@ -8,96 +8,92 @@ import (
 // Rules are the safety decisions of the protocol. Each implements one sentence of the paper or
 // the thesis. A simulation can replace a rule to show why it is needed.
 type Rules struct {
-	// UpToDate: §5.4.1, the log with the later last term, then the longer one.
+	// UpToDate reports whether the candidate's last entry is at least as up to date as the voter's own (§5.4.1).
 	UpToDate func(candidate, own Position) bool
-	// MayGrantVote: §5.2, one vote per term, first come, first served.
+	// MayGrantVote reports whether a member whose votedFor is vote may vote for candidate: one vote per term (§5.2).
 	MayGrantVote func(vote, candidate ID) bool
-	// ForgetsVote: Figure 2, votedFor is the vote in the current term. It is cleared when the
-	// term increases, not when a candidate steps down within a term.
+	// ForgetsVote reports whether a member clears votedFor when it becomes a follower in the received term. It must
+	// do so only if the term increases (Figure 2).
 	ForgetsVote func(received, current Term) bool
-	// WritesVoteSeparately: Figure 2, currentTerm and votedFor are written to disk together. It returns
-	// true to write the vote before the term.
+	// WritesVoteSeparately reports whether votedFor is persisted before currentTerm. True injects a bug: they must be
+	// written atomically (Figure 2).
 	WritesVoteSeparately func() bool
-	// MayVote: thesis §4.1 and §4.2.1, a member handles vote requests even if it is not a
-	// voter by its own log, because the entry that made it one may be missing.
+	// MayVote reports whether a member handles vote requests. It must even if its own log does not make it a voter,
+	// because the entry that promoted it may be missing (thesis §4.1, §4.2.1).
 	MayVote func(voter bool) bool
-	// VoteCounts: §5.2, a vote counts only in the term in which it was given, and only once for
-	// each voter.
+	// VoteCounts reports whether a vote counts: only in the term in which it was cast, and once per voter (§5.2).
 	VoteCounts func(reply, current Term, counted bool) bool
-	// MayCampaign: thesis §4.2.1 and §4.2.2, only a voter, or a member whose removal may be
-	// undone, starts an election. A member that has lost entries does not.
+	// MayCampaign reports whether a member may start an election: it must be a voter, or its removal uncommitted, and
+	// its disk must not have lost entries (thesis §4.2.1, §4.2.2).
 	MayCampaign func(voter, lost bool) bool
-	// IsQuorum: §5.2, a majority is more than half of all voters, reachable or not.
+	// IsQuorum reports whether votes is a majority of all voters, reachable or not (§5.2).
 	IsQuorum func(votes, voters int) bool
-	// SendAfter: Figure 2, state is durable before a message about it is sent. It returns the write
-	// to wait for, given the writes with the message's contents and with the current term and
-	// vote.
+	// SendAfter returns the Write.Number that must be durable before a message is sent, given the writes that persist
+	// the message's contents and the current term and vote (Figure 2).
 	SendAfter func(contents, termVote uint64) uint64
 
-	// RepliesToStaleTerm: §5.1, a request from an earlier term is rejected with the current term. Otherwise a leader
-	// without followers would never learn it.
+	// RepliesToStaleTerm reports whether an AppendEntries from an earlier term gets a rejection (§5.1). False injects
+	// a bug: a deposed leader might never learn the current term.
 	RepliesToStaleTerm func() bool
-	// LeaderMatch: thesis §10.2.1, a leader counts its own copy of an entry only when it is on
-	// disk.
+	// LeaderMatch returns the leader's own match index, which must cover only entries on disk (thesis §10.2.1).
 	LeaderMatch func(durable, last Index) Index
-	// FollowerAppends: Figure 2, Leaders, only the leader appends clients' commands. A deposed
-	// leader that does not know its successor yet must not.
+	// FollowerAppends reports whether a non-leader, which follows leader (0 if unknown), appends a client's command
+	// to its own log. True injects a bug (Figure 2, Leaders).
 	FollowerAppends func(leader ID) bool
-	// TruncatesOnNewTerm: §5.3, a higher term alone removes nothing from the log.
+	// TruncatesOnNewTerm reports whether entering a higher term drops uncommitted entries. True injects a bug (§5.3).
 	TruncatesOnNewTerm func() bool
 
-	// MustTruncate: Figure 2, AppendEntries 3, an entry conflicts with a new one at the same
-	// index if their terms differ. Nothing else removes entries.
+	// MustTruncate reports whether an existing entry conflicts with an incoming one at the same index, which it does
+	// only if their terms differ (Figure 2, AppendEntries 3).
 	MustTruncate func(existing, incoming Term) bool
-	// ConflictRemovesTail: Figure 2, AppendEntries 3, a conflicting entry is removed together
-	// with all entries after it.
+	// ConflictRemovesTail reports whether all entries after a conflicting entry are removed with it. False injects a
+	// bug (Figure 2, AppendEntries 3).
 	ConflictRemovesTail func() bool
-	// TruncatesAfterAppend: Figure 2, AppendEntries, entries after those in the message stay as they are.
+	// TruncatesAfterAppend reports whether a follower drops its log beyond the end of an AppendEntries with the given
+	// number of entries. True injects a bug (Figure 2, AppendEntries).
 	TruncatesAfterAppend func(entries int) bool
-	// AckIndex: §5.3, a follower acknowledges only the entries that this message has
-	// verified, not its whole log.
+	// AckIndex returns the index that a follower acknowledges: the last one that the AppendEntries verified, not the
+	// end of the follower's log (§5.3).
 	AckIndex func(verified, last Index) Index
-	// CommitBound: Figure 2, AppendEntries 5, a follower commits no entry after the last one
-	// that this message has verified.
+	// CommitBound returns how far a follower may commit: min(leaderCommit, lastNew), as in Figure 2, AppendEntries 5.
 	CommitBound func(leaderCommit, lastNew Index) Index
-	// MayCommit: §5.4.2, a leader commits only entries of its own term by counting replicas.
-	// Earlier entries are then committed indirectly, by the Log Matching Property.
+	// MayCommit reports whether a leader may commit an entry by counting replicas: only if the entry is from the
+	// current term (§5.4.2). Earlier entries are then committed indirectly.
 	MayCommit func(entry, current Term) bool
 
-	// MayRead: §8, a leader knows what is committed only after it has committed an entry of its
-	// own term.
+	// MayRead reports whether a leader may serve reads: its last committed entry must be from the current term (§8).
 	MayRead func(committed, current Term) bool
-	// ReadConfirmed: thesis §6.4, a read waits until a majority has acknowledged a round that
-	// started after the read.
+	// ReadConfirmed reports whether a read that waits for the given heartbeat round may be served, when confirmed is
+	// the newest round that a quorum has acknowledged (thesis §6.4).
 	ReadConfirmed func(round, confirmed uint64) bool
-	// LeaseHolds: thesis §6.4.1, once a majority has acknowledged a heartbeat, no other member can be elected for an
-	// election timeout after it was sent, minus the possible clock drift.
+	// LeaseHolds reports whether the leader's read lease is valid at now. The lease starts when a heartbeat that a
+	// quorum acknowledged was sent, and lasts an election timeout minus the drift in ppm (thesis §6.4.1).
 	LeaseHolds func(sent, now, timeout time.Duration, drift int64) bool
-	// TransferEndsLease: thesis §6.4.1, the target of a leadership transfer starts an election
-	// before the lease expires.
+	// TransferEndsLease reports whether a leadership transfer voids the read lease. It must, because the target
+	// campaigns before the lease expires (thesis §6.4.1).
 	TransferEndsLease func() bool
 
-	// MayChange: thesis §4.1, a membership change must wait for the previous one, and for the
-	// leader to commit an entry of its own term (raft-dev, July 2015).
+	// MayChange reports whether a membership change may start: the previous change must be committed (thesis §4.1),
+	// and so must an entry of the leader's term (raft-dev, July 2015).
 	MayChange func(newestCommitted bool, committed, current Term) bool
-	// ConfigurationCounts: thesis §4.1, a configuration is in force as soon as its entry is in
-	// the log.
+	// ConfigurationCounts reports whether the configuration at index is in force. It is as soon as its entry is in
+	// the log, committed or not (thesis §4.1).
 	ConfigurationCounts func(index, commit Index) bool
-	// RemovalWaits: §6, members are replaced in a single step. Voters that are to leave keep
-	// their vote until their successors have one.
+	// RemovalWaits reports whether voters that are being replaced keep their vote until their successors are promoted
+	// (§6). False injects a bug.
 	RemovalWaits func() bool
-	// MustStepDown: thesis §4.2.2, a leader that is no longer a voter steps down once that is
-	// committed.
+	// MustStepDown reports whether a leader steps down, given whether it is a voter in the newest configuration,
+	// which is committed (thesis §4.2.2).
 	MustStepDown func(voter bool) bool
 
-	// SnapshotIsRedundant: Figure 13, InstallSnapshot 6, if the log contains the snapshot's
-	// last entry, the entries after it are kept.
-	SnapshotIsRedundant func(holds bool) bool
-	// InstallKeepsLog: Figure 13, InstallSnapshot 7, otherwise the snapshot replaces the whole
-	// log, including entries after it.
+	// SnapshotIsRedundant reports whether a follower keeps its log instead of installing a snapshot. It must if the
+	// log contains the snapshot's last entry (Figure 13, InstallSnapshot 6).
+	SnapshotIsRedundant func(hasLastEntry bool) bool
+	// InstallKeepsLog reports whether a log that ends at last survives the installation of a snapshot. True injects a
+	// bug: the snapshot must replace the whole log (Figure 13, InstallSnapshot 7).
 	InstallKeepsLog func(last, snapshot Index) bool
-	// SnapshotMembers: thesis §5.1, a snapshot contains the configuration at its last index,
-	// not the newest one in the log.
+	// SnapshotMembers chooses the configuration to store in a snapshot: the one at the snapshot's last index, not the
+	// newest in the log (thesis §5.1).
 	SnapshotMembers func(atSnapshot, newest Configuration) Configuration
 }
 
@@ -148,6 +144,7 @@ func StandardRules() Rules {
 	}
 }
 
+// leaseHolds reports whether a read lease that started at sent is valid at now, given a clock drift in ppm.
 func leaseHolds(sent, now, timeout time.Duration, drift int64) bool {
 	return now < sent+timeout-(timeout/million+1)*time.Duration(drift)
 }

@@ -5,12 +5,12 @@ type incomingSnapshot struct {
 	snapshot Snapshot
 	// offset is how many bytes have arrived. Invariant 12: offset ≤ size.
 	offset uint64
-	// from is the leader that sends it.
+	// from is the leader that is sending the snapshot.
 	from ID
 }
 
-// handleSnapshotTaken compacts the log (§7). It writes a Base with all entries after the snapshot, so
-// that older records are no longer needed.
+// handleSnapshotTaken compacts the log after a local snapshot (§7). It persists a checkpoint record (Base), which
+// makes all earlier WAL records obsolete.
 func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 	if in.Index > n.delivered || in.Index <= n.snapshot.Last.Index {
 		n.ignore(Stale)
@@ -24,10 +24,9 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 	n.compact(n.compactionIndex())
 }
 
-// compactionIndex returns the last index that can be removed from the log: normally the snapshot's index minus
-// KeepEntries. Entries after a snapshot in flight are kept until its receiver has caught up, which would otherwise
-// need one snapshot after another. So are the entries that a responsive follower lacks if it forwards proposals,
-// because a snapshot does not contain the results that its clients wait for.
+// compactionIndex returns the last index to compact: normally the snapshot's index minus KeepEntries. It is lower if a
+// follower is catching up from an older snapshot, and would otherwise need yet another; or if a lagging follower has
+// forwarded proposals, whose results it can't get from a snapshot.
 func (n *Node) compactionIndex() Index {
 	last := n.snapshot.Last.Index
 	usual := last - min(last, Index(n.config.KeepEntries))
@@ -37,8 +36,8 @@ func (n *Node) compactionIndex() Index {
 		reached := max(p.match, p.pendingSnapshot.Last.Index)
 		switch {
 		case reached >= usual && p.state != snapshotting:
-			p.pendingSnapshot, p.offset = Snapshot{}, 0 // it has caught up
-		case !n.isReceiving(p) || reached+Index(n.config.MaxKeepEntries) < last: // not worth waiting for
+			p.pendingSnapshot, p.offset = Snapshot{}, 0 // the follower has caught up
+		case !n.isReceiving(p) || reached+Index(n.config.MaxKeepEntries) < last: // unresponsive or far behind
 		case p.pendingSnapshot.Last.Index > 0 || n.forwards.has(p.id):
 			removable = min(removable, reached)
 		}
@@ -46,8 +45,8 @@ func (n *Node) compactionIndex() Index {
 	return removable
 }
 
-// isReceiving reports whether a follower takes part in the transfer of a snapshot: it has
-// received a part, and may return for the rest, or it has replied within an election timeout.
+// isReceiving reports whether follower p is worth waiting for in a snapshot transfer: it has received a chunk, or has
+// replied within an election timeout.
 func (n *Node) isReceiving(p *progress) bool {
 	return p.offset > 0 || n.now < p.lastContact+n.config.MinElectionTimeout
 }
@@ -58,8 +57,8 @@ func (n *Node) snapshotMembers(i Index) Configuration {
 	return n.config.Rules.SnapshotMembers(n.configurationAt(i), newest)
 }
 
-// writeBase writes the complete state as a single record. With several records, a crash between
-// them would leave an incomplete log.
+// writeBase queues a checkpoint of all persistent Raft state (a Base record) for the WAL, and returns its
+// Write.Number. The checkpoint is a single record so that a crash can't leave only a part of it.
 func (n *Node) writeBase() uint64 {
 	return n.write(n.Base())
 }
@@ -74,8 +73,8 @@ func (n *Node) compact(i Index) {
 	n.configurations = n.configurations[k:]
 }
 
-// sendChunk sends the next chunk of a snapshot, unless one is in flight. A newer snapshot does not
-// replace the one that a follower is receiving, as long as the log continues after it.
+// sendChunk sends follower p the next snapshot chunk, unless one is in flight. A transfer that is making progress
+// switches to a newer snapshot only if the entries after the old snapshot were compacted.
 func (n *Node) sendChunk(p *progress) {
 	outdated := !n.isReceiving(p) && !p.pendingSnapshot.sameFile(&n.snapshot)
 	if p.state != snapshotting || outdated || p.pendingSnapshot.Last.Index < n.log.base.Index {
@@ -128,8 +127,8 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 	n.receiveChunk(from, m, header)
 }
 
-// isSnapshotRedundant reports whether the log does not need a snapshot that ends at last. The log may
-// have grown past it while the snapshot was being written.
+// isSnapshotRedundant reports whether a snapshot that ends at last need not be installed, because that entry is
+// already committed or in the log.
 func (n *Node) isSnapshotRedundant(last Position) bool {
 	return last.Index <= n.commit || n.config.Rules.SnapshotIsRedundant(n.log.contains(last))
 }
@@ -140,8 +139,8 @@ func (m *InstallSnapshot) wellFormed() bool {
 		s.Last.Index > 0 && s.Last.Index <= maxIndex && s.Last.Term <= m.Term && s.Members.Validate() == nil
 }
 
-// receiveChunk accepts a chunk that continues the received part. An interrupted transfer
-// continues, even with another leader, if the checksum is the same.
+// receiveChunk passes m's snapshot chunk to the driver if it starts at the expected offset, and replies with the next
+// offset. An interrupted transfer of the same file resumes, even under another leader.
 func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	in := &n.incoming
 	if !in.snapshot.sameFile(&m.Snapshot) {
@@ -155,8 +154,8 @@ func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	n.replySnapshot(from, &m.Snapshot, in.offset, 0, header)
 }
 
-// handleSnapshotReceived installs a snapshot whose complete file is durable. The reply confirms no
-// round, because the last chunk may be from an earlier term.
+// handleSnapshotReceived installs a snapshot once its whole file is durable. The reply echoes no heartbeat round,
+// because the last chunk may be from an earlier term.
 func (n *Node) handleSnapshotReceived(in SnapshotReceived) {
 	x := n.incoming
 	if x.from == 0 || !x.snapshot.sameFile(&in.Snapshot) || x.offset < x.snapshot.Size {
@@ -191,8 +190,8 @@ func (n *Node) installSnapshot(s Snapshot) {
 	n.out.Installed = &s
 }
 
-// replySnapshot replies with the offset of the next chunk, or with a match above 0 once the
-// snapshot is installed.
+// replySnapshot sends an InstallSnapshotReply for s. offset is the next byte that this member expects, and match is 0
+// until s is installed.
 func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, header ReplyHeader) {
 	reply := &InstallSnapshotReply{
 		Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, ReplyHeader: header,
@@ -200,7 +199,7 @@ func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, hea
 	n.send(to, reply, n.log.writeCovering(min(match, n.log.last().Index)))
 }
 
-// handleInstallSnapshotReply sends the next chunk, or continues with the log.
+// handleInstallSnapshotReply sends the next snapshot chunk, or resumes log replication if the snapshot is installed.
 func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 	p := n.acceptReply(from, m.Term, m.ReplyHeader)
 	if p == nil {

@@ -22,20 +22,18 @@ type State struct {
 	// TimerFrom and TimerUntil are the start and end of the running timer: the election
 	// timeout, or the interval until a leader's next heartbeat.
 	TimerFrom, TimerUntil time.Duration
-	// First is the first index in the log, and Snapshot the last one in the newest snapshot.
+	// First is the first index in the log, and Snapshot the last index that the newest snapshot includes.
 	First, Snapshot Index
-	// Lost is the last position of the log before the disk lost a part of it, zero if nothing
-	// is missing.
+	// Lost is the last position of the log before the disk lost a part of it, zero if nothing is missing.
 	Lost    Position
 	Members Configuration
-	// MembersAt is the index of the entry that introduced Members, 0 for the initial
-	// configuration.
+	// MembersAt is the index of the entry that introduced Members, 0 for the initial configuration.
 	MembersAt Index
 	// TransferTo is the target of a leadership transfer, 0 for none.
 	TransferTo ID
 	// Followers describes what a leader knows about the other members.
 	Followers []FollowerState
-	// Granted and Refused list the members that have replied to a candidate.
+	// Granted and Refused list the members that granted or refused this candidate their vote.
 	Granted, Refused []ID
 	// Reads counts the reads that wait for the leader to confirm them.
 	Reads int
@@ -103,8 +101,8 @@ func (n *Node) Leader() ID { return n.leader }
 // Commit returns the highest index known to be committed.
 func (n *Node) Commit() Index { return n.commit }
 
-// CommittedBy returns the configuration whose majority has decided on the commit index. The
-// configuration in force may be newer, because a commit can start the next step of a change.
+// CommittedBy returns the configuration whose quorum last advanced the commit index. The configuration in force may be
+// newer, because a commit can start the next step of a membership change.
 func (n *Node) CommittedBy() Configuration {
 	if len(n.lead.committedBy.Voters) > 0 {
 		return n.lead.committedBy
@@ -115,8 +113,7 @@ func (n *Node) CommittedBy() Configuration {
 // Last returns the position of the last entry.
 func (n *Node) Last() Position { return n.log.last() }
 
-// First returns the index of the first entry in the log, or of the next one if the log is
-// empty.
+// First returns the index of the first entry in the log, or of the next one if the log is empty.
 func (n *Node) First() Index { return n.log.first() }
 
 // Entry returns the entry at index i, or false if the log does not contain it.

@@ -14,7 +14,8 @@ type leaderTransfer struct {
 	failed bool
 }
 
-// transferTo starts a transfer, unless one is in progress.
+// transferTo starts a leadership transfer to member to, or to the most up-to-date voter if to is 0. It does nothing
+// during another transfer.
 func (n *Node) transferTo(to ID) {
 	if n.role != Leader || n.lead.transfer.to != 0 {
 		return
@@ -43,8 +44,7 @@ func (n *Node) bestTransferTarget() ID {
 	return best
 }
 
-// tryTransfer sends TimeoutNow to the target once it has the whole log. The leader
-// can't know when it will be deposed, so its lease ends here.
+// tryTransfer sends TimeoutNow to the transfer target p once p has the whole log. That voids the leader's read lease.
 func (n *Node) tryTransfer(p *progress) {
 	if p.match != n.log.last().Index {
 		return
@@ -66,15 +66,15 @@ func (n *Node) handleTimeoutNow(from ID, m *TimeoutNow) {
 	}
 }
 
-// tickTransfer gives up a transfer that takes too long.
+// tickTransfer aborts the leadership transfer if its deadline has passed.
 func (n *Node) tickTransfer() {
 	if t := &n.lead.transfer; t.to != 0 && n.now >= t.deadline {
 		*t = leaderTransfer{failed: true}
 	}
 }
 
-// yieldToPriority transfers leadership to the voter with the highest priority above this member's own
-// that has the whole log and has recently replied.
+// yieldToPriority transfers leadership to the responsive, caught-up voter with the highest Config.Priority, if that
+// exceeds this member's priority.
 func (n *Node) yieldToPriority() {
 	if n.config.Priority == nil || n.lead.transfer.failed {
 		return

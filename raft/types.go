@@ -34,9 +34,8 @@ type Position struct {
 
 func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Index, p.Term) }
 
-// RequestID identifies a proposal or a read by the member that received it from a client, the
-// incarnation of that member, and a sequence number. A member never uses a sequence number
-// twice in one incarnation.
+// RequestID identifies a proposal or a read by the member that received it from a client, the incarnation of that
+// member, and a sequence number. A member never uses a sequence number twice in one incarnation.
 type RequestID struct {
 	Member      ID
 	Incarnation Incarnation
@@ -121,8 +120,7 @@ func readEntries(r *wire.Reader) []Entry {
 // Role is what a member does in the current term (§5.1, Figure 4).
 type Role uint8
 
-// The roles. A pre-candidate checks whether it would win before it raises its
-// term (thesis §9.6).
+// The roles. A pre-candidate checks whether it would win before it raises its term (thesis §9.6).
 const (
 	Follower Role = iota
 	PreCandidate

@@ -21,7 +21,8 @@ type Backup struct {
 	Bump kv.Revision
 }
 
-// Restore is like Bootstrap, but reads a saved state and returns the encoded first record of the members' logs.
+// Restore reads a saved state machine from state, and writes the new cluster's initial snapshot to snapshot. It
+// returns that snapshot's metadata, and the first WAL record for every member.
 func (b Backup) Restore(
 	config machine.Config, state io.Reader, snapshot io.Writer,
 ) (raft.Snapshot, wal.Encoded, error) {

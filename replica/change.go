@@ -25,8 +25,7 @@ var (
 // in the same step in which the removed voters leave (joint consensus, §6). So the cluster never tolerates fewer
 // failures during the change than before or after it.
 type Change struct {
-	// Add lists new members. They start as learners and become voters when they have caught up
-	// (thesis §4.2.1).
+	// Add lists new members. They start as learners and become voters when they have caught up (thesis §4.2.1).
 	Add []raft.ID
 	// AddVoter lists new members that vote at once, as after etcd's `member add`. Until they have
 	// started, they count as voters that are down.
@@ -39,9 +38,8 @@ type Change struct {
 	Remove []raft.ID
 }
 
-// Target returns the configuration with which the change begins. While an earlier change waits
-// for learners to catch up, it returns ErrChangePending, unless this change removes one of them.
-// That aborts the earlier change: its other learners remain learners, and nobody else leaves.
+// Target returns the configuration to propose in order to apply c to from. It returns ErrChangePending while an
+// earlier change waits for learners to catch up, unless c removes one of those learners, which aborts that change.
 func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
 	isRemoved := func(id raft.ID) bool { return slices.Contains(c.Remove, id) }
 	if from.Joint() || len(from.Promoting) > 0 && !slices.ContainsFunc(from.Promoting, isRemoved) {
@@ -90,17 +88,16 @@ func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 	target, err := in.Change.Target(r.node.Members())
 	if r.node.Role() == raft.Leader && err != nil {
 		r.reply(Reply{Ticket: in.Ticket, Err: err})
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 		return
 	}
 	id := r.nextID()
 	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
-	r.stepCore(now, raft.Change{Request: id, Target: target})
+	r.stepRaft(now, raft.Change{Request: id, Target: target})
 }
 
-// applyConfigChange processes a committed configuration. It replies to the client unless the
-// configuration is joint, because then the change is only half done. New members need not have
-// caught up: they can start only when the client knows that they were added.
+// applyConfigChange applies a committed configuration entry and returns the configuration. It replies to the client
+// unless the configuration is joint. The reply can't wait for new members, which start only after it.
 func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 	members, err := raft.DecodeConfiguration(e.Data)
 	if err != nil {
@@ -116,8 +113,8 @@ func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 // ErrRemoved: the member was removed from the cluster, and must not start again.
 var ErrRemoved = errors.New("it was removed from the cluster")
 
-// setAppliedMembers records the configuration as of the last applied entry. A member that was removed has its driver
-// stop it, as in etcd. Without raft.Options.Forward it keeps running, as in the paper (§6).
+// setAppliedMembers records the configuration as of the last applied entry. If that removes this member, it sets
+// Effects.Removed to stop it, as in etcd; but without raft.Options.Forward the member keeps running (§6).
 func (r *Replica) setAppliedMembers(members raft.Configuration) {
 	if r.config.Raft.Options.Forward && r.members.IsMember(r.id) && !members.IsMember(r.id) {
 		r.out.Removed = true

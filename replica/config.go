@@ -12,10 +12,9 @@ import (
 // Config configures one member. Start from DefaultConfig.
 type Config struct {
 	Raft raft.Config
-	// Core starts the member's consensus core. Nil means raft.Restore.
+	// Core constructs the Raft implementation that the member runs. Nil means raft.Restore.
 	Core RestoreFunc
-	// Members is the initial configuration of the cluster, without members that were added
-	// later.
+	// Members is the initial configuration of the cluster, without members that were added later.
 	Members raft.Configuration
 	// FirstStart means that this member has never been started before. Any other member must not start
 	// with an empty disk, because it would not remember its votes and acknowledged entries.
@@ -25,15 +24,13 @@ type Config struct {
 	Rules      Rules
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
-	// CorruptCheckTime is the time between two comparisons of this member's store with the leader's.
-	// If they differ, the member raises the alarm kv.Corrupt. 0 means no comparisons. They need
-	// raft.Options.Forward.
+	// CorruptCheckTime is how often this member compares its store's hash with the leader's, and raises kv.Corrupt on
+	// a mismatch. 0 disables the check, which requires raft.Options.Forward.
 	CorruptCheckTime time.Duration
 }
 
-// DefaultConfig returns a configuration for a member of a cluster that began with these voters. It has
-// the defaults of raft and machine, and a snapshot after every 10,000 entries. The caller must set
-// FirstStart for the first start.
+// DefaultConfig returns a configuration for a member of a cluster that began with these voters. It has the defaults of
+// raft and machine, and a snapshot after every 10,000 entries. The caller must set FirstStart for the first start.
 func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 	return Config{
 		Raft: raft.DefaultConfig(id), Members: raft.Configuration{Voters: voters},

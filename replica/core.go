@@ -6,8 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Core is a consensus core: a raft.Node, or another implementation with the same guarantees.
-// The methods are documented at raft.Node.
+// Core is the Raft implementation that a Replica drives: raft.Node, which documents the methods, or a substitute.
 type Core interface {
 	Step(now time.Duration, in raft.Input) *raft.Output
 
@@ -16,8 +15,7 @@ type Core interface {
 	Leader() raft.ID
 	Members() raft.Configuration
 
-	// The log, and how much of it is durable and committed. CommittedBy is the configuration
-	// whose majority decides on Commit.
+	// These methods describe the Raft log: its bounds, its entries, and how much of it is durable and committed.
 	First() raft.Index
 	Last() raft.Position
 	Entry(raft.Index) (raft.Entry, bool)
@@ -31,14 +29,15 @@ type Core interface {
 	State() raft.State
 }
 
-// RestoreFunc starts a core from the records on a disk, like raft.Restore. It returns an error if
-// the core does not support the configuration or can't start from these records.
+// RestoreFunc constructs a Raft implementation from the WAL's checkpoint record (base) and the records after it
+// (tail), like raft.Restore. It returns an error if it does not support config or can't use the records.
 type RestoreFunc func(
 	config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation,
 ) (Core, error)
 
-// setCore starts the core: raft.Node, unless Config.Core names another one.
-func (r *Replica) setCore(base raft.Base, tail []raft.Record) (err error) {
+// restoreRaft restores the Raft node from the WAL's checkpoint record (base) and the records after it (tail). It uses
+// Config.Core if that is set.
+func (r *Replica) restoreRaft(base raft.Base, tail []raft.Record) (err error) {
 	if r.config.Core != nil {
 		r.node, err = r.config.Core(r.config.Raft, base, tail, r.incarnation)
 		return err
@@ -48,16 +47,17 @@ func (r *Replica) setCore(base raft.Base, tail []raft.Record) (err error) {
 	return err
 }
 
-// callCore passes an input to the core. It calls raft.Node directly, because a call through the
-// interface would move every input to the heap.
-func (r *Replica) callCore(now time.Duration, in raft.Input) *raft.Output {
+// callRaft calls the Raft node's Step. It bypasses the Core interface for a raft.Node, so that in does not escape to
+// the heap.
+func (r *Replica) callRaft(now time.Duration, in raft.Input) *raft.Output {
 	if r.raftNode != nil {
 		return r.raftNode.Step(now, in)
 	}
-	return r.callCustomCore(now, in)
+	return r.callCustomRaft(now, in)
 }
 
-func (r *Replica) callCustomCore(now time.Duration, in raft.Input) *raft.Output {
+// callCustomRaft calls Step on a Raft from Config.Core. It passes a copy of in, so that in itself does not escape.
+func (r *Replica) callCustomRaft(now time.Duration, in raft.Input) *raft.Output {
 	switch in := in.(type) {
 	case raft.Wake:
 		return r.node.Step(now, in)

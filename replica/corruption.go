@@ -16,7 +16,7 @@ import (
 type corruptionCheck struct {
 	// nextAt is when the next check starts.
 	nextAt time.Duration
-	// sequence identifies the query in flight, 0 if there is none.
+	// sequence is the RequestID.Sequence of the pending request for the leader's hash, or 0.
 	sequence uint64
 	// hash is the hash of the local store at the queried revision.
 	hash string
@@ -34,7 +34,7 @@ func (r *Replica) checkCorruption(now time.Duration) {
 	if c.mismatch {
 		c.mismatch = false
 		alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(r.id), Alarm: kv.Corrupt}
-		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: alarm})})
+		r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: alarm})})
 	}
 	if c.nextAt <= now {
 		*c = corruptionCheck{nextAt: now + r.config.CorruptCheckTime}
@@ -42,17 +42,19 @@ func (r *Replica) checkCorruption(now time.Duration) {
 			revision := r.Store().Revision()
 			id := r.nextID()
 			c.sequence, c.hash = id.Sequence, r.hashAt(revision)
-			r.stepCore(now, raft.Read{Request: id, Query: hashQuery(revision)})
+			r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision)})
 		}
 	}
 	r.out.Wake = min(r.out.Wake, c.nextAt)
 }
 
-// compareHash records the leader's hash, which is "" if the leader has compacted the revision.
+// compareHash ends the pending check, and records whether leaderHash differs from the local hash. An empty leaderHash
+// means that the leader has compacted the revision, and is no mismatch.
 func (c *corruptionCheck) compareHash(leaderHash string) {
 	c.sequence, c.mismatch = 0, leaderHash != "" && leaderHash != c.hash
 }
 
+// hasRaised reports whether alarm is active for this member.
 func (r *Replica) hasRaised(alarm kv.Alarm) bool {
 	return slices.Contains(r.machine.Alarms(), kv.MemberAlarm{Member: uint64(r.id), Alarm: alarm})
 }
@@ -60,11 +62,13 @@ func (r *Replica) hasRaised(alarm kv.Alarm) bool {
 // hashQueryTag is the first byte of a hash query. No encoded kv.Request starts with it.
 const hashQueryTag = 0
 
+// hashQuery encodes a request for the hash of the leader's store at revision at, for raft.Read.Query.
 func hashQuery(at kv.Revision) string {
 	return string(binary.AppendUvarint([]byte{hashQueryTag}, uint64(at)))
 }
 
-// serveHashQuery returns the result of a hash query. ok is false for other queries.
+// serveHashQuery returns the store hash that a follower's corruption check requests. ok is false if query is a lease
+// request instead.
 func (r *Replica) serveHashQuery(query string) (hash string, ok bool) {
 	if query[0] != hashQueryTag {
 		return "", false

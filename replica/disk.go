@@ -9,25 +9,24 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// diskState tracks the records that are being written, by record number.
+// diskState tracks which WAL records are written and synced, and the messages that wait for them.
 type diskState struct {
 	writer wal.Writer
 	// started is set once the records written by Open have been returned to the driver.
 	started bool
-	// offset is the number of the last record before the core's first write in this
-	// incarnation.
+	// offset converts a raft.Write.Number, which restarts at 1 with each Open, to a WAL record number.
 	offset uint64
-	// durable is the last record known to be synced. syncing is the last record that the
-	// current Sync includes, 0 if there is none.
+	// durable is the number of the last synced WAL record. syncing is the last record that the sync in flight covers,
+	// or 0 if none is in flight.
 	durable, syncing uint64
-	// base is the newest Base that is not known to be durable, 0 if there is none. Once it is
-	// durable, all earlier records can be deleted.
+	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0. Once it is synced,
+	// all earlier WAL records can be deleted.
 	base uint64
-	// waiting lists messages whose After is not durable yet, in order.
+	// waiting holds outgoing messages, in order, until the WAL records that they depend on (Send.After) are synced.
 	waiting []raft.Send
 }
 
-// writeAll writes the records that the core returned.
+// writeAll encodes the Raft node's writes as WAL records, and adds them to Effects.Write.
 func (r *Replica) writeAll(list []raft.Write) {
 	if !r.config.Rules.TermFirst() {
 		list = slices.Clone(list)
@@ -40,7 +39,7 @@ func (r *Replica) writeAll(list []raft.Write) {
 	}
 }
 
-// write adds a record to the effects.
+// write encodes record for the WAL, and adds it to Effects.Write for the driver to persist.
 func (r *Replica) write(record raft.Record) {
 	encoded := r.disk.writer.Append(record)
 	r.out.Write = append(r.out.Write, encoded)
@@ -54,8 +53,7 @@ func (r *Replica) write(record raft.Record) {
 	}
 }
 
-// requestSync requests a Sync for all written records, unless one is in progress. The next one then
-// includes them.
+// requestSync sets Effects.Sync if there are unsynced WAL records and no sync is in flight (group commit).
 func (r *Replica) requestSync() {
 	if d := &r.disk; d.syncing == 0 && d.writer.Number() > d.durable {
 		d.syncing = d.writer.Number()
@@ -63,11 +61,11 @@ func (r *Replica) requestSync() {
 	}
 }
 
-// handleSynced processes the end of a Sync.
+// handleSynced tells Raft which writes the completed WAL sync made durable, which releases the waiting messages.
 func (r *Replica) handleSynced(now time.Duration) {
 	d := &r.disk
 	if d.syncing == 0 { // no Sync was requested, so nothing more is durable
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 		return
 	}
 	d.durable, d.syncing = d.syncing, 0
@@ -75,7 +73,7 @@ func (r *Replica) handleSynced(now time.Duration) {
 	if d.base != 0 && d.base <= d.durable {
 		r.out.Trim, d.base = d.base, 0
 	}
-	r.stepCore(now, raft.Written{Number: d.durable - d.offset})
+	r.stepRaft(now, raft.Written{Number: d.durable - d.offset})
 }
 
 // holdUntilDurable queues messages until the records that they depend on are durable.
@@ -104,7 +102,7 @@ func (r *Replica) releaseSends() {
 	d.waiting = kept
 }
 
-// termVoteRank returns 1 for a record of term and vote, and 0 for others.
+// termVoteRank is a sort key that puts raft.TermVote records last, for the bug that Rules.TermFirst can inject.
 func termVoteRank(r raft.Record) int {
 	if _, ok := r.(raft.TermVote); ok {
 		return 1

@@ -2,9 +2,8 @@
 // that it replicates, and the log that survives a crash. Programs use it to embed a
 // replicated key-value store with etcd's semantics. The example runs a cluster of one.
 //
-// A Replica does no I/O. The driver, which is the program around it, passes in requests
-// and messages, and executes the effects that Step returns. The simulator and the
-// server drive the same code.
+// A Replica does no I/O. The driver, which is the program around it, passes in requests and messages, and executes the
+// effects that Step returns. The simulator and the server drive the same code.
 //
 //	request ─► propose ─► raft ─► log records ─► disk
 //	                       │  ◄──── Synced ◄──────┘
@@ -12,8 +11,7 @@
 //	                       └─► committed entries ─► machine ─┬► reply
 //	                                                         └► watch responses
 //
-// At most one Sync is in progress. Everything written meanwhile shares the next one
-// (group commit).
+// At most one Sync is in progress. Everything written meanwhile shares the next one (group commit).
 //
 // Snapshots bound the size of the log. Effects.Save makes the driver write a clone of the
 // state to a file. Once that file is durable, the log continues with a Base record.

@@ -17,7 +17,7 @@ type Input interface{ input() }
 // Wake reports that time has passed. Pass it no later than Effects.Wake.
 type Wake struct{}
 
-// Campaign ends the member's election timeout now.
+// Campaign makes the member's election timer fire now.
 type Campaign struct{}
 
 // Receive delivers a message from another member. An InstallSnapshot must include its Data.
@@ -26,8 +26,8 @@ type Receive struct {
 	Message raft.Message
 }
 
-// Request is a client's operation. The ticket must not be 0. It is returned in the Reply and,
-// if the operation goes through the log, in Applied on every member.
+// Request is a client's operation. Ticket is a nonzero ID that the driver chooses. It comes back in the Reply and, if
+// the operation goes through the log, in Effects.Applied on every member.
 type Request struct {
 	Ticket  uint64
 	Request kv.Request
@@ -36,8 +36,8 @@ type Request struct {
 	Timeout time.Duration
 }
 
-// Reconfigure requests a membership change. Its Reply has no Response. It comes as soon
-// as new members are learners, and before they vote: Core.Members shows when the change is complete.
+// Reconfigure requests a membership change. The Reply, which has no Response, comes once new members have joined as
+// learners. Core.Members shows when they have been promoted.
 type Reconfigure struct {
 	Ticket uint64
 	Change Change
@@ -57,8 +57,7 @@ type SnapshotSaved struct {
 	Size, Checksum uint64
 }
 
-// SnapshotUnreadable reports that a snapshot file is damaged or missing, so that the member must save a
-// new one.
+// SnapshotUnreadable reports that a snapshot file is damaged or missing, so that the member must save a new one.
 type SnapshotUnreadable struct{}
 
 // TakeSnapshot requests a snapshot now, unless one is being saved.
@@ -81,8 +80,8 @@ type WatchCreate struct {
 	RequireLeader bool
 }
 
-// WatchCredit allows a stream to send N more responses. It starts with none. If a client reads slowly,
-// its watcher lags, and the member's memory does not grow.
+// WatchCredit is flow control for a watch stream: it allows N more responses. A stream starts with no credit. Without
+// credit its watchers lag, so a slow client does not grow the member's memory.
 type WatchCredit struct {
 	Stream uint64
 	N      int
@@ -98,11 +97,10 @@ type WatchCancel struct {
 // since the last tick.
 type WatchTick struct{ Stream uint64 }
 
-// WatchProgress requests a notification that all events so far have been sent. There is none while
-// the watcher lags.
+// WatchProgress requests a notification that all events so far have been sent. There is none while the watcher lags.
 type WatchProgress struct{ Stream uint64 }
 
-// WatchClose closes a stream.
+// WatchClose closes a client's watch stream, with all its watchers.
 type WatchClose struct{ Stream uint64 }
 
 func (Wake) input()               {}
@@ -125,14 +123,13 @@ func (WatchClose) input()         {}
 
 // Effects is the work that Step returns to the driver. It is valid until the next Step.
 type Effects struct {
-	// Write lists records to append to the log, in this order. Their bytes can be kept. A Base
-	// starts a new segment.
+	// Write lists records to append to the WAL, in order. The driver may retain their bytes.
 	Write []wal.Encoded
 	// Sync means that the driver must make everything written so far durable, including Write, and then
 	// report Synced. No other Sync is requested before that.
 	Sync bool
-	// Trim, if not 0, means that records with lower numbers can be deleted, and so can all
-	// snapshot files except the newest and those in Core.Snapshots.
+	// Trim, if not 0, is a WAL record number. The driver may delete all earlier records, and all snapshot files
+	// except the newest and those in Core.Snapshots.
 	Trim uint64
 	// Save is a snapshot to write, or nil. No other one is requested until the driver reports SnapshotSaved.
 	Save *SnapshotJob
@@ -160,7 +157,7 @@ type Effects struct {
 	Ignored raft.IgnoreReason
 	// Wake is the latest time for the next Step.
 	Wake time.Duration
-	// Violation is a violated invariant of the core, or nil.
+	// Violation is a Raft invariant that this step violated, or nil.
 	Violation *raft.Violation
 }
 
@@ -173,7 +170,7 @@ type Envelope struct {
 // SnapshotJob is a snapshot to write: the state after applying Last.
 type SnapshotJob struct {
 	Last raft.Position
-	// machine is a clone, so that the member can continue meanwhile.
+	// machine is a clone of the state machine, so that the member can apply entries while the snapshot is written.
 	machine *machine.Machine
 }
 
@@ -192,9 +189,8 @@ type AppliedEntry struct {
 	Position raft.Position
 	// Members is the configuration that the entry introduced, or nil.
 	Members *raft.Configuration
-	// Ticket and Request come from the client's operation. Request is nil for an entry
-	// without a command. Ticket is then 0, and also for commands that members propose
-	// themselves.
+	// Ticket is the driver's ID for the client's Request. It is 0 if no client proposed the entry. Request is nil for
+	// no-op and configuration entries.
 	Ticket   uint64
 	Request  kv.Request
 	Response kv.Response

@@ -24,7 +24,7 @@ func ForceNewCluster(config Config, contents DiskContents) (wal.Encoded, error) 
 		return wal.Encoded{}, ErrWiped
 	}
 	r := &Replica{config: config, incarnation: log.Incarnation + 1}
-	if err := r.setCore(*log.Base, log.Tail); err != nil {
+	if err := r.restoreRaft(*log.Base, log.Tail); err != nil {
 		return wal.Encoded{}, err
 	}
 	base := r.node.Base()

@@ -118,5 +118,5 @@ func (r *Replica) leaderlessDeadline() time.Duration {
 	return next
 }
 
-// never is later than any moment.
+// never is the deadline of a timer that is not set.
 const never = time.Duration(1<<63 - 1)

@@ -25,15 +25,15 @@ type DiskContents struct {
 
 // OpenReport reports what Open found on the disk.
 type OpenReport struct {
-	// Records is the number of the last record that was found.
+	// Records is the sequence number of the last WAL record that was recovered.
 	Records uint64
-	// Torn means that the driver must durably truncate the log at End before it writes anything.
+	// Torn is set if the WAL ends in a torn write. The driver must durably truncate it at End before appending.
 	Torn bool
 	End  wal.LogEnd
 	// Loss is proof that synced records are missing, nil if there is none.
 	Loss *wal.Loss
-	// Lost is the position that the log once reached, if some entries up to it are missing.
-	// Until the member has recovered them, it takes part with restrictions: see raft.Loss.
+	// Lost is where the Raft log ended before the disk lost entries, or zero. Until the member has received them
+	// again, it does not campaign; see raft.Loss.
 	Lost raft.Position
 	// SnapshotErr says why the snapshot can't be read, nil if it can.
 	SnapshotErr error
@@ -67,13 +67,14 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	return r, report, nil
 }
 
-// restore rebuilds the core from the log, and the state machine from the snapshot.
+// restore rebuilds the Raft node from the WAL, and the state machine from its snapshot. If the snapshot is unreadable,
+// it notes that in report and starts without entries.
 func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *OpenReport) (err error) {
 	base := log.Base
 	if base == nil {
 		base = &raft.Base{Snapshot: raft.Snapshot{Members: r.config.Members}}
 	}
-	if err = r.setCore(*base, log.Tail); err != nil {
+	if err = r.restoreRaft(*base, log.Tail); err != nil {
 		return err
 	}
 	if base.Snapshot.Last.Index > 0 {
@@ -89,7 +90,7 @@ func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *Open
 	return r.discardLog(report)
 }
 
-// readSnapshot loads the state from a snapshot file.
+// readSnapshot restores the state machine from the file of snapshot s. On error, the state machine is empty.
 func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 	file, err := contents.Snapshot(s)
 	if err == nil {
@@ -105,8 +106,8 @@ func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 	return nil
 }
 
-// discardLog starts without the log if the snapshot that it depends on can't be read. The member
-// then knows that it has lost all entries.
+// discardLog restarts Raft with an empty log, because the snapshot that the log follows is unreadable. It keeps the
+// term and vote, and records the log's former end in report.Lost.
 func (r *Replica) discardLog(report *OpenReport) (err error) {
 	whole := r.node.Base()
 	lost := whole.Lost
@@ -115,11 +116,11 @@ func (r *Replica) discardLog(report *OpenReport) (err error) {
 	}
 	report.Lost = lost
 	empty := raft.Base{TermVote: whole.TermVote, Lost: lost, Snapshot: raft.Snapshot{Members: r.node.Members()}}
-	return r.setCore(empty, nil)
+	return r.restoreRaft(empty, nil)
 }
 
-// writeStart writes the record that starts a new incarnation. If withBase is set, it first writes a Base that
-// replaces the log.
+// writeStart writes the WAL record that marks a restart. If withBase is set, it first writes a checkpoint (raft.Base)
+// that supersedes all earlier records.
 func (r *Replica) writeStart(withBase bool) {
 	if withBase {
 		r.write(r.node.Base())

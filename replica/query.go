@@ -11,9 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Only the leader's clock decides when a lease expires, so only the leader can renew one or report its remaining
-// time. A follower attaches such a request to its ReadIndex message as a query. etcd uses a separate HTTP endpoint
-// for this.
+// Only the leader's clock decides when a lease expires, so only the leader can renew one or report its remaining time.
+// A follower attaches such a request to its ReadIndex message as a query. etcd uses a separate HTTP endpoint for this.
 
 // leaderQuery encodes a request that only the leader can serve. It returns "" for other requests.
 func leaderQuery(request kv.Request) string {
@@ -24,7 +23,7 @@ func leaderQuery(request kv.Request) string {
 	return ""
 }
 
-// serveQueries responds to the followers' queries whose read index has been applied.
+// serveQueries responds to the lease and hash requests forwarded by followers, once their read index is applied.
 func (r *Replica) serveQueries(now time.Duration) {
 	pending := r.queries
 	r.queries = nil
@@ -34,7 +33,7 @@ func (r *Replica) serveQueries(now time.Duration) {
 			continue
 		}
 		if hash, ok := r.serveHashQuery(q.Query); ok {
-			r.stepCore(now, raft.QueryResponse{Read: q, Result: hash})
+			r.stepRaft(now, raft.QueryResponse{Read: q, Result: hash})
 			continue
 		}
 		request, err := kv.DecodeRequest([]byte(q.Query))
@@ -43,15 +42,15 @@ func (r *Replica) serveQueries(now time.Duration) {
 		}
 		switch response, err := r.machine.Apply(now, request); {
 		case err == nil:
-			r.stepCore(now, raft.QueryResponse{Read: q, Result: encodeQueryResult(response)})
+			r.stepRaft(now, raft.QueryResponse{Read: q, Result: encodeQueryResult(response)})
 		case errors.Is(err, lease.ErrExpired):
-			r.queries = append(r.queries, q) // until the lease is revoked
+			r.queries = append(r.queries, q) // retry once the expired lease has been revoked
 		default: // this member is not the primary lessor; the follower will retry
 		}
 	}
 }
 
-// encodeQueryResult encodes the response to a lease query.
+// encodeQueryResult encodes the leader's response to a forwarded lease keep-alive or time-to-live request.
 func encodeQueryResult(response kv.Response) string {
 	b := make([]byte, 0, 32)
 	switch x := response.(type) {
@@ -71,7 +70,7 @@ func encodeQueryResult(response kv.Response) string {
 	return string(b)
 }
 
-// decodeQueryResult decodes the leader's response to a lease query.
+// decodeQueryResult decodes result, the leader's response to a forwarded lease keep-alive or time-to-live request.
 func decodeQueryResult(request kv.Request, result string) (kv.Response, error) {
 	r := wire.NewReader([]byte(result), kv.ErrMalformed)
 	header := kv.Header{Revision: kv.Revision(r.Uvarint())}

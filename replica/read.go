@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// pendingRead is a request that needs no log entry.
+// pendingRead is a linearizable read or lease keep-alive that waits for its read index to be confirmed and applied.
 type pendingRead struct {
 	sequence uint64
 	ticket   uint64
@@ -18,7 +18,7 @@ type pendingRead struct {
 	// index is the read index, which must be applied first. It is valid once ready is set.
 	index raft.Index
 	ready bool
-	// result is the leader's encoded response, if the read carried a query.
+	// result is the leader's encoded response to a lease request that this follower forwarded, or "".
 	result string
 }
 
@@ -31,7 +31,7 @@ func isRead(request kv.Request) bool {
 	return kv.ReadOnly(request)
 }
 
-// startRead requests a read index from the core.
+// startRead starts a linearizable read by requesting a read index from Raft.
 func (r *Replica) startRead(now time.Duration, in Request) {
 	id := r.nextID()
 	id.Incarnation = r.config.Rules.ReadIncarnation(id.Incarnation)
@@ -40,10 +40,10 @@ func (r *Replica) startRead(now time.Duration, in Request) {
 		q.ready = true
 	}
 	r.reads = append(r.reads, q)
-	r.stepCore(now, raft.Read{Request: id, Query: leaderQuery(in.Request)})
+	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in.Request)})
 }
 
-// handleReadReady records the index that a read must wait for.
+// handleReadReady hands a confirmed read index to its pending read, forwarded query or corruption check.
 func (r *Replica) handleReadReady(x raft.ReadReady) {
 	if x.Query != "" {
 		r.queries = append(r.queries, x)
@@ -60,7 +60,7 @@ func (r *Replica) handleReadReady(x raft.ReadReady) {
 	}
 }
 
-// takeRead removes a read.
+// takeRead removes and returns the pending read with the given RequestID.Sequence, or false if there is none.
 func (r *Replica) takeRead(sequence uint64) (pendingRead, bool) {
 	i := slices.IndexFunc(r.reads, func(q pendingRead) bool { return q.sequence == sequence })
 	if i < 0 {
@@ -89,7 +89,7 @@ func (r *Replica) serveReads(now time.Duration) {
 
 // completeRead responds to a read whose index has been applied, and reports whether it did.
 func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
-	if q.result == "" || leaderQuery(q.request) == "" { // a replaced rule can mix up the results of two reads
+	if q.result == "" || leaderQuery(q.request) == "" { // an injected bug can mix up the results of two reads
 		return r.serveLocally(now, q.ticket, q.request)
 	}
 	response, err := decodeQueryResult(q.request, q.result)
@@ -97,8 +97,8 @@ func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
 	return true
 }
 
-// serveLocally responds to a request from the current state, and reports whether it did. As in etcd, a
-// keep-alive of an expired lease has to wait until the lease is revoked.
+// serveLocally executes request on the local state machine and replies under ticket. It returns false, without a
+// reply, for a keep-alive of an expired lease, which must wait for the revocation as in etcd.
 func (r *Replica) serveLocally(now time.Duration, ticket uint64, request kv.Request) bool {
 	response, err := r.machine.Apply(now, request)
 	switch {

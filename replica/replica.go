@@ -14,27 +14,28 @@ type Replica struct {
 	config      Config
 	id          raft.ID
 	incarnation raft.Incarnation
-	// node is the consensus core. raftNode is the same core if it is a raft.Node, and otherwise nil.
+	// node is the Raft implementation. raftNode is the same value as a concrete *raft.Node, or nil for other types.
 	node     Core
 	raftNode *raft.Node
 	machine  *machine.Machine
 	// applied is the position of the last applied entry.
 	applied raft.Position
-	// members is the configuration as of the last applied entry. It is empty if the state is lost.
+	// members is the configuration as of the last applied entry. It is empty if the snapshot was unreadable.
 	members raft.Configuration
-	// primaryTerm is the term in which this member's clock decides when leases expire, 0 if it does
+	// primaryTerm is the term in which this member became the primary lessor, which expires leases, or 0 if it is
 	// not.
 	primaryTerm raft.Term
 
 	disk    diskState
 	pending []proposal
 	reads   []pendingRead
-	// queries holds the followers' queries whose read index is not applied yet.
+	// queries holds the lease and hash requests that followers sent to this leader, until their read index is
+	// applied.
 	queries         []raft.ReadReady
 	corruptionCheck corruptionCheck
 	streams         []watchStream
 	leaderless      leaderlessState
-	// sequence numbers the proposals and reads of this incarnation.
+	// sequence is the last RequestID.Sequence assigned to a proposal or read since Open.
 	sequence uint64
 	// saving means that a SnapshotJob is in progress. snapshotRequested means that one is needed before SnapshotEvery
 	// is reached.
@@ -50,44 +51,44 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	r.beginStep()
 	switch in := in.(type) {
 	case Wake:
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case Campaign:
-		r.stepCore(now, raft.Campaign{})
+		r.stepRaft(now, raft.Campaign{})
 	case Receive:
-		r.stepCore(now, raft.Receive(in))
+		r.stepRaft(now, raft.Receive(in))
 	case Request:
 		r.handleRequest(now, in)
 	case Reconfigure:
 		r.reconfigure(now, in)
 	case Transfer:
-		r.stepCore(now, raft.Transfer(in))
+		r.stepRaft(now, raft.Transfer(in))
 	case Synced:
 		r.handleSynced(now)
 	case SnapshotSaved:
 		r.handleSnapshotSaved(now, in)
 	case SnapshotUnreadable, TakeSnapshot:
 		r.snapshotRequested = true
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case SnapshotReceived:
 		r.handleSnapshotReceived(now, in)
 	case WatchCreate:
 		r.createWatcher(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case WatchCredit:
 		r.addCredit(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case WatchProgress:
 		r.requestProgress(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case WatchCancel:
 		r.cancelWatcher(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case WatchTick:
 		r.tickStream(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	case WatchClose:
 		r.closeStream(in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 	default:
 		panic("replica: unknown type of input, or nil") // formatting it would move every input to the heap
 	}
@@ -95,8 +96,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	return &r.out
 }
 
-// beginStep resets the effects of the previous step. The records written by Open are returned with
-// the first step.
+// beginStep resets the effects of the previous step. The records written by Open are returned with the first step.
 func (r *Replica) beginStep() {
 	o := &r.out
 	if r.disk.started {
@@ -110,7 +110,8 @@ func (r *Replica) beginStep() {
 	o.Ignored, o.Violation = raft.NotIgnored, nil
 }
 
-// finishStep does the work that may follow from any input.
+// finishStep runs after every input. It serves unblocked requests and watches, runs expired timers, and requests a
+// snapshot or WAL sync if one is due.
 func (r *Replica) finishStep(now time.Duration) {
 	r.serveWaiting(now)
 	r.cancelLeaderlessWatches(now)
@@ -124,9 +125,9 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.requestSync()
 }
 
-// stepCore passes an input to the core and processes its output.
-func (r *Replica) stepCore(now time.Duration, in raft.Input) {
-	out := r.callCore(now, in)
+// stepRaft steps the Raft node with in, applies newly committed entries, and turns the other output into effects.
+func (r *Replica) stepRaft(now time.Duration, in raft.Input) {
+	out := r.callRaft(now, in)
 	r.writeAll(out.Writes)
 	r.disk.holdUntilDurable(out.Sends)
 	r.releaseSends()
@@ -154,7 +155,7 @@ func (r *Replica) stepCore(now time.Duration, in raft.Input) {
 	r.promoteIfCaughtUp(now)
 }
 
-// demoteIfDeposed stops this member's clock from expiring leases when it no longer leads.
+// demoteIfDeposed stops expiring leases if this member is no longer the leader.
 func (r *Replica) demoteIfDeposed() {
 	if r.primaryTerm != 0 && !r.isPrimary() {
 		r.primaryTerm = 0
@@ -162,26 +163,28 @@ func (r *Replica) demoteIfDeposed() {
 	}
 }
 
+// isPrimary reports whether this member is the primary lessor of the current term, and so may expire leases.
 func (r *Replica) isPrimary() bool {
 	return r.config.Rules.MayExpire(r.node.Role() == raft.Leader, r.primaryTerm, r.node.Term())
 }
 
-// promoteIfOwnTerm lets this member's clock expire leases if it leads and is about to apply the first entry of
-// its term, and has therefore applied all earlier ones.
+// promoteIfOwnTerm makes a leader the primary lessor if e, the next entry to apply, is from its own term. All entries
+// of earlier terms have then been applied.
 func (r *Replica) promoteIfOwnTerm(now time.Duration, e *raft.Entry) {
 	if r.node.Role() == raft.Leader && e.Term == r.node.Term() {
 		r.promote(now)
 	}
 }
 
-// promoteIfCaughtUp makes a leader the primary lessor once it has applied its whole log. Without raft.Options.NoOp,
-// there is no entry of its term until a client writes.
+// promoteIfCaughtUp makes a leader the primary lessor once it has applied its whole log. This matters without
+// raft.Options.NoOp, when the leader may have no entry of its own term to wait for.
 func (r *Replica) promoteIfCaughtUp(now time.Duration) {
 	if r.node.Role() == raft.Leader && r.applied.Index == r.node.Last().Index {
 		r.promote(now)
 	}
 }
 
+// promote makes this leader the primary lessor, once per term, which resets all lease deadlines.
 func (r *Replica) promote(now time.Duration) {
 	if term := r.node.Term(); r.primaryTerm != term {
 		r.primaryTerm = term
@@ -189,8 +192,7 @@ func (r *Replica) promote(now time.Duration) {
 	}
 }
 
-// Clone returns an independent copy, or nil if Config.Core is set, because other cores can't be
-// copied.
+// Clone returns an independent copy, or nil if Config.Core supplies a custom Raft, which can't be copied.
 func (r *Replica) Clone() *Replica {
 	if r.raftNode == nil {
 		return nil
@@ -212,7 +214,7 @@ func (r *Replica) Clone() *Replica {
 	return &c
 }
 
-// Node returns the member's core. The caller must not change it.
+// Node returns the member's Raft node. The caller must not modify it.
 func (r *Replica) Node() Core { return r.node }
 
 // Machine returns the member's state machine. The caller must not change it.

@@ -12,8 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// ErrTooManyRequests: too many requests are waiting for a majority. The request has not taken
-// effect and never will.
+// ErrTooManyRequests: too many requests are waiting for a majority. The request has not taken effect and never will.
 var ErrTooManyRequests = errors.New("etcdserver: too many requests")
 
 // ErrTransferring means that the leader accepts no requests because a leadership transfer is in progress. The text
@@ -39,13 +38,13 @@ func notLeader(leader raft.ID) error {
 	return &NotLeaderError{leader}
 }
 
-// proposal is a request that was passed to the core.
+// proposal is a client's request that was proposed to Raft and has not been applied yet.
 type proposal struct {
 	sequence uint64
 	ticket   uint64
-	// term is the term in which it was proposed or forwarded. It can't be appended in any other.
+	// term is the term in which the request was proposed or forwarded. No leader appends it in another term.
 	term raft.Term
-	// maybeApplied is set if an installed snapshot may include it, so that it must not be refused.
+	// maybeApplied is set if an installed snapshot may include the proposal, which then can't be reported as failed.
 	maybeApplied bool
 }
 
@@ -57,7 +56,7 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 	}
 	if x, ok := in.Request.(kv.RangeRequest); ok && x.Serializable {
 		r.serveLocally(now, in.Ticket, x)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 		return
 	}
 	if r.isLearner() {
@@ -66,13 +65,13 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 	}
 	if r.config.Raft.Options.Forward && !r.knowsLeader() {
 		r.awaitLeader(now, in)
-		r.stepCore(now, raft.Wake{})
+		r.stepRaft(now, raft.Wake{})
 		return
 	}
 	r.submit(now, in)
 }
 
-// submit passes a request to the core.
+// submit hands a client's request to Raft: a read as a ReadIndex request, anything else as a proposal.
 func (r *Replica) submit(now time.Duration, in Request) {
 	if x, ok := in.Request.(kv.LeaseGrantRequest); ok {
 		in.Request = r.assignLeaseID(x)
@@ -83,17 +82,17 @@ func (r *Replica) submit(now time.Duration, in Request) {
 	}
 	id := r.nextID()
 	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
-	r.stepCore(now, raft.Propose{Request: id, Data: encodeEntry(in)})
+	r.stepRaft(now, raft.Propose{Request: id, Data: encodeEntry(in)})
 }
 
 // isLearner reports whether this member has no vote. Like etcd's, it then serves only serializable
 // reads, because it may be far behind.
 func (r *Replica) isLearner() bool { return slices.Contains(r.node.Members().Learners, r.id) }
 
-// refuse replies with an error immediately.
+// refuse replies with err to the client request that ticket identifies.
 func (r *Replica) refuse(now time.Duration, ticket uint64, err error) {
 	r.reply(Reply{Ticket: ticket, Err: err})
-	r.stepCore(now, raft.Wake{})
+	r.stepRaft(now, raft.Wake{})
 }
 
 // nextID returns the ID for the next proposal or read.
@@ -106,7 +105,7 @@ func (r *Replica) nextID() raft.RequestID {
 func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	for x.ID == 0 {
 		x.ID = kv.LeaseID(uint64(r.id)<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
-		if r.machine.Leases().Granted(x.ID) { // a client has chosen it, or it comes from a backup
+		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++
 		}
@@ -125,18 +124,19 @@ func (r *Replica) proposeDue(now time.Duration) {
 		due = append(due, request)
 	}
 	for _, request := range due {
-		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
+		r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
 	}
 }
 
-// encodeEntry returns the data of a log entry: the ticket, then the request.
+// encodeEntry returns the log entry data for in: its ticket (the driver's request ID), followed by the encoded
+// request.
 func encodeEntry(in Request) string {
 	b := binary.AppendUvarint(make([]byte, 0, 64), in.Ticket)
 	return string(kv.AppendRequest(b, in.Request))
 }
 
-// DecodeEntry decodes the data of a log entry of kind raft.Normal. The ticket is 0 for requests that
-// members make themselves.
+// DecodeEntry decodes the data of a raft.Normal entry. ticket is the driver's ID for the client's request, or 0 if a
+// member proposed the request itself.
 func DecodeEntry(data string) (ticket uint64, request kv.Request, err error) {
 	ticket, n := binary.Uvarint([]byte(data[:min(len(data), binary.MaxVarintLen64)]))
 	if n <= 0 {
@@ -177,7 +177,7 @@ func (r *Replica) replyToProposer(e *raft.Entry, response kv.Response, err error
 	}
 }
 
-// takeProposal removes a pending proposal.
+// takeProposal removes and returns the pending proposal with the given RequestID.Sequence, or false if there is none.
 func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 	i, ok := slices.BinarySearchFunc(r.pending, sequence, func(p proposal, s uint64) int {
 		return cmp.Compare(p.sequence, s)
@@ -190,9 +190,8 @@ func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 	return p, true
 }
 
-// refuseStaleProposals refuses proposals from terms before term once an entry of term is applied.
-// Entries of earlier terms can't follow it, so proposals that are not applied by now never will
-// be.
+// refuseStaleProposals fails the pending proposals of earlier terms, after an entry of term was applied. Terms in the
+// log never decrease, so these proposals can no longer commit.
 func (r *Replica) refuseStaleProposals(term raft.Term) {
 	k := 0
 	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, term); k++ {
@@ -203,15 +202,15 @@ func (r *Replica) refuseStaleProposals(term raft.Term) {
 	r.pending = slices.Delete(r.pending, 0, k)
 }
 
-// markMaybeApplied marks the proposals that a snapshot of that term may include. Those that
-// follow the snapshot in the log still get their response.
+// markMaybeApplied marks the pending proposals up to term, the last term of an installed snapshot. The snapshot may
+// include them, so they must not be reported as failed.
 func (r *Replica) markMaybeApplied(term raft.Term) {
 	for i := 0; i < len(r.pending) && r.pending[i].term <= term; i++ {
 		r.pending[i].maybeApplied = true
 	}
 }
 
-// handleRefusal returns an error to the client whose request the core has refused.
+// handleRefusal returns an error to the client whose proposal or read Raft has refused.
 func (r *Replica) handleRefusal(x raft.Refusal) {
 	err := refusalError(x)
 	if p, ok := r.takeProposal(x.Request.Sequence); ok {
@@ -236,9 +235,10 @@ func refusalError(x raft.Refusal) error {
 	case raft.ChangePending:
 		return ErrChangePending
 	case raft.BadChange:
-		return kv.ErrMemberNotLearner // the target is the present configuration
+		return kv.ErrMemberNotLearner // the requested configuration is already in force
 	}
 	panic(fmt.Sprintf("replica: unknown reason %d", x.Reason))
 }
 
+// reply queues x in Effects.Replies.
 func (r *Replica) reply(x Reply) { r.out.Replies = append(r.out.Replies, x) }

@@ -5,29 +5,28 @@ import "github.com/castaway-kv/castaway/raft"
 // Rules are the decisions on which the guarantees to clients depend. A simulation can replace a
 // rule to show why it is needed.
 type Rules struct {
-	// MayServe: a linearizable read is served once the state machine has applied everything
-	// that was committed when the leader confirmed the read (thesis §6.4, step 4).
+	// MayServe reports whether a linearizable read may be served: its read index must be applied (thesis §6.4, step
+	// 4).
 	MayServe func(index, applied raft.Index) bool
-	// IsRefused: a proposal from an earlier term than that of an applied entry will never be
-	// applied, unless the log already contains it. Only then may the client learn that it
-	// failed.
+	// IsRefused reports whether a pending proposal of term proposed has definitely failed, once an entry of term
+	// applied has been applied. That is so only if proposed < applied.
 	IsRefused func(proposed, applied raft.Term) bool
-	// MayExpire: leases expire by the clock of the member that leads the current term and has
-	// applied all earlier entries. No other member may propose it.
+	// MayExpire reports whether a member may expire leases: it must lead, and the term in which it became the primary
+	// lessor must be the current term.
 	MayExpire func(leads bool, primary, current raft.Term) bool
-	// KeepAliveWaits: a keep-alive is acknowledged only after a majority has confirmed, in a round
-	// that started after the request, that this member still leads.
+	// KeepAliveWaits reports whether a lease keep-alive waits for a quorum to confirm the leader, like a linearizable
+	// read. False injects a bug: a deposed leader renews leases.
 	KeepAliveWaits func() bool
-	// ReadIncarnation: the ID of a read contains the incarnation of the member, so that a late
-	// reply to an earlier incarnation can't complete it.
+	// ReadIncarnation returns the restart count to put in a read's request ID. It must be the member's current one,
+	// so that a late reply from before a restart can't complete the read.
 	ReadIncarnation func(incarnation raft.Incarnation) raft.Incarnation
-	// MayStart: a member that was started before and has an empty disk has lost its votes and
-	// its log. It must not take part under its old ID.
+	// MayStart reports whether a member may start. It must not if its disk is empty although it was started before,
+	// because it has forgotten its votes and log.
 	MayStart func(empty, started bool) bool
-	// HasState: a member counts entries as applied only if its state includes them. An
-	// unreadable snapshot contains no state.
+	// HasState reports whether a snapshot's entries count as applied, given the error from loading it: only if nil.
 	HasState func(err error) bool
-	// TermFirst: an entry is written only after the term in which it was appended.
+	// TermFirst reports whether a new term is persisted before the entries of that term. False injects a bug: a crash
+	// can leave entries whose term exceeds the persisted one.
 	TermFirst func() bool
 }
 

@@ -38,7 +38,7 @@ func IsSnapshotIntact(s *raft.Snapshot, file []byte) bool {
 	return uint64(len(file)) == s.Size && crc64.Checksum(file, crcTable) == s.Checksum
 }
 
-// WithData returns a copy of an InstallSnapshot with its data.
+// WithData returns a copy of m that carries data, the snapshot chunk that the driver has read from the file.
 func WithData(m *raft.InstallSnapshot, data string) *raft.InstallSnapshot {
 	filled := *m
 	filled.Data = data
@@ -56,21 +56,21 @@ func (r *Replica) maybeSnapshot() {
 	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.Clone()}
 }
 
-// handleSnapshotSaved lets the core compact its log.
+// handleSnapshotSaved tells Raft that a snapshot is durable, so that it can compact its log.
 func (r *Replica) handleSnapshotSaved(now time.Duration, in SnapshotSaved) {
 	r.saving = false
-	r.stepCore(now, raft.SnapshotTaken(in))
+	r.stepRaft(now, raft.SnapshotTaken(in))
 }
 
-// handleSnapshotReceived checks another member's snapshot and reports the result to the core.
+// handleSnapshotReceived loads a snapshot file from the leader, and tells Raft whether it is intact.
 func (r *Replica) handleSnapshotReceived(now time.Duration, in SnapshotReceived) {
 	m, err := r.loadSnapshot(in.Snapshot, in.File)
 	r.receivedState = m
-	r.stepCore(now, raft.SnapshotReceived{Snapshot: in.Snapshot, OK: err == nil})
+	r.stepRaft(now, raft.SnapshotReceived{Snapshot: in.Snapshot, OK: err == nil})
 	r.receivedState = nil
 }
 
-// loadSnapshot reads the state from a snapshot file.
+// loadSnapshot decodes file into a new state machine, and verifies the size and checksum against s.
 func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machine, error) {
 	if file == nil {
 		return nil, errors.New("replica: there is no snapshot file")
@@ -86,9 +86,8 @@ func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machin
 	return m, nil
 }
 
-// installSnapshot replaces the state by the received one. Watchers continue where they were. Clients
-// whose proposals may be included get no reply, because this member can't know whether they
-// are.
+// installSnapshot replaces the state machine with the leader's snapshot s. Watchers keep their positions. Pending
+// proposals that s may include get no reply, because their outcome is unknown.
 func (r *Replica) installSnapshot(s *raft.Snapshot) {
 	r.out.Installed = s
 	r.machine.Adopt(r.receivedState)

@@ -10,7 +10,7 @@ import (
 
 // watchStream is one client's stream of watch responses.
 type watchStream struct {
-	// number is the driver's number for the stream, and id the watch hub's.
+	// number identifies the stream in inputs and effects, and id identifies it in the watch.Hub.
 	number uint64
 	id     watch.StreamID
 	// credit is how many more responses the client accepts.
@@ -37,7 +37,7 @@ func (r *Replica) refuseWatch(stream uint64, err error) {
 	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{stream, refusal})
 }
 
-// openStream returns the stream with that number, a new one if there is none.
+// openStream returns the watch stream that the driver identifies by number, creating it if necessary.
 func (r *Replica) openStream(number uint64) *watch.Stream {
 	if s := r.findStream(number); s != nil {
 		return r.machine.Watches().Stream(s.id)
@@ -53,12 +53,14 @@ func (r *Replica) cancelWatcher(in WatchCancel) {
 	}
 }
 
+// tickStream sends periodic progress notifications to the stream's idle watchers that requested them.
 func (r *Replica) tickStream(in WatchTick) {
 	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Tick()
 	}
 }
 
+// addCredit allows a watch stream to deliver in.N more responses.
 func (r *Replica) addCredit(in WatchCredit) {
 	if s := r.findStream(in.Stream); s != nil {
 		s.credit += in.N
@@ -78,7 +80,7 @@ func (r *Replica) closeStream(in WatchClose) {
 	}
 }
 
-// findStream returns the stream with that number, nil if there is none.
+// findStream returns the watch stream that the driver identifies by number, or nil.
 func (r *Replica) findStream(number uint64) *watchStream {
 	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == number })
 	if i < 0 {
@@ -87,7 +89,7 @@ func (r *Replica) findStream(number uint64) *watchStream {
 	return &r.streams[i]
 }
 
-// deliverWatchResponses returns the responses that clients are ready for.
+// deliverWatchResponses moves queued watch responses to the effects, as far as each stream's flow control allows.
 func (r *Replica) deliverWatchResponses() {
 	if len(r.streams) == 0 {
 		return
@@ -100,6 +102,7 @@ func (r *Replica) deliverWatchResponses() {
 	}
 }
 
+// deliverTo moves responses from s to the effects, until s is empty or to has no flow-control credit left.
 func (r *Replica) deliverTo(to *watchStream, s *watch.Stream) {
 	for to.credit > 0 {
 		response, ok := s.Next()

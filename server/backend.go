@@ -29,7 +29,7 @@ type WatchStream interface {
 	// Responses is closed when the member ends the stream. Err then returns the reason.
 	Responses() <-chan watch.Response
 	Err() error
-	// Next must be called after each response, to make room for another.
+	// Next acknowledges one response, so that the member may send another. Call it after each response.
 	Next()
 
 	// The remaining methods behave like those of watch.Stream.

@@ -49,7 +49,7 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 	}
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	// seen are the revisions at the last ticks, the oldest first.
+	// seen holds the store's revision at each tick within the retention period, oldest first.
 	var seen []kv.Revision
 	for {
 		select {

@@ -18,8 +18,8 @@ type Config struct {
 	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
 	// 0 means 1 s, as in etcd.
 	ElectionTimeout time.Duration
-	// Limits on requests. They are checked before a request enters the log, and never when the log is replayed:
-	// so they can be changed between two starts without losing anything.
+	// Limits bounds request sizes and the store's size. They are not checked when the log is replayed, so lowering
+	// them across a restart loses no data.
 	Limits Limits
 
 	// OnSync, if not nil, is called with the duration of each log sync.

@@ -55,7 +55,7 @@ func (n *Node) stepRequest(request kv.Request, onReply func(replica.Reply)) {
 	n.step(replica.Request{Ticket: n.lastTicket, Request: request})
 }
 
-// submit queues a task.
+// submit queues t to run on the goroutine that steps the replica. It does not block.
 func (n *Node) submit(t task) {
 	n.mu.Lock()
 	n.queue = append(n.queue, t)
@@ -96,6 +96,7 @@ func (n *Node) run() {
 	}
 }
 
+// now returns the replica's monotonic clock: the time since Open.
 func (n *Node) now() time.Duration { return time.Since(n.startTime) }
 
 // untilWake returns how long the replica can wait for its next step.
@@ -140,6 +141,7 @@ func (n *Node) step(in replica.Input) {
 	}
 }
 
+// trim has the storage goroutine delete the WAL records below number, and the snapshots that are no longer needed.
 func (n *Node) trim(number uint64) {
 	var keep []string
 	for _, s := range n.replica.Node().Snapshots() {
@@ -148,7 +150,8 @@ func (n *Node) trim(number uint64) {
 	n.jobs <- storageJob{trim: number, keep: keep}
 }
 
-// wantsSnapshot reports whether the log has outgrown the last snapshot.
+// wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
+// by more than minSnapshotLogBytes.
 func (n *Node) wantsSnapshot() bool {
 	return !n.saving && n.logBytes > max(cmp.Or(n.config.snapshotBytes, minSnapshotLogBytes), n.snapshotSize)
 }

@@ -41,7 +41,7 @@ type Node struct {
 	lastTicket uint64
 	streams    map[uint64]*nodeStream
 	lastStream uint64
-	// unwritten holds the records for the next storage job. wakeAt is the latest time for the next step.
+	// unwritten holds the WAL records to write with the next sync. wakeAt is when the replica's next timer expires.
 	unwritten []wal.Encoded
 	wakeAt    time.Duration
 	// logBytes is the size of the log since the last snapshot, and snapshotSize the size of that snapshot. saving
@@ -184,7 +184,7 @@ func (n *Node) Identity() Identity { return n.identity }
 // Stopped returns a channel that is closed when the node stops, after Close or a disk error.
 func (n *Node) Stopped() <-chan struct{} { return n.stopped }
 
-// fail stops the node because of an error.
+// fail stops the node with err as the cause, or nil for a clean shutdown. Only the first call has an effect.
 func (n *Node) fail(err error) {
 	n.stop.Do(func() {
 		n.err = err

@@ -34,8 +34,8 @@ type Recorder struct {
 	err          error
 }
 
-// NewRecorder wraps a backend in a Recorder. A history starts with an empty store, so the file must be new if the
-// store is, and must otherwise contain the history so far.
+// NewRecorder wraps b in a Recorder that appends to the file called name. The file must be empty if the store is new,
+// and must otherwise contain its history so far. onError is called once if a write fails.
 func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -62,7 +62,8 @@ func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error)
 	}, nil
 }
 
-// truncatePartialLine removes an incomplete last line, which a crash can leave, and moves to the end of the file.
+// truncatePartialLine removes an incomplete last line, which a crash can leave, seeks to the end, and returns the new
+// size.
 func truncatePartialLine(file *os.File) (size int64, err error) {
 	const piece = 64 << 10
 	if size, err = file.Seek(0, io.SeekEnd); err != nil {
@@ -90,7 +91,7 @@ func truncatePartialLine(file *os.File) (size int64, err error) {
 // Do executes a request, and records it.
 func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if _, ok := request.(kv.AlarmRequest); ok {
-		return r.Backend.Do(ctx, request) // alarms only cause refusals, which need no explanation
+		return r.Backend.Do(ctx, request) // not recorded: the checker accepts refusals without knowing of alarms
 	}
 	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)
@@ -105,6 +106,8 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	return response, err
 }
 
+// recordCall writes the invocation of request to the history, under a client name that has no request in flight. It
+// returns that name, for recordReturn.
 func (r *Recorder) recordCall(request kv.Request) (client string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -118,6 +121,7 @@ func (r *Recorder) recordCall(request kv.Request) (client string) {
 	return client
 }
 
+// recordReturn writes the outcome of client's request to the history, and frees the client name for reuse.
 func (r *Recorder) recordReturn(client string, response kv.Response, outcome linearize.Outcome, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

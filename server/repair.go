@@ -23,13 +23,13 @@ type RepairPlan struct {
 	// Revision and Keys describe the repaired store, which is rolled back to just before the first missing entry.
 	Revision kv.Revision
 	Keys     int64
-	// First and Last are the entries of the log that are known to be lost, 0 if none are.
+	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
 	First, Last raft.Index
 	// Backup is the path to which the directory is copied before the repair.
 	Backup string
 
 	dir *files.Dir
-	// base is the new beginning of the log, and writer encodes it.
+	// base is the checkpoint record that will replace the damaged WAL, and writer encodes it.
 	base   raft.Base
 	writer wal.Writer
 }
@@ -55,6 +55,7 @@ func PlanRepair(path string) (*RepairPlan, error) {
 	return r, nil
 }
 
+// plan fills in r with the newest state that the intact snapshots and WAL records under path can rebuild.
 func (r *RepairPlan) plan(path string) error {
 	log, err := r.dir.ReadLog()
 	if err != nil && !errors.Is(err, syscall.EIO) {
@@ -97,8 +98,8 @@ func (r *RepairPlan) plan(path string) error {
 	return nil
 }
 
-// longestPrefix returns the snapshot (possibly none) and the consecutive entries after it that reach the highest
-// index.
+// longestPrefix returns a checkpoint of the newest recoverable state: one of snapshots, or none, plus the entries that
+// follow it without a gap.
 func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) {
 	var end raft.Index
 	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {
@@ -140,7 +141,7 @@ func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
 	return intact, nil
 }
 
-// unusedBackupPath returns a path for the backup of a directory that does not exist yet.
+// unusedBackupPath returns the first name of the form path.damaged-N that does not exist.
 func unusedBackupPath(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -18,11 +18,11 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// ErrNotEmpty: Restore never replaces data.
+// ErrNotEmpty is returned by Restore if the target directory already contains files.
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
-// Restore creates a data directory that contains state, with a new identity. For bump, see replica.Backup. The
-// directory must be empty or not exist. If Restore fails midway, Open rejects the directory as damaged.
+// Restore creates a data directory at path that contains state, with new cluster and member IDs. bump is added to the
+// revision; see replica.Backup. The directory must be empty or absent. If Restore fails midway, Open rejects it.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -41,11 +41,13 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	return nil
 }
 
+// restore writes state, with bump added to its revision, to the empty storage to, as a snapshot and a new WAL.
 func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	if _, err := to.Load(); err != nil {
 		return err
 	}
-	// This comes first, so that an unfinished directory can't pass for an empty store.
+	// Write the sync marker before the two WAL records, so that an interrupted restore looks damaged rather than
+	// empty.
 	const records = 2
 	if err := writeSyncMarker(to, records); err != nil {
 		return err
@@ -62,8 +64,8 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	}); err != nil {
 		return err
 	}
-	// The IDs of new leases contain the incarnation. Clients may still hold IDs from the first incarnations of the
-	// saved node.
+	// Lease IDs embed the restart count (incarnation). Start from a high random one, so that new IDs don't collide
+	// with those that clients got from the original node.
 	incarnation := raft.Incarnation(1<<14 + rand.N(1<<15))
 	var log wal.Writer
 	if err := to.Append([]wal.Encoded{log.Append(base), log.AppendStart(incarnation)}); err != nil {

@@ -110,9 +110,10 @@ func (n *Node) runStorage() {
 	}
 }
 
+// perform executes j: it either appends and syncs WAL records, or deletes obsolete records and snapshots.
 func (n *Node) perform(j storageJob) error {
 	if j.trim > 0 {
-		if n.config.NoSync { // the Base that replaces the old records must be durable
+		if n.config.NoSync { // even with NoSync, sync the checkpoint before deleting the records that it replaces
 			if err := n.storage.Sync(); err != nil {
 				return err
 			}

@@ -18,7 +18,7 @@ const syncMarkerFile = "synced.json"
 // syncMarkerDelay is the longest time between a write and the update of syncMarkerFile.
 const syncMarkerDelay = time.Second
 
-// syncMarker is the content of syncMarkerFile.
+// syncMarker is the content of synced.json: the number of a WAL record known to be synced, with a checksum.
 type syncMarker struct {
 	Record   uint64 `json:"record"`
 	Checksum uint32 `json:"checksum"`
@@ -46,18 +46,19 @@ func readSyncMarker(dir string) (uint64, error) {
 	return s.Record, nil
 }
 
-// updateSyncMarker writes how far the log is synced.
+// updateSyncMarker persists the number of the last synced WAL record in syncMarkerFile, if it has changed.
 func (n *Node) updateSyncMarker() error {
 	if n.lastMarked == n.lastSynced {
 		return nil
 	}
-	if err := n.storage.Sync(); err != nil { // see Config.NoSync
+	if err := n.storage.Sync(); err != nil { // with Config.NoSync, the records are not on disk yet
 		return err
 	}
 	n.lastMarked = n.lastSynced
 	return writeSyncMarker(n.storage, n.lastSynced)
 }
 
+// writeSyncMarker persists in syncMarkerFile that the WAL is synced up to the given record number.
 func writeSyncMarker(to storage, record uint64) error {
 	s := syncMarker{Record: record}
 	s.Checksum = s.checksum()

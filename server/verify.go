@@ -67,7 +67,7 @@ func Verify(dir string) (Report, error) {
 	return r, r.replay(dir, recovered)
 }
 
-// replay rebuilds the state from the snapshot and the log.
+// replay applies log to its snapshot in dir, and fills in r's entry count, last position, revision and key count.
 func (r *Report) replay(dir string, log *wal.Recovery) error {
 	if log.Base == nil {
 		return nil // nothing was ever acknowledged
@@ -99,7 +99,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 	return nil
 }
 
-// logEntries returns the entries of a log. The only member never truncates any.
+// logEntries returns all Raft entries in log. It ignores truncations, which never occur in a single-member cluster.
 func logEntries(log *wal.Recovery) (all []raft.Entry) {
 	if log.Base != nil {
 		all = log.Base.Entries
@@ -112,7 +112,8 @@ func logEntries(log *wal.Recovery) (all []raft.Entry) {
 	return all
 }
 
-func readState(dir, name string, s *raft.Snapshot, into *machine.Machine) error {
+// readState verifies the snapshot file called name against s, and restores it into m.
+func readState(dir, name string, s *raft.Snapshot, m *machine.Machine) error {
 	file, err := files.ReadSnapshot(dir, name)
 	if err != nil {
 		return err
@@ -125,5 +126,5 @@ func readState(dir, name string, s *raft.Snapshot, into *machine.Machine) error 
 	if !replica.IsSnapshotIntact(s, data) {
 		return replica.ErrChecksum
 	}
-	return into.Restore(bytes.NewReader(data))
+	return m.Restore(bytes.NewReader(data))
 }

@@ -15,12 +15,13 @@ const watchBufferLen = 16
 type nodeStream struct {
 	node      *Node
 	responses chan watch.Response
-	// number and open belong to the goroutine that steps the replica.
+	// number is the stream's ID in the replica, and open is set once the replica has created the stream. Both belong
+	// to the goroutine that steps the replica.
 	number uint64
 	open   bool
 }
 
-// Watch opens a stream.
+// Watch opens a watch stream without watchers. The caller must close it.
 func (n *Node) Watch(context.Context) WatchStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen)}
 	n.submit(func() {
@@ -37,7 +38,7 @@ func (s *nodeStream) Responses() <-chan watch.Response { return s.responses }
 // Err returns ErrStopped, because a stream only ends when the node stops.
 func (*nodeStream) Err() error { return ErrStopped }
 
-// Next makes room for one more response.
+// Next acknowledges one response, so that the replica may send another.
 func (s *nodeStream) Next() {
 	s.submit(func() replica.Input { return replica.WatchCredit{Stream: s.number, N: 1} })
 }

@@ -13,6 +13,5 @@
 // which are not in the log. It resets every lease to its full TTL, so a lease can outlive its TTL, but never expires
 // early. All of this works like etcd's lessor, with time as an argument.
 //
-// A Lessor must be used by one goroutine at a time. The cost of Clone does not depend on
-// the number of leases.
+// A Lessor must be used by one goroutine at a time. The cost of Clone does not depend on the number of leases.
 package lease

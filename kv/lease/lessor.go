@@ -20,22 +20,20 @@ type Config struct {
 	Rules  Rules
 }
 
-// Lessor manages the leases of one member and the keys attached to them. Create one with
-// New.
+// Lessor manages the leases of one member and the keys attached to them. Create one with New.
 type Lessor struct {
 	config Config
-	// leases maps each lease to its full time to live.
+	// leases maps each lease's ID to its granted TTL.
 	leases cow.Map[kv.LeaseID, kv.TTL]
-	// leaseOf maps each attached key to its lease, and attached contains the same pairs by
-	// lease. Invariant 1: they are inverse to each other. Invariant 2: every lease in them
-	// is in leases.
+	// leaseOf maps each attached key to its lease, and attached is the inverse index, ordered by lease (invariant 1).
+	// Both refer only to leases that exist (invariant 2).
 	leaseOf  cow.Map[string, kv.LeaseID]
 	attached cow.Map[attachment, struct{}]
 
 	// primary reports whether this member's clock decides when leases expire.
 	primary bool
-	// On a primary, timers has an entry for every lease, and queue has the same entries ordered by fireAt (invariant
-	// 3). On other members both are empty.
+	// timers holds each lease's expiry timer, and queue orders the same timers by fireAt (invariant 3). Both are
+	// empty except on the leader.
 	timers cow.Map[kv.LeaseID, timer]
 	queue  cow.Map[queueItem, struct{}]
 }
@@ -79,6 +77,7 @@ func newTimers() cow.Map[kv.LeaseID, timer] {
 	return cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
 }
 
+// newQueue returns an empty expiry queue, ordered by fire time and then by lease ID.
 func newQueue() cow.Map[queueItem, struct{}] {
 	return cow.NewMap[queueItem, struct{}](func(a, b queueItem) bool {
 		return a.fireAt < b.fireAt || a.fireAt == b.fireAt && a.lease < b.lease
@@ -93,9 +92,8 @@ func (l *Lessor) Clone() *Lessor {
 	return &c
 }
 
-// Grant creates a lease and returns its time to live, which is at least the minimum. The
-// errors are kv.ErrTTLTooLarge, kv.ErrLeaseExists, and kv.ErrLeaseNotFound for the ID 0,
-// because the caller must choose an ID.
+// Grant creates a lease and returns its time to live, which is at least the minimum. The errors are kv.ErrTTLTooLarge,
+// kv.ErrLeaseExists, and kv.ErrLeaseNotFound for the ID 0, because the caller must choose an ID.
 func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, error) {
 	if id == 0 {
 		return 0, kv.ErrLeaseNotFound
@@ -150,7 +148,7 @@ func (l *Lessor) Keys(id kv.LeaseID) iter.Seq[string] {
 	}
 }
 
-// TTL returns the full time to live of a lease, or 0 if it does not exist.
+// TTL returns the TTL with which lease id was granted, or 0 if it does not exist.
 func (l *Lessor) TTL(id kv.LeaseID) kv.TTL {
 	ttl, _ := l.leases.Get(id)
 	return ttl
@@ -160,8 +158,8 @@ func (l *Lessor) TTL(id kv.LeaseID) kv.TTL {
 // lessor must not be changed during the iteration.
 func (l *Lessor) All() iter.Seq2[kv.LeaseID, kv.TTL] { return l.leases.All() }
 
-// Observe updates the attachment of a key after an event. A put attaches it to the lease in
-// the event, if there is one. Otherwise, and after a deletion, the key is detached.
+// Observe updates which lease the key of the store event e is attached to. A deletion, or a put without a lease,
+// detaches the key.
 func (l *Lessor) Observe(e *kv.Event) {
 	if e.KV.Lease == 0 && l.leaseOf.Len() == 0 {
 		return
@@ -169,7 +167,7 @@ func (l *Lessor) Observe(e *kv.Event) {
 	l.Attach(e.KV.Key, e.KV.Lease)
 }
 
-// Attach attaches a key to a lease, which must exist. The ID 0 detaches it.
+// Attach attaches key to the lease id, which must exist. An id of 0 detaches the key.
 func (l *Lessor) Attach(key string, id kv.LeaseID) {
 	if current, _ := l.leaseOf.Get(key); current == id {
 		return
@@ -191,8 +189,7 @@ func (l *Lessor) detach(key string) {
 	}
 }
 
-// Hash returns a 64-bit hash of the state that all members share: the leases, their times
-// to live and their keys.
+// Hash returns a 64-bit hash of the state that all members share: the leases, their times to live and their keys.
 func (l *Lessor) Hash() uint64 {
 	var h mix.Hash
 	h.Word(uint64(l.leases.Len()))

@@ -20,10 +20,9 @@ const (
 	maxExpiriesPerSecond = 750
 )
 
-// Promote makes this member's clock decide when leases expire. Call it when the member has
-// become leader and has applied all earlier entries. Every lease has its full time to live
-// again, plus extend, which is the election timeout in etcd. If very many leases would
-// expire at once, some get a little more.
+// Promote makes this lessor the primary, which expires leases. Call it on a new leader that has applied all earlier
+// entries. It resets each lease to its TTL plus extend (in etcd, the election timeout), and staggers the deadlines if
+// too many coincide.
 func (l *Lessor) Promote(now, extend time.Duration) {
 	l.Demote()
 	l.primary = true
@@ -60,12 +59,12 @@ func (l *Lessor) Deadline(id kv.LeaseID) (time.Duration, bool) {
 	return t.deadline, ok
 }
 
-// schedule gives a lease a new deadline.
+// schedule makes lease id expire at deadline.
 func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration) {
 	l.setTimer(id, timer{deadline: deadline, fireAt: deadline})
 }
 
-// postpone changes when Expired returns the lease again, but not its deadline.
+// postpone makes Expired report lease id again at fireAt, without changing the lease's deadline.
 func (l *Lessor) postpone(id kv.LeaseID, fireAt time.Duration) {
 	t, _ := l.timers.Get(id)
 	l.setTimer(id, timer{deadline: t.deadline, fireAt: fireAt})
@@ -77,6 +76,7 @@ func (l *Lessor) setTimer(id kv.LeaseID, t timer) {
 	l.queue.Set(queueItem{t.fireAt, id}, struct{}{})
 }
 
+// unschedule removes the expiry timer of lease id, if it has one.
 func (l *Lessor) unschedule(id kv.LeaseID) {
 	if t, ok := l.timers.Get(id); ok {
 		l.timers.Delete(id)
@@ -110,6 +110,7 @@ func (l *Lessor) Remaining(now time.Duration, id kv.LeaseID) (kv.TTL, error) {
 	return kv.TTL((t.deadline - now) / time.Second), nil
 }
 
+// timer returns the expiry timer of lease id, or kv.ErrNotLeader or kv.ErrLeaseNotFound.
 func (l *Lessor) timer(id kv.LeaseID) (timer, error) {
 	if !l.primary {
 		return timer{}, kv.ErrNotLeader
@@ -154,7 +155,7 @@ func (l *Lessor) Expired(now time.Duration) iter.Seq[kv.LeaseID] {
 	}
 }
 
-// Wake returns the time at which Expired may return something new, or Never.
+// Wake returns when the caller should next call Expired, or Never.
 func (l *Lessor) Wake() time.Duration {
 	next, _, ok := l.queue.Min()
 	if !ok {
@@ -182,9 +183,8 @@ func saturatingAdd(now, d time.Duration) time.Duration {
 // ttlDuration converts a time to live. It is at most kv.MaxTTL, so it does not overflow.
 func ttlDuration(ttl kv.TTL) time.Duration { return time.Duration(ttl) * time.Second }
 
-// MinTTL returns the shortest time to live for an election timeout: one and a half times
-// as long, in whole seconds rounded up, so that a lease outlasts an election. These are
-// etcd's values: 2 for one second, 8 for five.
+// MinTTL returns etcd's minimum lease TTL: 1.5 × electionTimeout, rounded up to whole seconds, so that a lease
+// outlasts an election.
 func MinTTL(electionTimeout time.Duration) kv.TTL {
 	return kv.TTL((electionTimeout*3/2 + time.Second - 1) / time.Second)
 }

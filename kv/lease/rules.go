@@ -6,18 +6,17 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Rules are the decisions on which the safety of leases depends. A simulated run can
-// replace one to show its purpose.
+// Rules are the decisions on which the safety of leases depends. A simulation replaces one to inject a bug.
 type Rules struct {
-	// Expired: a lease expires only when the leader's clock has reached its deadline.
+	// Expired reports whether a lease has expired: only once the leader's clock has reached deadline.
 	Expired func(deadline, now time.Duration) bool
-	// MayRenew: an expired lease is not renewed, even if its revocation has not been
-	// applied yet. Otherwise it would be renewed and then revoked.
+	// MayRenew reports whether a lease can still be renewed. It can't after its deadline, because its revocation may
+	// already have been proposed.
 	MayRenew func(deadline, now time.Duration) bool
-	// RenewalDeadline: after a grant or a renewal, a lease has its full time to live.
+	// RenewalDeadline returns when a lease that is granted or renewed at now expires: a full ttl later.
 	RenewalDeadline func(now time.Duration, ttl kv.TTL) time.Duration
-	// PromotionDeadline: a new leader gives every lease its full time to live, plus extend for the
-	// time without a leader, when it could not be renewed.
+	// PromotionDeadline returns the deadline that a new leader gives a lease: a full ttl from now, plus extend to
+	// make up for the election, during which clients could not renew.
 	PromotionDeadline func(now, extend time.Duration, ttl kv.TTL) time.Duration
 }
 
@@ -29,6 +28,7 @@ func renewalDeadline(now time.Duration, ttl kv.TTL) time.Duration {
 	return saturatingAdd(now, ttlDuration(ttl))
 }
 
+// promotionDeadline returns the deadline that a new leader gives a lease: now + extend + ttl.
 func promotionDeadline(now, extend time.Duration, ttl kv.TTL) time.Duration {
 	return saturatingAdd(saturatingAdd(now, extend), ttlDuration(ttl))
 }

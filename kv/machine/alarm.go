@@ -9,11 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/kv/lease"
 )
 
-// DefaultQuota is etcd's default: 2 GiB.
+// DefaultQuota is the default limit on the store's size: 2 GiB, as in etcd.
 const DefaultQuota int64 = 2 << 30
 
-// The estimated cost of requests in addition to their keys and values, in bytes, as in
-// etcd.
+// The estimated cost of requests in addition to their keys and values, in bytes, as in etcd.
 const (
 	leaseCost = 64
 	putCost   = 256
@@ -26,9 +25,8 @@ func (m *Machine) Size() int64 { return m.store.Size() + leaseCost*int64(m.lease
 // Alarms returns the alarms that are raised, by member and kind.
 func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 
-// admit returns an error if the quota or an alarm forbids a request. It does not raise NoSpace; the leader proposes
-// that separately, see DueProposals. If the store fills up concurrently, etcd can apply a request and still return
-// ErrNoSpace. Here, a refused request has never taken effect.
+// admit returns an error if the storage quota or an alarm forbids r. If r exceeds the quota, admit schedules the
+// NoSpace alarm for the leader to propose. Unlike in etcd, a request that gets ErrNoSpace never takes effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
 	if !m.FitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
 		if m.proposeAlarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
@@ -100,14 +98,13 @@ func totalQuotaCost(ops []kv.Request) (bytes int64) {
 	return bytes
 }
 
-// isRaised reports whether any member has raised an alarm.
+// isRaised reports whether alarm is active for any member.
 func (m *Machine) isRaised(alarm kv.Alarm) bool {
 	return slices.ContainsFunc(m.alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
 }
 
-// applyAlarm lists, raises or disarms alarms. As in etcd, a list includes all members, but a
-// disarm request only affects the alarm that it names. To disarm all, a client lists them
-// first.
+// applyAlarm lists, raises or disarms alarms. As in etcd, a list includes all members, but a disarm request only
+// affects the alarm that it names. To disarm all, a client lists them first.
 func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 	if err := kv.Validate(r); err != nil {
 		return nil, err
@@ -128,7 +125,7 @@ func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 	return response, nil
 }
 
-// disarm removes an alarm if it is raised.
+// disarm clears the alarm a. It returns a as a list for the response, or nil if a was not active.
 func (m *Machine) disarm(a kv.MemberAlarm) []kv.MemberAlarm {
 	i := slices.Index(m.alarms, a)
 	if i < 0 {
@@ -138,7 +135,7 @@ func (m *Machine) disarm(a kv.MemberAlarm) []kv.MemberAlarm {
 	return []kv.MemberAlarm{a}
 }
 
-// raise adds an alarm, unless it is raised already.
+// raise activates the alarm that r names. It returns that alarm as a list for the response, or nil for NoAlarm.
 func (m *Machine) raise(r kv.AlarmRequest) []kv.MemberAlarm {
 	if r.Alarm == kv.NoAlarm {
 		return nil

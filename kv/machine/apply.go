@@ -7,9 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Apply applies a request as one atomic step. now is the time of this member's clock. It
-// returns the response of the corresponding type. After an error, keys, leases and alarms
-// are unchanged. The errors are
+// Apply applies a request as one atomic step. now is the time of this member's clock. It returns the response of the
+// corresponding type. After an error, keys, leases and alarms are unchanged. The errors are
 //
 //   - those of mvcc.Store.Execute, for requests on keys;
 //   - those of lease.Lessor's methods, for requests on leases. As in etcd, there are two

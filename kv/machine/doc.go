@@ -11,11 +11,9 @@
 // states. Time is an argument and matters only to the leader. When a lease expires or the store is full, the leader
 // proposes a revocation or an alarm (DueProposals).
 //
-// Requests that change the replicated state must come from the log, in the same order on
-// each member. Others need no log: those for which kv.ReadOnly is true, and a keep-alive,
-// which only changes a deadline that the leader keeps. Only the leader can serve
-// kv.LeaseKeepAliveRequest and kv.LeaseTimeToLiveRequest.
+// Requests that change the replicated state must come from the log, in the same order on each member. Others need no
+// log: those for which kv.ReadOnly is true, and a keep-alive, which only changes a deadline that the leader keeps. Only
+// the leader can serve kv.LeaseKeepAliveRequest and kv.LeaseTimeToLiveRequest.
 //
-// The package has no clock, goroutines or I/O. A Machine and its parts must be used by one
-// goroutine at a time.
+// The package has no clock, goroutines or I/O. A Machine and its parts must be used by one goroutine at a time.
 package machine

@@ -11,17 +11,16 @@ import (
 // retryInterval is how long the leader waits before it proposes the NoSpace alarm again.
 const retryInterval = 3 * time.Second
 
-// Promote makes this member the leader. Call it when all entries of earlier terms have been
-// applied. Every lease has its full time to live again, plus extend.
+// Promote tells the machine that its member now leads, and so expires leases. Call it once all entries of earlier
+// terms are applied. Every lease is reset to its TTL plus extend.
 func (m *Machine) Promote(now, extend time.Duration) { m.leases.Promote(now, extend) }
 
-// Demote ends this member's leadership.
+// Demote tells the machine that its member no longer leads, so that it stops expiring leases.
 func (m *Machine) Demote() { m.leases.Demote() }
 
-// DueProposals iterates over the requests that the leader must propose now: revocations of expired leases, and the
-// alarm if the store is full. They must only be valid in the leader's own term, so that a deposed leader can't commit
-// them. A request that has not been applied after three seconds is returned again. If the caller stops early, the
-// next call returns the rest. On other members the sequence is empty.
+// DueProposals yields the requests that the leader must propose now: revocations of expired leases, and the NoSpace
+// alarm. They must be proposed only in the leader's own term. A request that is not applied within three seconds is
+// yielded again. If the caller stops early, the next call yields the rest. Followers get nothing.
 func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	return func(yield func(kv.Request) bool) {
 		if m.leases.Primary() && m.proposeAlarmAt <= now {
@@ -38,7 +37,7 @@ func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	}
 }
 
-// Wake returns the time at which DueProposals may return something new, or lease.Never.
+// Wake returns when the caller should next call DueProposals, or lease.Never.
 func (m *Machine) Wake() time.Duration {
 	if !m.leases.Primary() {
 		return lease.Never

@@ -15,10 +15,9 @@ import (
 type Config struct {
 	// Member is the ID of this member, for its alarms.
 	Member uint64
-	// Quota limits Machine.Size, in bytes. 0 means DefaultQuota, and a negative quota means
-	// no limit.
+	// Quota limits Machine.Size, in bytes. 0 means DefaultQuota, and a negative quota means no limit.
 	Quota int64
-	// Limits on requests.
+	// Limits bounds the size of a request and the number of operations in a transaction.
 	Limits kv.Limits
 	Lease  lease.Config
 	Watch  watch.Config
@@ -36,14 +35,14 @@ func DefaultConfig(member uint64) Config {
 	}
 }
 
-// Machine is the state of one member. Create one with New.
+// Machine is one member's copy of the replicated state machine: store, leases and alarms, plus its local watchers.
 type Machine struct {
 	config Config
 	store  *mvcc.Store
 	leases *lease.Lessor
-	// watches has received every revision of store (invariant 1).
+	// watches holds the watchers. It is notified of every revision of store (invariant 1).
 	watches *watch.Hub
-	// alarms that are raised, by member and kind. The slice is immutable.
+	// alarms lists the active alarms, sorted by member and kind. Clones share the slice, so it is never modified.
 	alarms []kv.MemberAlarm
 	// proposeAlarmAt is when to propose the alarm NoSpace. It is lease.Never if the store is not
 	// full or the alarm is already raised.
@@ -52,8 +51,7 @@ type Machine struct {
 	user StateMachine
 }
 
-// New returns a machine with an empty store at revision 1, on a member that is not the
-// leader.
+// New returns a machine with an empty store at revision 1, on a member that is not the leader.
 func New(config Config) *Machine {
 	m := &Machine{config: config, store: mvcc.New(), leases: lease.New(config.Lease), proposeAlarmAt: lease.Never}
 	m.watches = watch.New(config.Watch, m.store)
@@ -87,8 +85,7 @@ func (m *Machine) Clone() *Machine {
 	return &c
 }
 
-// Hash returns a 64-bit hash of the state that all members share: keys, leases, alarms, and
-// the user's state machine.
+// Hash returns a 64-bit hash of the state that all members share: keys, leases, alarms, and the user's state machine.
 func (m *Machine) Hash() uint64 {
 	var h mix.Hash
 	h.Word(m.store.Hash())

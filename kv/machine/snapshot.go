@@ -53,7 +53,7 @@ func (m *Machine) Save(w io.Writer) error {
 // nothing has changed.
 func (m *Machine) Restore(r io.Reader) error {
 	n := New(m.config)
-	if err := n.restoreLeases(r); err != nil {
+	if err := n.restoreMetadata(r); err != nil {
 		return err
 	}
 	store, err := mvcc.Restore(r)
@@ -98,15 +98,14 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 	return nil
 }
 
-// Adopt replaces the state by that of another machine, as Restore does. The other machine
-// must not be used any more.
+// Adopt takes over the replicated state of n, and keeps m's watchers. n must not be used afterward.
 func (m *Machine) Adopt(n *Machine) {
 	m.store, m.leases, m.alarms, m.proposeAlarmAt, m.user = n.store, n.leases, n.alarms, lease.Never, n.user
 	m.watches.Restore(m.store)
 }
 
-// restoreLeases reads leases and alarms.
-func (m *Machine) restoreLeases(r io.Reader) error {
+// restoreMetadata reads the first part of a snapshot: leases, alarms and the user-defined state machine.
+func (m *Machine) restoreMetadata(r io.Reader) error {
 	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		m.restoreLease(b)
@@ -122,6 +121,7 @@ func (m *Machine) restoreLeases(r io.Reader) error {
 	return b.Close()
 }
 
+// restoreUser restores the user-defined state machine from a snapshot. It records errors in b.
 func (m *Machine) restoreUser(b *blocks.Reader) {
 	state := b.Text(math.MaxInt32)
 	if b.Err() != nil || m.user == nil && state == "" {
@@ -139,6 +139,7 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 	m.user = user
 }
 
+// restoreLease reads one lease from a snapshot and grants it. It records errors in b.
 func (m *Machine) restoreLease(b *blocks.Reader) {
 	id, ttl := kv.LeaseID(b.Uvarint(math.MaxUint64)), kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
 	if b.Err() != nil {

@@ -9,17 +9,15 @@ import (
 // segmentSize is the number of changes in a segment of the changelog.
 const segmentSize = 128
 
-// changelog is the list of all changes that are kept, in order. Watchers read it. Full
-// segments never change and only refer to earlier ones. So clones share them, and cloning
-// the log means copying this struct.
+// changelog lists all retained versions in revision order, for watchers and compaction. It consists of immutable
+// segments that link only backward, plus a tail, so a clone shares the segments and only copies this struct.
 //
 //	newest ─► segment 3 ─► segment 2 ─► segment 1 ─► segment 0
 //	   tail       │ jump                    ▲ │          ▲
 //	[· · ·    ]   └─────────────────────────┘ └──────────┘
 //
-// Each segment also has a link that jumps over many others, so that any old segment is
-// found in a logarithmic number of steps (E. W. Myers, "An applicative random-access
-// stack", 1983).
+// Each segment also has a link that jumps over many others, so that any old segment is found in a logarithmic number of
+// steps (E. W. Myers, "An applicative random-access stack", 1983).
 type changelog struct {
 	newest *segment
 	// tail holds the changes after the last full segment, at most segmentSize.
@@ -28,11 +26,12 @@ type changelog struct {
 	shared bool
 }
 
+// segment is a full, immutable block of the changelog. Segments are numbered from 0, oldest first.
 type segment struct {
 	changes [segmentSize]*version
 	number  int
-	// older is the previous segment, and jump that one or an earlier one. In segment 0,
-	// both point to the segment itself.
+	// older is the previous segment, and jump a skip pointer further back, for lookups in logarithmic time. In
+	// segment 0, both point to the segment itself.
 	older, jump *segment
 }
 
@@ -65,14 +64,14 @@ func (l *changelog) append(v *version) {
 	l.tail = append(l.tail, v)
 }
 
-// seal turns the tail into a segment.
+// seal moves the full tail of the changelog into a new immutable segment.
 func (l *changelog) seal() {
 	s := &segment{changes: [segmentSize]*version(l.tail)}
 	if previous := l.newest; previous == nil {
 		s.older, s.jump = s, s
 	} else {
 		s.number, s.older, s.jump = previous.number+1, previous, previous
-		// Two jumps of equal length make one of twice the length.
+		// If the two preceding skip pointers span equal distances, this one spans both (a skew-binary list).
 		if far := previous.jump; previous.number-far.number == far.number-far.jump.number {
 			s.jump = far.jump
 		}
@@ -87,7 +86,7 @@ func (l *changelog) seal() {
 	l.tail = l.tail[:0]
 }
 
-// segment returns the full segment with a number.
+// segment returns the sealed segment with the given number, in logarithmic time.
 func (l *changelog) segment(number int) *segment {
 	s := l.newest
 	for s.number > number {
@@ -100,8 +99,7 @@ func (l *changelog) segment(number int) *segment {
 	return s
 }
 
-// sliceFrom returns consecutive changes beginning with change i. It is empty at the end of the
-// log.
+// sliceFrom returns the changes from position i to the end of their segment, or none if i is the log's length.
 func (l *changelog) sliceFrom(i int) []*version {
 	if full := l.sealedLen(); i >= full {
 		return l.tail[i-full:]
@@ -109,12 +107,12 @@ func (l *changelog) sliceFrom(i int) []*version {
 	return l.segment(i / segmentSize).changes[i%segmentSize:]
 }
 
-// search returns the number of the first change at or after a revision.
+// search returns the position of the first change at or after revision.
 func (l *changelog) search(revision kv.Revision) int {
 	if l.newest == nil || len(l.tail) > 0 && l.tail[0].mod < revision {
 		return l.sealedLen() + searchChanges(l.tail, revision)
 	}
-	// Go back to a segment that begins before the revision.
+	// Walk back to the newest segment whose first change precedes revision.
 	s := l.newest
 	for s.changes[0].mod >= revision {
 		switch {
@@ -129,6 +127,7 @@ func (l *changelog) search(revision kv.Revision) int {
 	return s.number*segmentSize + searchChanges(s.changes[:], revision)
 }
 
+// searchChanges returns the index of the first of changes whose mod revision is at least revision.
 func searchChanges(changes []*version, revision kv.Revision) int {
 	i, _ := slices.BinarySearchFunc(changes, revision, func(v *version, revision kv.Revision) int {
 		if v.mod < revision {

@@ -8,13 +8,12 @@ import (
 // chunkSize is the maximum number of keys in a chunk.
 const chunkSize = 256
 
-// chunk contains consecutive keys with their newest versions. Keys and heads have separate
-// owners. So after a clone, a write to a key copies only the heads of its chunk, and a new
-// key also copies the keys. Only the owner may write.
+// chunk is a leaf of the key index: a run of sorted keys, and the newest version of each (heads). The two slices are
+// copied on write separately, so that updating a key after a clone does not copy the keys.
 type chunk struct {
 	keys  []string
 	heads []*version
-	// live has a bit for each key that exists in its newest version.
+	// live has bit i set if keys[i] is live, that is, its newest version is not a tombstone.
 	live      bitmap
 	keysOwner *owner
 	owner     *owner
@@ -24,7 +23,7 @@ type chunk struct {
 // it.
 type owner struct{ _ byte }
 
-// find returns the index of key, or the one at which it would be inserted.
+// find returns the index at which key is or would be inserted, and whether it is present.
 func (c *chunk) find(key string) (int, bool) { return slices.BinarySearch(c.keys, key) }
 
 // set makes v the newest version of key i.
@@ -33,7 +32,7 @@ func (c *chunk) set(i int, v *version) {
 	c.live.set(i, v.live())
 }
 
-// insert adds a key before key i.
+// insert inserts v's key at position i, with v as its newest version.
 func (c *chunk) insert(i int, v *version) {
 	c.keys = slices.Insert(growByOne(c.keys), i, v.key)
 	c.heads = slices.Insert(growByOne(c.heads), i, v)
@@ -47,13 +46,13 @@ func (c *chunk) remove(i int) {
 	c.live = liveBitmap(c.heads)
 }
 
-// slice returns a new chunk of keys i up to j.
+// slice returns a copy of the keys in [i, j) as a new chunk with the copy-on-write owner o.
 func (c *chunk) slice(i, j int, o *owner) *chunk {
 	heads := slices.Clone(c.heads[i:j])
 	return &chunk{keys: slices.Clone(c.keys[i:j]), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
 }
 
-// join returns a new chunk with the keys of c and then those of d.
+// join returns a new chunk, with the copy-on-write owner o, that holds c's keys followed by d's.
 func (c *chunk) join(d *chunk, o *owner) *chunk {
 	heads := slices.Concat(c.heads, d.heads)
 	return &chunk{keys: slices.Concat(c.keys, d.keys), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
@@ -69,6 +68,7 @@ func growByOne[T any](list []T) []T {
 	return append(make([]T, 0, min(len(list)+step, chunkSize)), list...)
 }
 
+// liveBitmap returns a bitmap in which bit i is set unless heads[i] is a tombstone.
 func liveBitmap(heads []*version) (m bitmap) {
 	for i, v := range heads {
 		m.set(i, v.live())
@@ -86,7 +86,7 @@ func (m *bitmap) set(i int, on bool) {
 	}
 }
 
-// insert moves the bits from i on up by one and sets bit i to on.
+// insert shifts the bits at positions i and above up by one, and stores the value on at position i.
 func (m *bitmap) insert(i int, on bool) {
 	word, below := i/64, uint64(1)<<(i%64)-1
 	for k := len(m) - 1; k > word; k-- {
@@ -96,7 +96,7 @@ func (m *bitmap) insert(i int, on bool) {
 	m.set(i, on)
 }
 
-// count returns the number of bits set from i up to j.
+// count returns the number of set bits in [i, j).
 func (m *bitmap) count(i, j int) (n int) {
 	for k, word := range m {
 		from, to := max(i-64*k, 0), min(j-64*k, 64)

@@ -2,9 +2,7 @@ package mvcc
 
 import "github.com/castaway-kv/castaway/kv"
 
-// compact removes all states before a revision. The cost depends on the number of changes
-// since the last compaction, not on the number of keys. Only keys that changed since then,
-// at or before the revision, can have something to remove.
+// compact discards the history before revision r. It visits only the keys that changed since the last compaction.
 func (s *Store) compact(r kv.Revision) error {
 	switch {
 	case r <= s.compacted:
@@ -33,20 +31,19 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 	return s.compact(s.revision)
 }
 
-// compaction is a compaction in progress. A key keeps its versions after the revision and
-// one base below them: the version at that time, unless it is a deletion at an earlier
-// revision. Links never change. So if older versions below a base must be removed, the base
-// and the versions that link to it are copied. The originals belong to clones.
+// compaction is the state of a compaction in progress. Each key keeps its versions after the compaction revision, plus
+// the version visible at that revision (its base), unless that is an older tombstone. Clones share versions, so a
+// version chain is shortened by copying the part that survives.
 type compaction struct {
 	store *Store
 	at    kv.Revision
-	// bases contains the base of each key that was trimmed, or nil if it has none.
+	// bases maps each key compacted so far to its one surviving version at or before the compaction revision, or nil.
 	bases map[string]*version
-	// copies maps replaced versions to new ones.
+	// copies maps each version that had to be copied, to change its link to older versions, to its copy.
 	copies map[*version]*version
 }
 
-// trim removes the versions that the key need not keep.
+// trim drops the versions of key that are not visible at or after the compaction revision.
 func (c *compaction) trim(key string) {
 	p := c.store.index.find(key)
 	newest := p.newest()
@@ -72,15 +69,14 @@ func (c *compaction) trim(key string) {
 	}
 }
 
-// free subtracts v and all older versions from the size.
+// free subtracts v and all older versions of its key from the store's size.
 func (c *compaction) free(v *version) {
 	for ; v != nil; v = v.older {
 		c.store.size -= v.size()
 	}
 }
 
-// relink copies the versions from v down to the one above base, and links the last one to
-// kept instead of base.
+// relink copies the version chain from v down to base, exclusive, on top of kept, and returns the new head.
 func (c *compaction) relink(v, base, kept *version) *version {
 	var chain []*version
 	for ; v != base; v = v.older {
@@ -93,6 +89,7 @@ func (c *compaction) relink(v, base, kept *version) *version {
 	return below
 }
 
+// copy returns a copy of v whose previous version is older, and records the copy for rebuildLog.
 func (c *compaction) copy(v, older *version) *version {
 	w := *v
 	w.older = older
@@ -100,8 +97,7 @@ func (c *compaction) copy(v, older *version) *version {
 	return &w
 }
 
-// rebuildLog returns the log after the compaction: the later changes, and those at the revision
-// itself that are still the current state there.
+// rebuildLog returns a changelog of the surviving versions written at or after the compaction revision.
 func (c *compaction) rebuildLog() (l changelog) {
 	for v := range c.store.changes(c.at) {
 		w, copied := c.copies[v]

@@ -18,10 +18,9 @@
 //	            mod 4
 //	            "4"
 //
-// A read at revision r uses, for each key, the newest version with mod ≤ r. A deletion is a
-// version without a value, so that the absence of a key has a revision too. A transaction
-// first evaluates all comparisons and checks for everything that could fail. Then it adds
-// its versions to the chains, all with the next revision. After its first change it reads
+// A read at revision r uses, for each key, the newest version with mod ≤ r. A deletion is a version without a value, so
+// that the absence of a key has a revision too. A transaction first evaluates all comparisons and checks for everything
+// that could fail. Then it adds its versions to the chains, all with the next revision. After its first change it reads
 // at that revision, so that its own reads see the changes.
 //
 // # Keys: an index of chunks
@@ -44,22 +43,19 @@
 //
 // # Changes: the changelog
 //
-// The changelog contains the same versions in the order of the changes. Watchers read it
-// with Events, at their own pace, and a compaction uses it to find the keys that it must
-// visit. After a compaction at revision r, each key that existed at r keeps one version at
-// or before r. The deletions at r itself are also kept, so that a watch from r on receives
-// them.
+// The changelog contains the same versions in the order of the changes. Watchers read it with Events, at their own
+// pace, and a compaction uses it to find the keys that it must visit. After a compaction at revision r, each key that
+// existed at r keeps one version at or before r. The deletions at r itself are also kept, so that a watch from r on
+// receives them.
 //
 // # Clones
 //
-// Versions and full segments of the changelog never change. The tree copies its nodes on
-// write, and so do chunks: the heads separately, and the keys only when one is added. So
-// the cost of Clone does not depend on the size of the store, and the first write after it
-// takes a few microseconds. Writes to one store are invisible to the other. A Store must be
-// used by one goroutine at a time, but its clones are independent.
+// Versions and full segments of the changelog never change. The tree copies its nodes on write, and so do chunks: the
+// heads separately, and the keys only when one is added. So the cost of Clone does not depend on the size of the store,
+// and the first write after it takes a few microseconds. Writes to one store are invisible to the other. A Store must
+// be used by one goroutine at a time, but its clones are independent.
 //
 // # What it does not do
 //
-// Leases, watchers, alarms and quotas are in separate packages, which package machine
-// combines.
+// Leases, watchers, alarms and quotas are in separate packages, which package machine combines.
 package mvcc

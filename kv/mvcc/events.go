@@ -6,13 +6,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Events iterates over all changes from a revision on, that one included. The revisions are
-// in ascending order, each with its events in the order of the changes. The KV of a
-// deletion has only Key and ModRevision. Prev is set if the key existed before the revision
-// and that state is still kept. The error is kv.ErrCompacted for a revision below the
-// compacted one. At the compacted revision itself, the events that the compaction kept are
-// returned. A future revision has no events. The store must not be changed during the
-// iteration, but a clone may be.
+// Events iterates over all changes from a revision on, that one included. The revisions are in ascending order, each
+// with its events in the order of the changes. The KV of a deletion has only Key and ModRevision. Prev is set if the
+// key existed before the revision and that state is still kept. The error is kv.ErrCompacted for a revision below the
+// compacted one. At the compacted revision itself, the events that the compaction kept are returned. A future revision
+// has no events. The store must not be changed during the iteration, but a clone may be.
 func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error) {
 	if since < s.compacted {
 		return nil, kv.ErrCompacted
@@ -42,7 +40,7 @@ func (s *Store) LatestEvents() (events []kv.Event) {
 	return events
 }
 
-// changes iterates over the changes at or after a revision.
+// changes iterates over the versions written at or after revision since, in order.
 func (s *Store) changes(since kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for i := s.log.search(since); i < s.log.len(); {
@@ -57,6 +55,7 @@ func (s *Store) changes(since kv.Revision) iter.Seq[*version] {
 	}
 }
 
+// event returns the watch event for the put or deletion that created v.
 func (v *version) event() kv.Event {
 	e := kv.Event{Kind: kv.EventPut, KV: v.keyValue()}
 	if !v.live() {

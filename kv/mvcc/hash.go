@@ -8,10 +8,9 @@ import (
 // Hash returns HashAt for the current revision.
 func (s *Store) Hash() uint64 { return s.hash(s.revision) }
 
-// HashAt returns a 64-bit hash of a revision and all keys that exist at it. It depends on
-// nothing else, so members that applied the same requests agree at every revision that both
-// can read, on any machine. As in a range, a revision of 0 or less is the current one, and
-// the errors are kv.ErrFutureRevision and kv.ErrCompacted.
+// HashAt returns a 64-bit hash of a revision and all keys that exist at it. It depends on nothing else, so members that
+// applied the same requests agree at every revision that both can read, on any machine. As in a range, a revision of 0
+// or less is the current one, and the errors are kv.ErrFutureRevision and kv.ErrCompacted.
 func (s *Store) HashAt(r kv.Revision) (uint64, error) {
 	if err := s.checkRead(r); err != nil {
 		return 0, err
@@ -22,6 +21,7 @@ func (s *Store) HashAt(r kv.Revision) (uint64, error) {
 	return s.hash(r), nil
 }
 
+// hash returns a hash of the revision at and of all keys that are live at it.
 func (s *Store) hash(at kv.Revision) uint64 {
 	var h mix.Hash
 	h.Word(uint64(at))

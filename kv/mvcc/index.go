@@ -9,18 +9,18 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// degree of the B-tree of chunks: nodes of up to 63. Smaller ones make single
-// reads slower, larger ones the first write after a clone.
+// degree is the degree of the index's B-tree. A lower degree slows point reads; a higher one slows the first write
+// after a clone, which copies nodes.
 const degree = 32
 
-// index contains the newest version of every key, in the order of the keys. Only this type
-// uses the B-tree; the package comment has a picture.
+// index maps each key to its newest version. It is a copy-on-write B-tree of chunks, each a run of sorted keys.
 //
-// Invariants: a chunk contains 1 to chunkSize keys in ascending order. None is below its
-// own low, or at or above the low of the next chunk. The low of the first chunk is "".
+// Invariants: a chunk contains 1 to chunkSize sorted keys, from its own lower bound (treeItem.low) up to that of the
+// next chunk, exclusive. The first chunk's lower bound is "".
 type index struct {
 	tree *btree.BTreeG[treeItem]
-	// owner of the chunks that no clone shares. It is nil directly after a clone.
+	// owner is the copy-on-write token of the chunks that this index may modify in place. It is nil right after a
+	// clone.
 	owner *owner
 }
 
@@ -30,8 +30,9 @@ type treeItem struct {
 	*chunk
 }
 
-// slot is the position of a key in the index, or where it would be inserted. A write to the index invalidates it.
-type slot struct {
+// keyPosition is the position of a key in the index, or where it would be inserted. A write to the index invalidates
+// it.
+type keyPosition struct {
 	treeItem
 	i     int
 	found bool
@@ -41,15 +42,14 @@ func newIndex() index {
 	return index{tree: btree.NewG(degree, func(a, b treeItem) bool { return a.low < b.low })}
 }
 
-// clone returns an independent copy of the index, in constant time. Neither of the two owns
-// a chunk at first.
+// clone returns an independent copy in constant time. Both indexes then copy a chunk before they first modify it.
 func (x *index) clone() index {
 	x.owner = nil
 	return index{tree: x.tree.Clone()}
 }
 
-// find returns the slot of key.
-func (x *index) find(key string) (p slot) {
+// find returns the position at which key is, or would be inserted.
+func (x *index) find(key string) (p keyPosition) {
 	x.tree.DescendLessOrEqual(treeItem{low: key}, func(c treeItem) bool {
 		p.treeItem = c
 		return false
@@ -61,7 +61,7 @@ func (x *index) find(key string) (p slot) {
 }
 
 // newest returns the newest version of the key at p, or nil if the key never existed.
-func (p *slot) newest() *version {
+func (p *keyPosition) newest() *version {
 	if !p.found {
 		return nil
 	}
@@ -74,8 +74,8 @@ func (x *index) get(key string) *version {
 	return p.newest()
 }
 
-// put adds v as the newest version of its key, whose slot is p.
-func (x *index) put(p slot, v *version) {
+// put makes v the newest version of its key. p is the key's position, from find.
+func (x *index) put(p keyPosition, v *version) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
@@ -85,10 +85,10 @@ func (x *index) put(p slot, v *version) {
 		c.insert(0, v)
 		x.tree.ReplaceOrInsert(treeItem{chunk: c})
 	case p.found:
-		x.own(&p)
+		x.ownVersions(&p)
 		p.set(p.i, v)
 	case len(p.keys) < chunkSize:
-		x.own(&p)
+		x.ownVersions(&p)
 		x.ownKeys(&p)
 		p.insert(p.i, v)
 	default:
@@ -97,11 +97,11 @@ func (x *index) put(p slot, v *version) {
 	}
 }
 
-// split makes room at p in a full chunk. After the last key of the index it begins a new
-// chunk, so that keys that are added in ascending order fill their chunks.
-func (x *index) split(p *slot, key string) {
+// split splits the full chunk at p to make room for key, and updates p. A key beyond the end of the index starts a new
+// chunk instead, so that ascending inserts leave full chunks.
+func (x *index) split(p *keyPosition, key string) {
 	if last, _ := x.tree.Max(); p.i == chunkSize && last.chunk == p.chunk {
-		*p = slot{treeItem: treeItem{key, &chunk{keysOwner: x.owner, owner: x.owner}}}
+		*p = keyPosition{treeItem: treeItem{key, &chunk{keysOwner: x.owner, owner: x.owner}}}
 		x.tree.ReplaceOrInsert(p.treeItem)
 		return
 	}
@@ -110,8 +110,7 @@ func (x *index) split(p *slot, key string) {
 	right := treeItem{p.keys[half], p.slice(half, chunkSize, x.owner)}
 	x.tree.ReplaceOrInsert(left)
 	x.tree.ReplaceOrInsert(right)
-	// A key between the halves belongs to the left one, because the right one begins at its
-	// low.
+	// A key that falls between the halves goes into the left chunk, since it is below the right chunk's lower bound.
 	if p.i <= half {
 		p.treeItem = left
 		return
@@ -119,22 +118,21 @@ func (x *index) split(p *slot, key string) {
 	p.treeItem, p.i = right, p.i-half
 }
 
-// remove removes the key at p and all its versions. Small chunks are merged with a
-// neighbor.
-func (x *index) remove(p slot) {
+// remove removes the key at p and all its versions. Small chunks are merged with a neighbor.
+func (x *index) remove(p keyPosition) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
-	x.own(&p)
+	x.ownVersions(&p)
 	x.ownKeys(&p)
 	p.remove(p.i)
 	if len(p.keys) >= chunkSize/4 {
 		return
 	}
-	if next, ok := x.nextChunk(p.low); ok && x.join(p.treeItem, next) {
+	if next, ok := x.nextChunk(p.low); ok && x.tryMerge(p.treeItem, next) {
 		return
 	}
-	if previous, ok := x.previousChunk(p.low); ok && x.join(previous, p.treeItem) {
+	if previous, ok := x.previousChunk(p.low); ok && x.tryMerge(previous, p.treeItem) {
 		return
 	}
 	if len(p.keys) == 0 {
@@ -142,9 +140,8 @@ func (x *index) remove(p slot) {
 	}
 }
 
-// join merges two neighboring chunks, if one is empty or if the result still has some
-// room.
-func (x *index) join(left, right treeItem) bool {
+// tryMerge merges two adjacent chunks if one is empty or the result is at most 3/4 full, and reports whether it did.
+func (x *index) tryMerge(left, right treeItem) bool {
 	n := len(left.keys) + len(right.keys)
 	if n > chunkSize*3/4 && len(left.keys) > 0 && len(right.keys) > 0 {
 		return false
@@ -154,7 +151,7 @@ func (x *index) join(left, right treeItem) bool {
 	return true
 }
 
-// nextChunk returns the chunk after the one with the given low.
+// nextChunk returns the successor of the chunk whose lower bound is low.
 func (x *index) nextChunk(low string) (next treeItem, ok bool) {
 	x.tree.AscendGreaterOrEqual(treeItem{low: low}, func(c treeItem) bool {
 		next, ok = c, c.low > low
@@ -163,7 +160,7 @@ func (x *index) nextChunk(low string) (next treeItem, ok bool) {
 	return next, ok
 }
 
-// previousChunk returns the chunk before the one with the given low.
+// previousChunk returns the predecessor of the chunk whose lower bound is low.
 func (x *index) previousChunk(low string) (previous treeItem, ok bool) {
 	x.tree.DescendLessOrEqual(treeItem{low: low}, func(c treeItem) bool {
 		previous, ok = c, c.low < low
@@ -172,8 +169,8 @@ func (x *index) previousChunk(low string) (previous treeItem, ok bool) {
 	return previous, ok
 }
 
-// own copies the heads of p's chunk if a clone shares them.
-func (x *index) own(p *slot) {
+// ownVersions makes the version pointers of p's chunk writable, by copying them if a clone shares them.
+func (x *index) ownVersions(p *keyPosition) {
 	if p.owner == x.owner {
 		return
 	}
@@ -184,8 +181,8 @@ func (x *index) own(p *slot) {
 	x.tree.ReplaceOrInsert(p.treeItem)
 }
 
-// ownKeys copies the keys of p's chunk if a clone shares them. x must own the chunk.
-func (x *index) ownKeys(p *slot) {
+// ownKeys makes the keys of p's chunk writable, by copying them if a clone shares them. Call ownVersions first.
+func (x *index) ownKeys(p *keyPosition) {
 	if p.keysOwner == x.owner {
 		return
 	}
@@ -208,8 +205,7 @@ func (x *index) scan(span kv.Span) iter.Seq[*version] {
 	}
 }
 
-// count returns the number of keys in span that exist in their newest versions. It looks at
-// each chunk once, regardless of its keys.
+// count returns the number of live keys in span. It counts bits in each chunk's bitmap instead of visiting the keys.
 func (x *index) count(span kv.Span) (n int64) {
 	x.visitChunks(span, func(c *chunk, i, j int) bool {
 		if i == 0 && j == len(c.keys) {
@@ -222,10 +218,10 @@ func (x *index) count(span kv.Span) (n int64) {
 	return n
 }
 
-// visitChunks visits the keys of span in ascending order, as ranges i to j of a chunk each, until
-// visit returns false.
+// visitChunks calls visit, in key order, for each chunk c that overlaps span; c.keys[i:j] are the keys within span. It
+// stops if visit returns false.
 func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
-	first, last := x.find(span.Key), slot{}
+	first, last := x.find(span.Key), keyPosition{}
 	switch span.End {
 	case "":
 		if first.found {

@@ -6,20 +6,20 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// precheck finds everything that can fail in a request before its first change, and
-// evaluates all comparisons.
+// precheck is a read-only first pass over a write request. It evaluates the comparisons and finds any error, so that
+// the write itself never needs a rollback.
 type precheck struct {
 	store  *Store
 	leases Leases
-	// branches records which branch the transaction takes and, depth first, those of each
-	// transaction nested in that branch.
+	// branches records whether the comparisons succeeded, for the transaction and then, depth first, for each nested
+	// transaction that runs.
 	branches []bool
-	// unboundedDeletes lists the deletions so far that have no upper bound. kv.Validate rejects a transaction that
-	// changes a key twice, but overlooks these.
+	// unboundedDeletes lists the transaction's range deletions so far that have no upper bound. Like etcd,
+	// kv.Validate ignores such deletions when it looks for keys that are changed twice.
 	unboundedDeletes []kv.Span
 }
 
-// put applies etcd's checks of a put, using the state before the request.
+// put returns an error if r names an unknown lease, or keeps the value or lease of a missing key.
 func (c *precheck) put(r kv.PutRequest) error {
 	if r.Lease != 0 && (c.leases == nil || !c.leases.Granted(r.Lease)) {
 		return kv.ErrLeaseNotFound
@@ -41,8 +41,9 @@ func (c *precheck) keyExists(key string) bool {
 	return c.store.index.get(key).live()
 }
 
+// txn evaluates r's comparisons, records the chosen branch, and returns the first error that branch would cause.
 func (c *precheck) txn(r kv.TxnRequest) error {
-	succeeded := c.store.allHold(r.Compare)
+	succeeded := c.store.allComparesSucceed(r.Compare)
 	c.branches = append(c.branches, succeeded)
 	for _, op := range branch(r, succeeded) {
 		var err error
@@ -65,8 +66,8 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 	return nil
 }
 
-// readInTxn applies etcd's check of a read inside a transaction. It is stricter than
-// outside, where all negative revisions mean the newest one.
+// readInTxn returns an error if a range inside a transaction can't read revision r. As in etcd, only 0 is exempt here,
+// whereas outside a transaction negative revisions are too.
 func (c *precheck) readInTxn(r kv.Revision) error {
 	switch {
 	case r == 0:
@@ -80,18 +81,18 @@ func (c *precheck) readInTxn(r kv.Revision) error {
 	}
 }
 
-func (s *Store) allHold(compares []kv.Compare) bool {
+func (s *Store) allComparesSucceed(compares []kv.Compare) bool {
 	for _, c := range compares {
-		if !s.holds(c) {
+		if !s.evalCompare(c) {
 			return false
 		}
 	}
 	return true
 }
 
-// holds reports whether a comparison is true for every key of its span, or for a missing
-// key if the span is empty.
-func (s *Store) holds(c kv.Compare) bool {
+// evalCompare reports whether c is true for every live key in its span. If there is none, c is tested against version,
+// revisions and lease 0, and a comparison of the value is false.
+func (s *Store) evalCompare(c kv.Compare) bool {
 	found := false
 	for v := range s.liveVersions(c.Span(), s.revision) {
 		found = true
@@ -105,7 +106,7 @@ func (s *Store) holds(c kv.Compare) bool {
 	return c.Target != kv.TargetValue && satisfies(c.Operator, compareTarget(&version{}, c))
 }
 
-// compareTarget compares the actual value with the one in the comparison.
+// compareTarget compares the field of v that c.Target selects with c's operand, and returns -1, 0 or +1.
 func compareTarget(v *version, c kv.Compare) int {
 	switch c.Target {
 	case kv.TargetVersion:
@@ -123,6 +124,7 @@ func compareTarget(v *version, c kv.Compare) int {
 	}
 }
 
+// satisfies reports whether difference, the result of a three-way comparison, satisfies o.
 func satisfies(o kv.Operator, difference int) bool {
 	switch o {
 	case kv.Equal:

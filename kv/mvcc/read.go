@@ -50,8 +50,7 @@ func (s *Store) History(key string) iter.Seq[kv.KeyValue] {
 	}
 }
 
-// checkRead returns an error if the state at a revision can't be read. Revisions up to 0
-// mean the newest one.
+// checkRead returns an error if revision r is compacted or in the future. r ≤ 0 means the current revision.
 func (s *Store) checkRead(r kv.Revision) error {
 	switch {
 	case r > s.revision:
@@ -63,7 +62,7 @@ func (s *Store) checkRead(r kv.Revision) error {
 	}
 }
 
-// liveVersions iterates over the keys of span that exist at a revision.
+// liveVersions iterates, in key order, over the versions in span that are visible at revision at, without tombstones.
 func (s *Store) liveVersions(span kv.Span, at kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(span) {
@@ -74,9 +73,8 @@ func (s *Store) liveVersions(span kv.Span, at kv.Revision) iter.Seq[*version] {
 	}
 }
 
-// read executes a range whose revision has been checked. current is the newest revision,
-// which the header contains. In a transaction that has made a change, it is one higher than
-// the store's.
+// read executes r, whose revision must be readable. current is the revision for the response header: the store's, or
+// the next one inside a transaction that has already written.
 func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
 	at := current
 	if r.Revision > 0 {
@@ -101,8 +99,7 @@ func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
 	return response
 }
 
-// fetch returns the keys of span that exist at a revision: the first limit keys, or all if
-// limit is 0.
+// fetch returns the first limit keys in span that are live at revision at, or all of them if limit is 0.
 func (s *Store) fetch(span kv.Span, at kv.Revision, limit int64) (found []*version) {
 	if span.End == "" {
 		if v := s.index.get(span.Key).liveAt(at); v != nil {
@@ -119,8 +116,7 @@ func (s *Store) fetch(span kv.Span, at kv.Revision, limit int64) (found []*versi
 	return found
 }
 
-// count returns the number of keys of span that exist at a revision. For the newest one, it
-// need not visit the keys.
+// count returns the number of keys in span that are live at revision at. It is fast if at is the current revision.
 func (s *Store) count(span kv.Span, at, current kv.Revision) (n int64) {
 	if at == current {
 		return s.index.count(span)
@@ -131,9 +127,8 @@ func (s *Store) count(span kv.Span, at, current kv.Revision) (n int64) {
 	return n
 }
 
-// fetchLimit returns the number of keys that a range must fetch, or 0 for all. If no order
-// or bound can change which keys come first, that is one more than the limit, to know
-// whether there are more.
+// fetchLimit returns how many keys to fetch for r: r.Limit+1, to detect whether there are more, or 0 (all) if r has no
+// limit, or must be filtered or sorted first.
 func fetchLimit(r kv.RangeRequest) int64 {
 	switch {
 	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder(r.Order, r.Target):
@@ -149,12 +144,12 @@ func hasRevisionBounds(r kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
+// inKeyOrder reports whether a range with sort order o and target t can be read in ascending key order.
 func inKeyOrder(o kv.SortOrder, t kv.SortTarget) bool {
 	return o == kv.SortNone || o == kv.SortAscend && t == kv.SortByKey
 }
 
-// filterAndSort removes versions out of bounds and sorts the rest. Equal ones stay in the order
-// of their keys.
+// filterAndSort applies r's revision filters and sort order to found. Ties stay in key order.
 func filterAndSort(found []*version, r kv.RangeRequest) []*version {
 	if hasRevisionBounds(r) {
 		found = slices.DeleteFunc(found, func(v *version) bool {
@@ -178,7 +173,7 @@ func filterAndSort(found []*version, r kv.RangeRequest) []*version {
 	return found
 }
 
-// outOfBounds reports whether a revision is out of bounds. A bound of 0 is no limit.
+// outOfBounds reports whether r is outside [lower, upper]. A bound of 0 is no limit.
 func outOfBounds(r, lower, upper kv.Revision) bool {
 	return lower != 0 && r < lower || upper != 0 && r > upper
 }

@@ -40,7 +40,7 @@ func (s *Store) Versions() iter.Seq[Change] {
 	}
 }
 
-// versionsBeforeCompaction iterates over the versions from before the compacted revision, by key.
+// versionsBeforeCompaction iterates, in key order, over the surviving versions older than the compacted revision.
 func (s *Store) versionsBeforeCompaction() iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(kv.Prefix("")) {
@@ -51,14 +51,14 @@ func (s *Store) versionsBeforeCompaction() iter.Seq[*version] {
 	}
 }
 
+// byRevision orders versions by mod revision, and then by sub-revision.
 func byRevision(a, b *version) int {
 	return cmp.Or(cmp.Compare(a.mod, b.mod), cmp.Compare(a.sub, b.sub))
 }
 
-// Rebuild builds a store from a history of changes and the compacted revision, which is -1 if there was no
-// compaction. The history may still contain versions that the compaction removes, and must be complete after the
-// compacted revision. Rebuild returns the first error that history yields, or one that names the first impossible
-// change.
+// Rebuild builds a store from a history of changes and the compacted revision, which is -1 if there was no compaction.
+// The history may still contain versions that the compaction removes, and must be complete after the compacted
+// revision. Rebuild returns the first error that history yields, or one that names the first impossible change.
 func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, error) {
 	if compacted < neverCompacted || compacted > math.MaxInt64/2 {
 		return nil, fmt.Errorf("a compaction at revision %d", compacted)

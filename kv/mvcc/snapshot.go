@@ -27,7 +27,7 @@ const (
 	snapshotVersion = 1
 )
 
-// The tags that precede the elements of a list.
+// The tags that identify each record in a snapshot of the store.
 const (
 	tagEnd = iota
 	tagKept
@@ -61,7 +61,7 @@ func (s *Store) saveBeforeCompaction(b *blocks.Writer) {
 	b.Uvarint(tagEnd)
 }
 
-// saveAtCompaction writes the remaining changes at the compacted revision.
+// saveAtCompaction writes the surviving versions whose mod revision equals the compacted revision.
 func (s *Store) saveAtCompaction(b *blocks.Writer) {
 	for v := range s.changes(s.compacted) {
 		if v.mod > s.compacted {
@@ -93,7 +93,7 @@ func (s *Store) saveAfterCompaction(b *blocks.Writer) {
 	b.Uvarint(tagEnd)
 }
 
-// saveKept writes a version from the compacted revision or before.
+// saveKept writes v, a version that survived compaction, with all its metadata, which can't be derived from history.
 func saveKept(b *blocks.Writer, v *version) {
 	if v.sub != 0 {
 		b.Uvarint(tagSubRevision)
@@ -125,13 +125,13 @@ func Restore(r io.Reader) (*Store, error) {
 	return l.store, nil
 }
 
-// loader fills a store from a snapshot. Its reader remembers the first error. After that,
-// all tags read as tagEnd.
+// loader fills a store from a snapshot. Its reader remembers the first error. After that, all tags read as tagEnd.
 type loader struct {
 	*blocks.Reader
 	store *Store
 }
 
+// load reads the whole snapshot into l.store. It records errors in l.Reader.
 func (l *loader) load() {
 	revision := kv.Revision(l.Uvarint(math.MaxInt64 - 1))
 	if revision < 1 {
@@ -139,20 +139,20 @@ func (l *loader) load() {
 	}
 	s := l.store
 	s.compacted = kv.Revision(l.Uvarint(uint64(revision+1))) - 1
-	l.loadKept()
-	l.loadCompacted()
+	l.loadBeforeCompaction()
+	l.loadAtCompaction()
 	s.revision = max(s.compacted, 1)
-	l.loadChanges()
+	l.loadAfterCompaction()
 	if s.revision != revision {
 		l.Fail("changes up to revision %d, expected %d", s.revision, revision)
 	}
 }
 
-// loadKept reads the versions from before the compacted revision.
-func (l *loader) loadKept() {
+// loadBeforeCompaction reads the snapshot section with the surviving versions older than the compacted revision.
+func (l *loader) loadBeforeCompaction() {
 	last := ""
 	for tag, sub := l.readTagWithSub(tagKept); tag != tagEnd; tag, sub = l.readTagWithSub(tagKept) {
-		key := l.key()
+		key := l.readKey()
 		if l.Err() == nil && key <= last {
 			l.Fail("the key %q after %q", key, last)
 			return
@@ -166,11 +166,11 @@ func (l *loader) loadKept() {
 	}
 }
 
-// readKeptVersion reads the fields that follow the key in a tagKept element.
+// readKeptVersion reads the value and metadata of a version of key that survived compaction. sub is its sub-revision.
 func (l *loader) readKeptVersion(key string, sub int64) *version {
 	v := &version{
-		key: key, value: l.text(), create: l.revision(), mod: l.revision(),
-		number: int64(l.revision()), lease: l.lease(), sub: sub,
+		key: key, value: l.readString(), create: l.readRevision(), mod: l.readRevision(),
+		number: int64(l.readRevision()), lease: l.readLeaseID(), sub: sub,
 	}
 	if !v.plausible() {
 		l.Fail("version %d of the key %q, created at revision %d and changed at %d", v.number, v.key, v.create, v.mod)
@@ -178,12 +178,12 @@ func (l *loader) readKeptVersion(key string, sub int64) *version {
 	return v
 }
 
-// loadCompacted reads the remaining changes at the compacted revision.
-func (l *loader) loadCompacted() {
+// loadAtCompaction reads the snapshot section with the versions whose mod revision equals the compacted revision.
+func (l *loader) loadAtCompaction() {
 	at := l.store.compacted
 	next := func() (tag uint64, sub int64) { return l.readTagWithSub(tagKept, tagDelete) }
 	for tag, sub := next(); tag != tagEnd; tag, sub = next() {
-		v := &version{key: l.key(), mod: at, sub: sub}
+		v := &version{key: l.readKey(), mod: at, sub: sub}
 		if tag == tagKept {
 			v = l.readKeptVersion(v.key, sub)
 		}
@@ -198,8 +198,8 @@ func (l *loader) loadCompacted() {
 	}
 }
 
-// loadChanges reads the changes after the compacted revision.
-func (l *loader) loadChanges() {
+// loadAfterCompaction reads the changes after the compacted revision.
+func (l *loader) loadAfterCompaction() {
 	w := writer{store: l.store}
 	next := func() uint64 { return l.readTag(tagPut, tagDelete, tagNextRevision) }
 	tag := l.readTag(tagNextRevision)
@@ -217,7 +217,7 @@ func (l *loader) loadChanges() {
 
 // loadChange reads one change after the compacted revision and applies it.
 func (l *loader) loadChange(w *writer, tag uint64) {
-	key := l.key()
+	key := l.readKey()
 	p := l.store.index.find(key)
 	old := p.newest()
 	switch {
@@ -228,7 +228,7 @@ func (l *loader) loadChange(w *writer, tag uint64) {
 	case old.live() && old.mod == w.nextRevision():
 		l.Fail("a second put of the key %q at revision %d", key, w.nextRevision())
 	default:
-		put := kv.PutRequest{Key: key, Value: l.text(), Lease: l.lease()}
+		put := kv.PutRequest{Key: key, Value: l.readString(), Lease: l.readLeaseID()}
 		if l.Err() == nil {
 			w.put(put)
 		}
@@ -262,6 +262,7 @@ func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 	return tag, sub
 }
 
+// expectTag returns tag if it is tagEnd or in expected. Otherwise it records an error and returns tagEnd.
 func (l *loader) expectTag(tag uint64, expected []uint64) uint64 {
 	if tag == tagEnd {
 		return tagEnd
@@ -275,9 +276,9 @@ func (l *loader) expectTag(tag uint64, expected []uint64) uint64 {
 	return tagEnd
 }
 
-// key reads a key.
-func (l *loader) key() string {
-	key := l.text()
+// readKey reads a key from the snapshot, and records an error if it is empty.
+func (l *loader) readKey() string {
+	key := l.readString()
 	if key == "" {
 		l.Fail("an empty key")
 	}
@@ -287,9 +288,9 @@ func (l *loader) key() string {
 // maxStringLen bounds a key or a value. Request limits don't apply here, because they may change across restarts.
 const maxStringLen = 1 << 30
 
-// text reads a string.
-func (l *loader) text() string { return l.Text(maxStringLen) }
+// readString reads a length-prefixed string from the snapshot.
+func (l *loader) readString() string { return l.Text(maxStringLen) }
 
-func (l *loader) revision() kv.Revision { return kv.Revision(l.Uvarint(math.MaxInt64)) }
+func (l *loader) readRevision() kv.Revision { return kv.Revision(l.Uvarint(math.MaxInt64)) }
 
-func (l *loader) lease() kv.LeaseID { return kv.LeaseID(l.Uvarint(math.MaxUint64)) }
+func (l *loader) readLeaseID() kv.LeaseID { return kv.LeaseID(l.Uvarint(math.MaxUint64)) }

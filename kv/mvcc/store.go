@@ -6,18 +6,17 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Store is the store at its current revision, with all earlier revisions that are kept.
-// Create one with New or Restore.
+// Store is an in-memory MVCC key-value store with its history since the last compaction. Create one with New or
+// Restore.
 type Store struct {
 	index index
-	// log contains the versions with a mod at or after compacted, in order.
+	// log lists the versions written at or after the compacted revision, in revision order.
 	log changelog
-	// revision is at least the mod of every version.
+	// revision is the store's current revision. No version has a higher mod revision.
 	revision kv.Revision
-	// compacted is the oldest revision that can be read. Each key has at most one version
-	// at or before it.
+	// compacted is the oldest revision that can be read. Each key has at most one version at or before it.
 	compacted kv.Revision
-	// size of all versions in the index.
+	// size is the approximate size of all retained versions, in bytes.
 	size int64
 }
 
@@ -27,8 +26,7 @@ const neverCompacted kv.Revision = -1
 // New returns an empty store, at revision 1 as in etcd.
 func New() *Store { return &Store{index: newIndex(), revision: 1, compacted: neverCompacted} }
 
-// Revision returns the current revision. Every request that changes something raises it by
-// one.
+// Revision returns the current revision. Every request that changes something raises it by one.
 func (s *Store) Revision() kv.Revision { return s.revision }
 
 // Compacted returns the revision of the last compaction, which is the oldest one that can
@@ -53,8 +51,7 @@ func (s *Store) Clone() *Store {
 	}
 }
 
-// ErrNotForStore: Apply received a request on leases or alarms, which the store does not
-// manage. Package machine does.
+// ErrNotForStore: Apply received a request on leases or alarms, which the store does not manage. Package machine does.
 var ErrNotForStore = fmt.Errorf("mvcc: the store has no leases and no alarms: apply the request to a machine.Machine")
 
 // Leases knows which leases exist. A put can attach its key only to these.
@@ -63,12 +60,11 @@ type Leases interface {
 	Granted(id kv.LeaseID) bool
 }
 
-// Apply calls Execute without leases.
+// Apply is like Execute for a store without leases: a put that names a lease fails.
 func (s *Store) Apply(r kv.Request) (kv.Response, error) { return s.Execute(r, nil) }
 
-// Execute applies a request on keys as one atomic step and returns the response of the
-// corresponding type. If it makes a new revision, Events returns the changes. The errors
-// are
+// Execute applies a request on keys as one atomic step and returns the response of the corresponding type. If it makes
+// a new revision, Events returns the changes. The errors are
 //
 //   - those of kv.Validate,
 //   - kv.ErrFutureRevision and kv.ErrCompacted for a read or a compaction at a revision

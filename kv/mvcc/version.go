@@ -2,25 +2,24 @@ package mvcc
 
 import "github.com/castaway-kv/castaway/kv"
 
-// version is the state of a key from the change at mod until the next newer version. It is
-// immutable, because clones share it.
+// version is one MVCC version of a key: a value or a tombstone, written at revision mod. It is immutable, because
+// clones share it.
 type version struct {
 	key    string
 	value  string
 	create kv.Revision
 	mod    kv.Revision
-	// sub is the position of the change among those of its revision, from 0.
+	// sub is the sub-revision: the position of this write within its transaction, from 0.
 	sub int64
-	// number is the number of puts since the key was created. 0 marks a deletion, which has
-	// no value, create revision or lease.
+	// number is etcd's Version: the number of puts since the key was created. It is 0 for a tombstone.
 	number int64
 	lease  kv.LeaseID
-	// older is the previous state, or nil for the oldest one that is kept. Its mod is
-	// lower, or equal if one transaction changed the key twice.
+	// older is the key's previous version, or nil if none is retained. Both have the same mod revision if one
+	// transaction changed the key twice.
 	older *version
 }
 
-// live reports whether the key exists in this version. For nil, it does not.
+// live reports whether v is neither nil nor a tombstone.
 func (v *version) live() bool { return v != nil && v.number > 0 }
 
 // maxSubRevision bounds the sub-revisions that are read from files.
@@ -31,8 +30,7 @@ func (v *version) plausible() bool {
 	return 2 <= v.create && v.create <= v.mod && v.number >= 1 && (v.create == v.mod) == (v.number == 1)
 }
 
-// newestAt returns the newest version at a revision, starting from v. It may be a deletion. If
-// there is none, last returns nil.
+// newestAt returns the newest version in v's chain written at or before revision at, possibly a tombstone, or nil.
 func (v *version) newestAt(at kv.Revision) *version {
 	for v != nil && v.mod > at {
 		v = v.older
@@ -40,7 +38,7 @@ func (v *version) newestAt(at kv.Revision) *version {
 	return v
 }
 
-// liveAt returns the state at a revision, starting from v, or nil if the key did not exist.
+// liveAt returns the version in v's chain that is visible at revision, or nil if the key did not exist then.
 func (v *version) liveAt(revision kv.Revision) *version {
 	if v = v.newestAt(revision); v.live() {
 		return v
@@ -48,8 +46,7 @@ func (v *version) liveAt(revision kv.Revision) *version {
 	return nil
 }
 
-// previousLive returns the state before the revision that made v. It is nil if the key did not
-// exist or if that state is no longer kept.
+// previousLive returns the key's version just before v's revision, or nil if it was absent or has been compacted.
 func (v *version) previousLive() *version { return v.older.liveAt(v.mod - 1) }
 
 // keyValue returns the version as a pair of the API. For a deletion, all fields except the

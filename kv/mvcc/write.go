@@ -6,16 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// writer executes a request that can no longer fail. Its changes belong to the next
-// revision. The store moves to that revision after the request, if there were changes.
+// writer applies a write request that has passed precheck, and so can't fail. All its writes get the next revision.
 type writer struct {
 	store *Store
-	// changes counts the changes so far.
+	// changes counts the versions that the request has written so far, and so is the next sub-revision.
 	changes int64
 }
 
-// revision returns the revision for the next response. Until the first change, it is the
-// store's.
+// revision returns the revision for response headers: the store's until the first write, and then the next one.
 func (w *writer) revision() kv.Revision {
 	if w.changes > 0 {
 		return w.nextRevision()
@@ -23,20 +21,20 @@ func (w *writer) revision() kv.Revision {
 	return w.store.revision
 }
 
-// nextRevision returns the revision of the changes.
+// nextRevision returns the revision that this request's writes get.
 func (w *writer) nextRevision() kv.Revision { return w.store.revision + 1 }
 
 func (w *writer) header() kv.Header { return kv.Header{Revision: w.revision()} }
 
-// addChange adds the request's next change.
-func (w *writer) addChange(p slot, v *version) {
+// addChange gives v the next sub-revision, and adds it to the store at index position p.
+func (w *writer) addChange(p keyPosition, v *version) {
 	v.sub = w.changes
 	w.store.add(p, v)
 	w.changes++
 }
 
-// add makes v the newest version of its key, whose slot is p.
-func (s *Store) add(p slot, v *version) {
+// add makes v the newest version of the key at index position p, and appends v to the changelog.
+func (s *Store) add(p keyPosition, v *version) {
 	s.index.put(p, v)
 	s.log.append(v)
 	s.size += v.size()
@@ -49,7 +47,7 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	v := &version{key: r.Key, value: r.Value, create: revision, mod: revision, number: 1, lease: r.Lease, older: old}
 	var response kv.PutResponse
 	if old != nil {
-		v.key = old.key // share the bytes
+		v.key = old.key // all versions of a key share one string
 	}
 	if old.live() {
 		v.create, v.number = old.create, old.number+1
@@ -86,14 +84,14 @@ func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 	return response
 }
 
-// remove deletes the key at p, which must exist.
-func (w *writer) remove(p slot) {
+// remove writes a tombstone for the live key at index position p.
+func (w *writer) remove(p keyPosition) {
 	old := p.newest()
 	w.addChange(p, &version{key: old.key, mod: w.nextRevision(), older: old})
 }
 
-// txn runs the branches in taken, which the checker has chosen, and returns the rest of
-// taken. The header stays empty, as in etcd's nested transactions.
+// txn executes r. taken holds the comparison results of r and its nested transactions, depth first; txn returns the
+// unused rest. The response header stays empty, as in etcd's nested transactions.
 func (w *writer) txn(r kv.TxnRequest, taken []bool) (kv.TxnResponse, []bool) {
 	response := kv.TxnResponse{Succeeded: taken[0]}
 	taken = taken[1:]
@@ -116,6 +114,7 @@ func (w *writer) txn(r kv.TxnRequest, taken []bool) (kv.TxnResponse, []bool) {
 	return response, taken
 }
 
+// branch returns r.Success if succeeded is set, and otherwise r.Failure.
 func branch(r kv.TxnRequest, succeeded bool) []kv.Request {
 	if succeeded {
 		return r.Success

@@ -6,13 +6,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// maxBatchRevisions is the number of revisions with events that are read from history at a
-// time, as in etcd.
+// maxBatchRevisions limits how many revisions with matching events lagging watchers catch up on at a time, as in etcd.
 const maxBatchRevisions = 1000
 
-// catchUp reads the next batch of history for all watchers of the stream that lag, and adds
-// the events to the queue. Watchers that have reached the newest revision are up to date
-// again.
+// catchUp reads the next batch of history for all watchers of the stream that lag, and adds the events to the queue.
+// Watchers that have reached the newest revision are up to date again.
 func (s *Stream) catchUp() {
 	s.cancelCompacted()
 	if len(s.lagging) == 0 {
@@ -48,7 +46,7 @@ func (s *Stream) cancelCompacted() {
 	}
 }
 
-// advance records that all events up to a revision are in the queue.
+// advance moves all lagging watchers past revision reached, and marks them up to date if that is the newest one.
 func (s *Stream) advance(reached kv.Revision) {
 	still := s.lagging[:0]
 	for _, w := range s.lagging {
@@ -65,21 +63,21 @@ func (s *Stream) advance(reached kv.Revision) {
 	}
 }
 
-// catchUpBatch is a part of history that is being read.
+// catchUpBatch collects one bounded batch of past events for the lagging watchers of a stream.
 type catchUpBatch struct {
 	stream *Stream
-	// watchers receive events from this batch. Each one's events are in watcher.batch.
+	// watchers lists the watchers for which this batch has collected events, in watcher.batch.
 	watchers []*watcher
-	// revisions is the number of revisions with events so far, and last the last of them.
+	// revisions counts the revisions that have contributed events to the batch, and last is the newest of them.
 	revisions int
 	last      kv.Revision
-	// size of the events, counted once for each watcher that receives them.
+	// size is the size of the batch's events in bytes, counted once for each watcher that receives them.
 	size int
 	// reached is the revision up to which history was read.
 	reached kv.Revision
 }
 
-// read reads history until the batch has reached its maximum size.
+// read collects the store's events, starting at revision from, until the batch is full or history ends.
 func (b *catchUpBatch) read(from kv.Revision) {
 	store := b.stream.hub.history
 	history, err := store.Events(max(from, store.Compacted()))
@@ -103,6 +101,7 @@ func (b *catchUpBatch) isFull() bool {
 	return b.revisions >= maxBatchRevisions || b.size >= b.stream.hub.config.Buffer
 }
 
+// add adds e to w's next response, if w is lagging and e passes its filters.
 func (b *catchUpBatch) add(w *watcher, e kv.Event) {
 	if !w.lagging || !w.wantsEvent(&e) {
 		return

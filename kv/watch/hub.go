@@ -16,9 +16,8 @@ type History interface {
 	// Compacted returns the oldest revision that is kept. Before the first compaction, it
 	// is lower than any revision at which a watcher can start.
 	Compacted() kv.Revision
-	// Events iterates over the revisions from one on. Each comes with all its events in
-	// order, and with the previous pairs that are still kept. The error is kv.ErrCompacted
-	// if from is before Compacted.
+	// Events iterates over the revisions starting at from, each with its events in order. It returns kv.ErrCompacted
+	// if from is below Compacted.
 	Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error)
 }
 
@@ -40,22 +39,20 @@ type StreamID uint64
 type Hub struct {
 	config  Config
 	history History
-	// revision is the last revision that the hub knows.
+	// revision is the newest store revision of which the hub has been notified.
 	revision kv.Revision
 	// index contains the watchers of all streams that are not canceled.
 	index index
-	// unindexed means that this index and those of the streams have not been built yet. A
-	// clone needs them only when it is used.
+	// unindexed is set in a fresh clone, whose key-to-watcher indexes are built lazily by ensureIndexes.
 	unindexed bool
 
 	streams      map[StreamID]*Stream
 	lastStreamID StreamID
 	// numCreated counts the watchers created so far, and provides their sequence numbers.
 	numCreated uint64
-	// ready contains exactly the streams with inReadyList set (invariant 1). They include all streams with something
-	// to read.
+	// ready lists the streams that may have responses to read: exactly those with inReadyList set (invariant 1).
 	ready []*Stream
-	// notified are the watchers that receive events of the current revision.
+	// notified is Notify's scratch list of the watchers that match an event of the current revision.
 	notified []*watcher
 }
 
@@ -75,12 +72,11 @@ func (h *Hub) Open() *Stream {
 	return s
 }
 
-// Stream returns the open stream with an ID, or nil.
+// Stream returns the open stream with the given id, or nil.
 func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 
-// Notify sends the events of one revision to the watchers. The events are in order and
-// contain their previous pairs. Call it for every revision, directly after the store has
-// made it.
+// Notify sends the events of one revision to the watchers. The events are in order and contain their previous pairs.
+// Call it for every revision, directly after the store has made it.
 func (h *Hub) Notify(events []kv.Event) {
 	revision := events[0].KV.ModRevision
 	if revision != h.revision+1 {
@@ -136,9 +132,8 @@ func (h *Hub) Ready() iter.Seq[*Stream] {
 	}
 }
 
-// Clone returns an independent copy of the hub that reads another history, which must be a
-// clone of the store. The cost depends on the number of watchers and unread responses;
-// events are shared.
+// Clone returns an independent copy of the hub that reads another history, which must be a clone of the store. The cost
+// depends on the number of watchers and unread responses; events are shared.
 func (h *Hub) Clone(history History) *Hub {
 	c := New(h.config, history)
 	c.revision, c.lastStreamID, c.numCreated, c.unindexed = h.revision, h.lastStreamID, h.numCreated, true
@@ -155,7 +150,7 @@ func (h *Hub) Clone(history History) *Hub {
 	return c
 }
 
-// ensureIndexes builds the indexes of a clone when they are needed.
+// ensureIndexes builds the key-to-watcher indexes if they are missing, as they are after Clone.
 func (h *Hub) ensureIndexes() {
 	if !h.unindexed {
 		return

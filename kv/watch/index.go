@@ -4,7 +4,7 @@ import "slices"
 
 // index finds the watchers of a key.
 type index struct {
-	// keys contains the watchers of single keys, the oldest first.
+	// keys maps a key to the watchers of only that key, in order of creation.
 	keys   map[string][]*watcher
 	ranges intervalTree
 }

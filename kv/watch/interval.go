@@ -7,17 +7,17 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// unbounded as the End of a span means that it has no upper bound.
+// unbounded is the Span.End of a span without an upper bound, as in etcd.
 const unbounded = "\x00"
 
-// intervalTree finds the ranges that contain a key without visiting all of them. It is a tree
-// of spans ordered by key and end, and each node knows the furthest end below it. It is a
-// treap (Seidel, Aragon, "Randomized Search Trees", 1996) whose priorities are hashes of
-// the spans, so that equal sets of spans give equal trees.
+// intervalTree finds the ranges that contain a key without visiting all of them. It is a tree of spans ordered by key
+// and end, and each node knows the furthest end below it. It is a treap (Seidel, Aragon, "Randomized Search Trees",
+// 1996) whose priorities are hashes of the spans, so that equal sets of spans give equal trees.
 type intervalTree struct {
 	root *intervalNode
 }
 
+// intervalNode is a treap node that holds all watchers of one span.
 type intervalNode struct {
 	span     kv.Span
 	priority uint64
@@ -31,7 +31,7 @@ type intervalNode struct {
 // endGreater compares two range ends. An unbounded end is greater than any other.
 func endGreater(a, b string) bool { return b != unbounded && (a == unbounded || a > b) }
 
-// endsAfter reports whether key is before an end.
+// endsAfter reports whether key is below the exclusive range end, which may be unbounded.
 func endsAfter(end, key string) bool { return end == unbounded || key < end }
 
 // spanLess orders spans by key and end.
@@ -50,7 +50,7 @@ func (n *intervalNode) find(key string, yield func(*watcher)) {
 	}
 	n.left.find(key, yield)
 	if n.span.Key > key {
-		return // the same holds for all spans to the right
+		return // all spans in the right subtree start after key too
 	}
 	if endsAfter(n.span.End, key) {
 		for _, w := range n.watchers {
@@ -60,6 +60,7 @@ func (n *intervalNode) find(key string, yield func(*watcher)) {
 	n.right.find(key, yield)
 }
 
+// insert adds w to the subtree at n, and returns the subtree's new root.
 func (n *intervalNode) insert(w *watcher) *intervalNode {
 	switch {
 	case n == nil:
@@ -84,6 +85,7 @@ func (n *intervalNode) insert(w *watcher) *intervalNode {
 	return n
 }
 
+// without removes w from the subtree at n, and returns the subtree's new root.
 func (n *intervalNode) without(w *watcher) *intervalNode {
 	switch {
 	case n.span == w.span:

@@ -24,13 +24,11 @@ var (
 
 // CreateRequest requests a watcher.
 type CreateRequest struct {
-	// Span to watch. Its keys need not exist. If Key is empty, the span begins with "\x00",
-	// the first possible key.
+	// Span to watch. Its keys need not exist. If Key is empty, the span begins with "\x00", the first possible key.
 	kv.Span
 	// ID of the new watcher. With 0, the stream chooses one, counting up from 0.
 	ID ID
-	// Start is the first revision whose events are sent, in the past or the future. 0 means
-	// the next revision.
+	// Start is the first revision whose events are sent, in the past or the future. 0 means the next revision.
 	Start kv.Revision
 	// PrevKV requests the previous pair in each event, unless it has been compacted.
 	PrevKV bool
@@ -43,12 +41,10 @@ type CreateRequest struct {
 	NoDelete bool
 }
 
-// Response is a response on a stream. It reports that a watcher was created or canceled, or
-// contains events. If it has none of these, it is a progress notification: everything up to
-// Revision has been sent.
+// Response is a response on a stream. It reports that a watcher was created or canceled, or contains events. If it has
+// none of these, it is a progress notification: everything up to Revision has been sent.
 type Response struct {
-	// ID of the watcher. It is NoID if no watcher was created, and in a progress
-	// notification for the whole stream.
+	// ID of the watcher. It is NoID if no watcher was created, and in a progress notification for the whole stream.
 	ID ID
 	// Revision of the store when the response was made; 0 if CompactRevision is set. For a
 	// watcher that is up to date, it is the revision of the events.

@@ -14,7 +14,7 @@ type queuedResponse struct {
 type queue struct {
 	items []queuedResponse
 	head  int
-	// size is the sum of the sizes, in bytes.
+	// size is the estimated total size of the queued responses, in bytes.
 	size int
 }
 
@@ -41,8 +41,7 @@ func (q *queue) pop() {
 	}
 }
 
-// clone copies the queue for a cloned stream. copies maps the original's watchers to the
-// clone's.
+// clone copies the queue for a cloned stream. copies maps the original's watchers to the clone's.
 func (q *queue) clone(s *Stream, copies map[*watcher]*watcher) queue {
 	c := queue{items: append([]queuedResponse(nil), q.items[q.head:]...), size: q.size}
 	for i := range c.items {
@@ -66,6 +65,7 @@ func responseSize(events []kv.Event) int {
 	return size
 }
 
+// eventSize estimates the size of e in bytes, including its previous key-value pair.
 func eventSize(e *kv.Event) int {
 	size := overhead + len(e.KV.Key) + len(e.KV.Value)
 	if e.Prev != nil {
@@ -78,8 +78,7 @@ func eventSize(e *kv.Event) int {
 // etcd's limit for a request plus 512 KiB for the rest of the message.
 const FragmentBytes = 2 * 1024 * 1024
 
-// Next removes and returns the next response. It returns false if there is none at the
-// moment.
+// Next removes and returns the next response. It returns false if there is none at the moment.
 func (s *Stream) Next() (Response, bool) {
 	for s.queue.len() == 0 {
 		if len(s.lagging) == 0 {
@@ -100,8 +99,8 @@ func (s *Stream) Next() (Response, bool) {
 	return d.response, true
 }
 
-// split removes and returns the first part of a response that is too long. It returns false
-// if the response is short enough or must not be split.
+// split removes and returns the first fragment of a response larger than FragmentBytes. It returns false if the
+// response fits, or its watcher did not allow fragments.
 func (d *queuedResponse) split() (Response, bool) {
 	if !d.watcher.fragment {
 		return Response{}, false

@@ -2,25 +2,28 @@ package watch
 
 import "github.com/castaway-kv/castaway/kv"
 
-// Rules are the decisions on which the correctness of watches depends. A simulated run can
-// replace one to show its purpose.
+// Rules are the decisions on which the correctness of watches depends. A simulation replaces one to inject a bug.
 type Rules struct {
-	// MayReportProgress: a progress notification means that all events up to the current revision
-	// have been sent. So the watcher must be up to date, and must not start in the future.
+	// MayReportProgress reports whether a watcher may be told that it has all events up to revision current. It must
+	// be up to date, and must not start in the future.
 	MayReportProgress func(upToDate bool, start, current kv.Revision) bool
-	// IsCompacted: a watcher may have missed events if its next revision is lower than the
-	// compacted one. At the compacted revision itself, the events are still kept.
+	// IsCompacted reports whether a watcher that needs revision next has lost events to compaction. Events at the
+	// compacted revision itself are retained.
 	IsCompacted func(next, compacted kv.Revision) bool
-	// MayEndBatch: a response can end between two revisions, but never within one.
+	// MayEndBatch reports whether a response may end between events of revisions last and next: only if they differ.
 	MayEndBatch func(last, next kv.Revision) bool
 }
 
+// mayReportProgress allows a progress notification only for a watcher that has caught up and does not start in the
+// future.
 func mayReportProgress(upToDate bool, start, current kv.Revision) bool {
 	return upToDate && start <= current
 }
 
+// isCompacted reports whether next, the revision that a watcher needs, has been compacted.
 func isCompacted(next, compacted kv.Revision) bool { return next < compacted }
 
+// mayEndBatch allows a watch response to end only between events of different revisions.
 func mayEndBatch(last, next kv.Revision) bool { return last != next }
 
 // StandardRules returns etcd's rules.

@@ -7,26 +7,23 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Stream contains watchers that share one reader, like the watches on one client
-// connection. Create one with Hub.Open.
+// Stream contains watchers that share one reader, like the watches on one client connection. Create one with Hub.Open.
 type Stream struct {
 	hub      *Hub
 	id       StreamID
 	watchers map[ID]*watcher
-	// nextID is the next candidate for the ID of a watcher that requests none.
+	// nextID is the next watch ID to try when a client leaves the choice to the server.
 	nextID ID
 	// index contains the stream's watchers that are not canceled.
 	index index
 
 	queue queue
-	// lagging contains exactly the watchers whose lagging field is set (invariant 2).
+	// lagging lists the watchers that must catch up from the store's history (etcd's "unsynced"; invariant 2).
 	lagging []*watcher
-	// full means that the queue had no room for some event. Until all watchers are up to
-	// date again, only events from history are added, so that the watchers that lag get
-	// their turn.
+	// full is set when the queue overflows. New events are then not queued until all lagging watchers have caught
+	// up from history, so that they are not starved.
 	full bool
-	// inReadyList reports whether the hub's ready list contains the stream. It does if there is
-	// something to read (invariant 1).
+	// inReadyList is set while the stream is in Hub.ready, the list of streams that may have responses to read.
 	inReadyList bool
 }
 
@@ -38,13 +35,12 @@ type watcher struct {
 	span     kv.Span
 	// start is the requested first revision, or 0.
 	start kv.Revision
-	// next is the first revision whose events are neither in the queue nor read, if the
-	// watcher lags. If it is up to date, next is an old revision, or the future one at
-	// which it starts.
+	// next is the lowest revision whose events the watcher accepts. A lagging watcher resumes reading history there.
+	// It is not advanced while the watcher is up to date.
 	next    kv.Revision
 	lagging bool
-	// canceled watchers receive no more events. If a compaction canceled one, its ID
-	// remains known until the client cancels it too.
+	// canceled is set once the watcher gets no more events. If a compaction was the cause, the watch ID stays in use
+	// until the client cancels it too.
 	canceled bool
 
 	prevKV, fragment bool
@@ -52,17 +48,16 @@ type watcher struct {
 	// progressNotify means that the client requested progress notifications, and notifyOnTick that the next Tick
 	// sends one.
 	progressNotify, notifyOnTick bool
-	// batch collects the events of the current revision or part of history.
+	// batch collects the events for the watcher's next response.
 	batch []kv.Event
 }
 
 // ID returns the stream's ID.
 func (s *Stream) ID() StreamID { return s.id }
 
-// Create adds a watcher. Next returns the response, which has Created set, before any event.
-// If the request is refused, the response also has Canceled set, the ID NoID and a Reason:
-// kv.ErrCompacted for a negative start, ErrEmptyRange or ErrDuplicateID. A watcher whose
-// start has been compacted is first created, and then canceled when its events would be
+// Create adds a watcher. Next returns the response, which has Created set, before any event. If the request is refused,
+// the response also has Canceled set, the ID NoID and a Reason: kv.ErrCompacted for a negative start, ErrEmptyRange or
+// ErrDuplicateID. A watcher whose start has been compacted is first created, and then canceled when its events would be
 // read.
 func (s *Stream) Create(r CreateRequest) {
 	if r.Key == "" {
@@ -98,7 +93,7 @@ func (s *Stream) validateCreate(r CreateRequest) error {
 
 func (h *Hub) newWatcher(s *Stream, r CreateRequest) *watcher {
 	if r.ID == 0 {
-		r.ID = s.freeID()
+		r.ID = s.allocateID()
 	}
 	h.numCreated++
 	return &watcher{
@@ -109,8 +104,8 @@ func (h *Hub) newWatcher(s *Stream, r CreateRequest) *watcher {
 	}
 }
 
-// freeID returns the next ID that has not been assigned and is not in use.
-func (s *Stream) freeID() ID {
+// allocateID allocates the next unused watch ID.
+func (s *Stream) allocateID() ID {
 	for s.watchers[s.nextID] != nil {
 		s.nextID++
 	}
@@ -131,7 +126,7 @@ func (s *Stream) Cancel(id ID) {
 	s.respond(Response{ID: id, Canceled: true})
 }
 
-// drop stops the events of a watcher.
+// drop marks w canceled and stops its events. Its watch ID stays in use.
 func (s *Stream) drop(w *watcher) {
 	if w.canceled {
 		return
@@ -162,9 +157,8 @@ func (s *Stream) RequestProgress() {
 	s.respond(Response{ID: NoID})
 }
 
-// Tick sends a progress notification to each watcher that requested them, received no
-// events since the last tick, is up to date, and has started. etcd does this every ten
-// minutes, plus a random delay.
+// Tick sends a progress notification to each watcher that requested them, received no events since the last tick, is up
+// to date, and has started. etcd does this every ten minutes, plus a random delay.
 func (s *Stream) Tick() {
 	for _, id := range slices.Sorted(maps.Keys(s.watchers)) {
 		w := s.watchers[id]
@@ -175,6 +169,8 @@ func (s *Stream) Tick() {
 	}
 }
 
+// mayReportProgress reports whether w may get a progress notification: it has started, and all its events up to the
+// current revision have been queued.
 func (w *watcher) mayReportProgress() bool {
 	return w.stream.hub.config.Rules.MayReportProgress(!w.lagging && !w.canceled, w.start, w.stream.hub.revision)
 }
@@ -194,8 +190,7 @@ func (s *Stream) respond(r Response) {
 	s.push(nil, r)
 }
 
-// offer adds the events of the newest revision to the queue. If there is no room, the
-// watcher reads them from history later.
+// offer queues w's events of the newest revision. If the queue is full, w lags and reads them from history later.
 func (s *Stream) offer(w *watcher, events []kv.Event) {
 	size := responseSize(events)
 	if s.full || s.queue.size > 0 && s.queue.size+size > s.hub.config.Buffer {
@@ -206,12 +201,13 @@ func (s *Stream) offer(w *watcher, events []kv.Event) {
 	s.push(w, Response{ID: w.id, Revision: s.hub.revision, Events: events})
 }
 
+// push queues r for the client. w is the watcher whose events r carries, or nil if r has none.
 func (s *Stream) push(w *watcher, r Response) {
 	s.queue.push(queuedResponse{watcher: w, response: r, size: responseSize(r.Events)})
 	s.markReady()
 }
 
-// markReady adds the stream to the hub's ready list.
+// markReady adds the stream to the hub's list of streams with responses to read.
 func (s *Stream) markReady() {
 	if !s.inReadyList {
 		s.inReadyList = true
@@ -222,7 +218,7 @@ func (s *Stream) markReady() {
 // pending reports whether the stream has something to read, now or after catching up.
 func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.lagging) > 0 }
 
-// fallBehind makes a watcher read from history, from revision next on.
+// fallBehind marks w as lagging, so that it catches up from the store's history starting at revision next.
 func (w *watcher) fallBehind(next kv.Revision) {
 	w.lagging, w.next = true, next
 	w.stream.lagging = append(w.stream.lagging, w)
@@ -237,8 +233,8 @@ func (w *watcher) wantsEvent(e *kv.Event) bool {
 	return e.KV.ModRevision >= w.next
 }
 
-// addToBatch adds an event to the batch. As in etcd, a newly created key has no previous pair,
-// even if the same revision deleted it first.
+// addToBatch adds e to w's next response. As in etcd, a newly created key has no previous pair, even if the same
+// revision deleted it first.
 func (w *watcher) addToBatch(e kv.Event) {
 	if !w.prevKV || e.Kind == kv.EventPut && e.KV.CreateRevision == e.KV.ModRevision {
 		e.Prev = nil
@@ -246,6 +242,7 @@ func (w *watcher) addToBatch(e kv.Event) {
 	w.batch = append(w.batch, e)
 }
 
+// clone returns a copy of s for the cloned hub h, and records each watcher's copy in copies.
 func (s *Stream) clone(h *Hub, copies map[*watcher]*watcher) *Stream {
 	c := &Stream{
 		hub: h, id: s.id, nextID: s.nextID, full: s.full, inReadyList: s.inReadyList,
@@ -262,7 +259,7 @@ func (s *Stream) clone(h *Hub, copies map[*watcher]*watcher) *Stream {
 	return c
 }
 
-// copyTo returns the watcher's copy in a clone of its stream.
+// copyTo returns w's copy for the cloned stream s, creating it unless copies already has one.
 func (w *watcher) copyTo(s *Stream, copies map[*watcher]*watcher) *watcher {
 	if copies[w] == nil {
 		twin := *w

@@ -28,10 +28,9 @@
 // mask is chosen so that the payload never contains the magic. Recovery can therefore
 // search for records at every byte, and never mistakes a value for a record.
 //
-// Recovery starts at the undamaged Base with the highest number and follows the chain
-// (number, previous) up to the first record k that is damaged or missing. If a later
-// undamaged record has synced ≥ k, then k was synced: this proves a loss. Otherwise
-// everything from k on is a torn tail. Nothing depends on it yet, so it is truncated.
-// Damage to the last synced records looks like a torn tail if no later record proves
-// that they were synced. A single disk can't distinguish the two.
+// Recovery starts at the undamaged Base with the highest number and follows the chain (number, previous) up to the
+// first record k that is damaged or missing. If a later undamaged record has synced ≥ k, then k was synced: this proves
+// a loss. Otherwise everything from k on is a torn tail. Nothing depends on it yet, so it is truncated. Damage to the
+// last synced records looks like a torn tail if no later record proves that they were synced. A single disk can't
+// distinguish the two.
 package wal

@@ -5,10 +5,10 @@ import (
 	"fmt"
 )
 
-// NoBaseError means that the disk still has records, but not the Base that they depend on. The
-// member's log is lost, so it must not start again under the same ID.
+// NoBaseError means that the WAL still has records, but not the checkpoint (raft.Base) that they build on. The
+// member's log is lost, so it must not restart under the same ID.
 type NoBaseError struct {
-	// Records counts the remaining records. The first has the number First and is at Location.
+	// Records counts the surviving WAL records. First and Location are the number and position of the first survivor.
 	Records int
 	First   uint64
 	Location
@@ -50,7 +50,7 @@ func (e *ContradictionError) Error() string {
 
 func (e *ContradictionError) Unwrap() error { return e.Reason }
 
-// TornTailError means that the rule MayTruncateTail refuses to truncate a torn tail.
+// TornTailError means that the WAL has a torn tail, and an injected bug (Rules.MayTruncateTail) forbids truncating it.
 type TornTailError struct {
 	// Number identifies the first damaged or missing record.
 	Number uint64

@@ -28,7 +28,7 @@ const (
 	versionOffset  = 12
 	kindOffset     = 14
 	frameSize      = 16 // the part of the header that all versions share
-	numberOffset   = 16 // seven words of 8 bytes, two of them positions
+	numberOffset   = 16 // start of the nine uint64 fields, of which the record number is the first
 	previousOffset = 88
 	maskOffset     = 92
 	headerSize     = 96
@@ -115,7 +115,7 @@ func seal(record []byte) uint32 {
 	return crc
 }
 
-// appendBase appends the fields of a Base that are not in the header.
+// appendBase appends the payload of the checkpoint record r to b: its snapshot metadata and entries.
 func appendBase(b []byte, r raft.Base) []byte {
 	b = binary.AppendUvarint(b, uint64(r.Snapshot.Last.Term))
 	b = binary.AppendUvarint(b, uint64(r.Snapshot.Last.Index))
@@ -127,7 +127,7 @@ func appendBase(b []byte, r raft.Base) []byte {
 	return raft.EncodeEntries(b, r.Entries)
 }
 
-// decodeBase reads a Base from its payload and from the state in its header.
+// decodeBase decodes a checkpoint record from its payload and from s, the state in its header.
 func decodeBase(payload []byte, s memberState) (raft.Base, error) {
 	r := wire.NewReader(payload, errPayload)
 	last := raft.Position{Term: raft.Term(r.Uvarint()), Index: raft.Index(r.Uvarint())}

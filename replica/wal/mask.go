@@ -21,8 +21,9 @@ func applyMask(payload []byte, mask uint32) {
 	}
 }
 
-// chooseMask returns the lowest mask with which the payload does not contain the magic. The magic can't straddle the
-// payload's ends either: no proper suffix of it is also a prefix, and the mask field before the payload is too small.
+// chooseMask returns the lowest XOR mask under which payload does not contain the record magic, so that recovery
+// can't mistake user data for a record. The magic can't straddle the payload's ends either: no proper suffix of it is
+// also a prefix, and the value of the preceding mask field is too small.
 //
 // Each four-byte window of the payload rules out one mask, so with n windows one of the masks 0 to n is free.
 func chooseMask(payload []byte) uint32 {

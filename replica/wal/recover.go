@@ -8,26 +8,21 @@ import (
 
 // Recovery is the content of a log after a restart.
 type Recovery struct {
-	// Base is the record that the log starts with. It is nil if the log contains nothing that
-	// was ever synced.
+	// Base is the checkpoint record from which replay starts. It is nil if nothing was ever synced.
 	Base *raft.Base
-	// Tail lists the records after Base, oldest first. After a loss, it ends with the last
-	// known TermVote and a Loss with Lost.
+	// Tail lists the records after the checkpoint, oldest first. If synced records were lost, it ends with the last
+	// known raft.TermVote and a raft.Loss.
 	Tail []raft.Record
 	// Incarnation is the highest incarnation in any record.
 	Incarnation raft.Incarnation
 
-	// Loss is nil unless synced records are provably missing. In that case the next record,
-	// except for a Start, must be a Base with the content of Base and Tail, in a new segment.
-	// Nothing is truncated.
+	// Loss is non-nil if synced records are provably missing. The caller must then write a new checkpoint (raft.Base)
+	// of the recovered state, in a new segment, instead of truncating.
 	Loss *Loss
-	// Lost is the last position that the log once reached, if Loss is set. It is zero if Base
-	// and Tail still reach it: then only term and vote were lost, or the entries had been
-	// truncated.
+	// Lost is where the Raft log ended before the disk lost synced records. It is zero if no entries are missing.
 	Lost raft.Position
 
-	// Torn means that there are bytes after End. The driver must durably remove them before it
-	// writes anything.
+	// Torn is set if a torn write left bytes after End. The driver must durably remove them before it appends.
 	Torn bool
 	// End is the end of the log. If Torn is set, the driver must truncate it there.
 	End LogEnd
@@ -47,13 +42,11 @@ type Loss struct {
 	// Number identifies the first damaged or missing record, which should be at Location.
 	Number uint64
 	Location
-	// Proof is the number of a later record that was written when Number was known to be
-	// synced.
+	// Proof is the number of a later record whose header says that the missing record had been synced.
 	Proof uint64
 }
 
-// Recover reads a log from its segments, oldest first. Segments before the last Base may be
-// missing or damaged.
+// Recover reads a log from its segments, oldest first. Segments before the last Base may be missing or damaged.
 //
 // It returns a *NoBaseError if too much is lost to start at all, a *VersionError or
 // *ContradictionError for undamaged records that it can't use, and no error after a mere crash.
@@ -78,28 +71,29 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	return c.recoverIntact(segments, rules)
 }
 
-// findLossProof returns the first record which proves that record bad had been synced, or nil.
-func findLossProof(records []record, bad uint64, rules Rules) *record {
+// findLossProof returns the first record whose header says that the unreadable record with number missing had been
+// synced, which proves data loss rather than a torn write. It returns nil if there is none.
+func findLossProof(records []record, missing uint64, rules Rules) *record {
 	for i := range records {
-		if r := &records[i]; r.number > bad && rules.ProvesLoss(r.synced, bad) {
+		if r := &records[i]; r.number > missing && rules.ProvesLoss(r.synced, missing) {
 			return r
 		}
 	}
 	return nil
 }
 
-// chain is the log from its last Base on.
+// chain replays the WAL from its newest checkpoint (raft.Base), for as long as record numbers and CRCs link up.
 type chain struct {
-	// records holds all intact records. base is the index of the last Base among them.
+	// records holds all intact records. base is the index of the newest checkpoint (raft.Base) among them.
 	records []record
 	base    int
-	// last record of the chain so far.
+	// last is the newest record that has been replayed.
 	last *record
 
 	recovery Recovery
 }
 
-// findBase looks for the Base with the highest number.
+// findBase starts the chain at the newest checkpoint record, and reports whether there is one.
 func (c *chain) findBase() bool {
 	for i := range c.records {
 		if r := &c.records[i]; r.kind == kindBase && (c.last == nil || r.number > c.last.number) {
@@ -109,7 +103,7 @@ func (c *chain) findBase() bool {
 	return c.last != nil
 }
 
-// replay decodes the Base and the unbroken chain of records that follows it.
+// replay decodes the checkpoint record and the consecutive records after it into c.recovery.
 func (c *chain) replay() error {
 	base, err := decodeBase(c.last.payload(), c.last.memberState)
 	if err == nil {
@@ -131,6 +125,7 @@ func (c *chain) replay() error {
 	return nil
 }
 
+// checkBase returns an error if the decoded checkpoint contradicts its record's header.
 func (c *chain) checkBase(base raft.Base) error {
 	switch {
 	case baseState(base, c.last.incarnation) != c.last.memberState:
@@ -162,7 +157,7 @@ func (c *chain) add(r *record) error {
 		if err != nil || len(entries) == 0 {
 			return errPayload
 		}
-		payload = nil // all of it is read
+		payload = nil // fully decoded, so the check for trailing bytes below passes
 		s.last = entries[len(entries)-1].Position()
 		c.appendTail(&raft.Append{Entries: entries})
 	case kindTruncate:
@@ -186,6 +181,7 @@ func (c *chain) add(r *record) error {
 	return nil
 }
 
+// appendTail adds r to the recovered records that follow the checkpoint.
 func (c *chain) appendTail(r raft.Record) { c.recovery.Tail = append(c.recovery.Tail, r) }
 
 // recoverIntact completes the recovery of a log that has lost at most a torn tail.
@@ -226,7 +222,8 @@ func (c *chain) recoverAfterLoss(segments [][]byte, proof *record) (*Recovery, e
 	return r, nil
 }
 
-// recoverWithoutBase handles a log that has no Base: either nothing was ever synced, or the Base was lost.
+// recoverWithoutBase recovers a WAL without a checkpoint record. The result is an empty log if nothing was ever
+// synced, and otherwise a *NoBaseError.
 func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
 	if findLossProof(c.records, 1, rules) != nil {
 		first := &c.records[0]
@@ -239,20 +236,21 @@ func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, e
 	return &c.recovery, nil
 }
 
-// setEnd records that the log ends at c. Any bytes after it are the torn remains of record bad.
-func (r *Recovery) setEnd(segments [][]byte, c LogEnd, bad uint64, rules Rules) error {
-	r.End = c
-	for i := c.Segment; i < len(segments); i++ {
+// setEnd records that the intact log stops at end, and sets Torn if any bytes follow. missing is the number of the
+// first unreadable record, for the error.
+func (r *Recovery) setEnd(segments [][]byte, end LogEnd, missing uint64, rules Rules) error {
+	r.End = end
+	for i := end.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))
-		r.Torn = r.Torn || size > c.Size || size > 0 && i > c.Segment
+		r.Torn = r.Torn || size > end.Size || size > 0 && i > end.Segment
 	}
 	if r.Torn && !rules.MayTruncateTail() {
-		return &TornTailError{bad, Location{c.Segment, c.Size}}
+		return &TornTailError{missing, Location{end.Segment, end.Size}}
 	}
 	return nil
 }
 
-// end is where the last record of the chain ends.
+// end returns the position just after the last replayed record.
 func (c *chain) end() LogEnd { return LogEnd{c.last.at.Segment, c.last.end()} }
 
 // newestIncarnation returns the highest incarnation in any record.

@@ -14,12 +14,12 @@ type Salvage struct {
 	// TermVote and Last are the term, vote and last log position in the newest readable record.
 	TermVote raft.TermVote
 	Last     raft.Position
-	// Writer continues after all records. The next one must be a Base, which replaces them.
+	// Writer appends after the highest known record number. Its first record must be a checkpoint (raft.Base).
 	Writer Writer
 }
 
-// ReadDamaged reads all intact records of a log, ignoring gaps. number is the highest record number that is known
-// from other sources. Like Recover, it can return a *VersionError.
+// ReadDamaged reads all intact records of a WAL, skipping damaged ones. New records will be numbered above both these
+// records and number. Like Recover, it can return a *VersionError.
 //
 // Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
 func ReadDamaged(segments [][]byte, number uint64) (Salvage, error) {
@@ -52,7 +52,7 @@ func ReadDamaged(segments [][]byte, number uint64) (Salvage, error) {
 	return s, nil
 }
 
-// add appends entries. They replace earlier ones from their index on.
+// add appends entries, after dropping the salvaged entries at or after their first index.
 func (s *Salvage) add(entries []raft.Entry) {
 	if len(entries) == 0 {
 		return

@@ -7,7 +7,7 @@ import (
 
 // Location is a byte position in a log.
 type Location struct {
-	// Segment counts from 0, Offset in bytes from its beginning.
+	// Segment is the index of a WAL segment, from 0, and Offset the byte offset within that segment.
 	Segment int
 	Offset  int64
 }
@@ -23,7 +23,7 @@ type record struct {
 // end returns the offset just after the record.
 func (r *record) end() int64 { return r.at.Offset + int64(len(r.data)) }
 
-// payload of the record, unmasked.
+// payload returns the bytes after the header, with the XOR mask removed.
 func (r *record) payload() []byte {
 	b := r.data[headerSize:]
 	if m := binary.LittleEndian.Uint32(r.data[maskOffset:]); m != 0 {

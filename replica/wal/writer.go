@@ -11,20 +11,21 @@ type Encoded struct {
 	// Number is the record's sequence number. There are no gaps.
 	Number uint64
 	Data   []byte
-	// Base means that the record starts a new segment. Once it is durable, older segments can
-	// be deleted.
+	// Base is set for a checkpoint record, which starts a new segment. Once it is durable, older segments are
+	// obsolete.
 	Base bool
 }
 
-// Writer encodes the records of a log in order. The zero Writer starts a new log. In a new log,
-// and after a proven loss, the first record except for a Start must be a Base.
+// Writer encodes WAL records in order. The zero Writer starts a new log. In a new log, and after synced records were
+// lost, the first call to Append must pass a checkpoint (raft.Base).
 type Writer struct {
-	// number and crc of the last record.
+	// number and crc are the sequence number and checksum of the last record, to which the next record is chained.
 	number uint64
 	crc    uint32
-	// hasBase means that the current chain of records starts with a Base.
+	// hasBase is set once the log has a checkpoint record (raft.Base) for further records to build on.
 	hasBase bool
-	// synced is the highest number known synced.
+	// synced is the highest record number known to be synced. Each header stores it, so that recovery can detect
+	// loss.
 	synced uint64
 	state  memberState
 }
@@ -35,13 +36,13 @@ func (w *Writer) Number() uint64 { return w.number }
 // Synced records that all records up to number are synced.
 func (w *Writer) Synced(number uint64) { w.synced = max(w.synced, number) }
 
-// AppendStart encodes the record that starts an incarnation of the member.
+// AppendStart encodes the record that marks a start of the member. incarnation is its restart count.
 func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
 	w.state.incarnation = incarnation
 	return w.finish(kindStart, w.begin(kindStart, 0))
 }
 
-// Append encodes a record. It panics if a Base must come first.
+// Append encodes r as the next WAL record. It panics if the log has no checkpoint (raft.Base) and r is not one.
 func (w *Writer) Append(r raft.Record) Encoded {
 	base, isBase := r.(raft.Base)
 	if !w.hasBase && !isBase {
@@ -75,12 +76,13 @@ func (w *Writer) begin(kind uint16, payloadSize int) []byte {
 	return appendHeader(make([]byte, 0, headerSize+payloadSize), &h)
 }
 
+// finish fills in the length, mask and CRC of a record from begin, once its payload has been appended.
 func (w *Writer) finish(kind uint16, record []byte) Encoded {
 	w.crc = seal(record)
 	return Encoded{Number: w.number, Data: record, Base: kind == kindBase}
 }
 
-// baseState returns the member's state after a Base record.
+// baseState returns the header state (term, vote, last position) for the checkpoint record r.
 func baseState(r raft.Base, incarnation raft.Incarnation) memberState {
 	s := memberState{incarnation: incarnation, term: r.Term, vote: r.Vote, last: r.Snapshot.Last, lost: r.Lost}
 	if n := len(r.Entries); n > 0 {

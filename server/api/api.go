@@ -29,7 +29,7 @@ type Config struct {
 	ClientURLs []string
 	// Quota is the storage quota in bytes, as reported by Status and the metrics.
 	Quota int64
-	// RequestBytes bounds requests; larger ones are refused before they are read.
+	// RequestBytes is the maximum size of a request. gRPC rejects messages that are much larger without reading them.
 	RequestBytes int
 	// ProgressInterval is the time between progress notifications to idle watchers that requested them.
 	ProgressInterval time.Duration
@@ -75,7 +75,7 @@ func execute[R wireResponse](ctx context.Context, s *service, request any) (r R,
 	return r, nil
 }
 
-// Register registers all services.
+// Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b.
 func Register(g *grpc.Server, b server.Backend, c Config) {
 	s := service{c, b}
 	pb.RegisterKVServer(g, &kvService{service: s})

@@ -18,7 +18,7 @@ type authService struct {
 	service
 }
 
-// errNoAuth refuses users and roles, which would protect nothing.
+// errNoAuth is the error for adding a user or role, which this server would not enforce.
 var errNoAuth = status.Error(codes.FailedPrecondition,
 	"castaway: this server has no authentication: it serves every client")
 

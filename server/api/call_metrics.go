@@ -17,6 +17,7 @@ type callCounter struct {
 	methods map[string]*methodCounter
 }
 
+// methodCounter holds one gRPC method's counters: calls started, and calls handled by status code.
 type methodCounter struct {
 	started prometheus.Counter
 	handled [codes.Unauthenticated + 1]prometheus.Counter
@@ -64,6 +65,7 @@ func (c *callCounter) addAll(s *grpc.Server) {
 	c.add(rangeStreamMethod, false, true)
 }
 
+// unary is a gRPC interceptor that counts unary calls.
 func (c *callCounter) unary(
 	ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler,
 ) (any, error) {
@@ -74,6 +76,7 @@ func (c *callCounter) unary(
 	return resp, err
 }
 
+// stream is a gRPC interceptor that counts streaming calls.
 func (c *callCounter) stream(
 	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler,
 ) error {
@@ -90,7 +93,7 @@ func (c *callCounter) stream(
 func (m *methodCounter) countHandled(err error) {
 	s, isStatus := status.FromError(err)
 	if !isStatus {
-		s = status.FromContextError(err) // as gRPC sends it
+		s = status.FromContextError(err) // gRPC maps context errors to status codes in the same way
 	}
 	m.handled[min(s.Code(), codes.Unauthenticated)].Inc()
 }

@@ -7,9 +7,8 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// codec encodes messages as protobuf, and counts their bytes. The types of etcd's API up to 3.6 have generated
-// methods for that. gRPC's own codec reaches them only by reflection, and encodes each message twice: once to learn
-// its size.
+// codec is a gRPC protobuf codec that counts bytes, and calls the gogo marshalers of etcd's messages directly. gRPC's
+// default codec reaches them by reflection, and marshals each message twice.
 type codec struct {
 	fallback       encoding.CodecV2
 	received, sent prometheus.Counter

@@ -17,6 +17,7 @@ type coordinator struct{ service }
 
 var errNoLeaderKey = status.Error(codes.Unknown, `"leader" field must be provided`)
 
+// lock implements the Lock RPC: it blocks until the caller holds the named lock.
 func (s *coordinator) lock(ctx context.Context, r *coordination.LockRequest) (*coordination.LockResponse, error) {
 	c, err := s.enqueue(ctx, string(r.Name), "", kv.LeaseID(r.Lease))
 	if err == nil {
@@ -33,6 +34,7 @@ func (s *coordinator) unlock(ctx context.Context, r *coordination.UnlockRequest)
 	return s.emptyResponse(), err
 }
 
+// campaign implements the Election service's Campaign RPC: it blocks until the caller is elected.
 func (s *coordinator) campaign(
 	ctx context.Context, r *coordination.CampaignRequest,
 ) (*coordination.CampaignResponse, error) {
@@ -48,6 +50,7 @@ func (s *coordinator) campaign(
 	}}, nil
 }
 
+// proclaim implements the Election service's Proclaim RPC: the elected client updates its value.
 func (s *coordinator) proclaim(
 	ctx context.Context, r *coordination.ProclaimRequest,
 ) (*coordination.DoneResponse, error) {
@@ -60,6 +63,7 @@ func (s *coordinator) proclaim(
 	return s.emptyResponse(), err
 }
 
+// resign implements the Election service's Resign RPC: it deletes the elected client's key.
 func (s *coordinator) resign(ctx context.Context, r *coordination.ResignRequest) (*coordination.DoneResponse, error) {
 	if r.Leader == nil {
 		return nil, errNoLeaderKey
@@ -72,6 +76,7 @@ func (s *coordinator) resign(ctx context.Context, r *coordination.ResignRequest)
 	return s.emptyResponse(), err
 }
 
+// findLeader implements the Election service's Leader RPC: it returns the elected client's key and value.
 func (s *coordinator) findLeader(
 	ctx context.Context, r *coordination.LeaderRequest,
 ) (*coordination.LeaderResponse, error) {
@@ -122,7 +127,7 @@ func (s *coordinator) emptyResponse() *coordination.DoneResponse {
 	}}
 }
 
-// register registers the services under etcd's names.
+// register registers the Lock and Election services on g, under etcd's service names.
 func (s *coordinator) register(g *grpc.Server) {
 	const lock, election = "v3lockpb.Lock", "v3electionpb.Election"
 	g.RegisterService(&grpc.ServiceDesc{
@@ -139,6 +144,7 @@ func (s *coordinator) register(g *grpc.Server) {
 	}, s)
 }
 
+// serveObserve is the gRPC stream handler of the Election service's Observe RPC.
 func (s *coordinator) serveObserve(_ any, stream grpc.ServerStream) error {
 	var r coordination.LeaderRequest
 	if err := stream.RecvMsg(&r); err != nil {

@@ -62,6 +62,7 @@ var (
 	}
 )
 
+// checkRead is a health check that passes if b can serve a linearizable read.
 func checkRead(ctx context.Context, b server.Backend) error {
 	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}})
 	return err
@@ -79,7 +80,7 @@ func checkNotCorrupt(_ context.Context, b server.Backend) error {
 // checkNotLearner always passes, because the only member is a voter.
 func checkNotLearner(context.Context, server.Backend) error { return nil }
 
-// serveChecks serves all checks at a path, and each of them below it.
+// serveChecks registers a handler at path that runs all health checks, and one at path/name for each single check.
 func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []healthCheck) {
 	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, checks) })
 	for _, c := range checks {
@@ -89,6 +90,8 @@ func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []hea
 	}
 }
 
+// runChecks runs the health checks that r does not exclude, and responds with "ok", or with status 503 and the
+// results.
 func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks []healthCheck) {
 	query := r.URL.Query()
 	var report strings.Builder

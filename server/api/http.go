@@ -61,7 +61,7 @@ func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
 	return nil
 }
 
-// jsonMethod serves a method to JSON clients.
+// jsonMethod returns an HTTP handler that decodes a JSON request, calls the unary RPC do, and encodes its response.
 func jsonMethod[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q) (*A, error)) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
 		var resp *A

@@ -24,7 +24,7 @@ func (s *maintenanceService) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb
 
 func (s *maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	now := s.backend.Status()
-	size := max(1, now.Size) // etcdctl divides by it
+	size := max(1, now.Size) // never 0, because etcdctl divides by the size
 	resp := &pb.StatusResponse{
 		Header: s.newHeader(), Version: Version, StorageVersion: storageVersion, Leader: now.Leader,
 		DbSize: size, DbSizeInUse: size, DbSizeQuota: s.config.Quota,
@@ -42,7 +42,7 @@ func formatAlarm(a kv.MemberAlarm) string {
 	return fmt.Sprintf("memberID:%d alarm:%v", a.Member, pb.AlarmType(a.Alarm))
 }
 
-// Downgrade is refused: no other version reads the data directory.
+// Downgrade always fails, because no other version can read the data directory.
 func (*maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
 	return nil, status.Error(codes.FailedPrecondition, "castaway: this server does not support downgrades")
 }

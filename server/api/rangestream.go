@@ -51,7 +51,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	if err != nil {
 		return wireError(err)
 	}
-	// The response shares its bytes with the store. Only one part at a time is copied.
+	// The response aliases the store's strings, so only one page at a time takes extra memory.
 	rest := resp.(kv.RangeResponse)
 	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
 		if err := sendPage(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
@@ -64,7 +64,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	return sendPage(stream, last)
 }
 
-// pageLength returns how many of the pairs go into the next message.
+// pageLength returns how many of pairs fit in the next RangeStream message.
 func pageLength(pairs []kv.KeyValue) (n int) {
 	for bytes := 0; n < min(len(pairs), maxPageKeys) && bytes < maxPageBytes; n++ {
 		bytes += len(pairs[n].Key) + len(pairs[n].Value)

@@ -45,7 +45,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 		grpc: grpc.NewServer(
 			grpc.MaxRecvMsgSize(c.RequestBytes+overhead), grpc.MaxConcurrentStreams(1<<31-1),
 			grpc.ForceServerCodecV2(messages),
-			grpc.NumStreamWorkers(256), // goroutines that keep their grown stacks
+			grpc.NumStreamWorkers(256), // reuse goroutines, to avoid growing a new stack for each RPC
 			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}),
 			grpc.UnknownServiceHandler(unknownMethod),
 			grpc.UnaryInterceptor(calls.unary), grpc.ChainStreamInterceptor(calls.stream, rangeStreamer(b)),
@@ -88,7 +88,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 1 << 20},
 	}
 	s.status = &http.Server{Handler: newStatusHandler(b, metrics), ReadHeaderTimeout: time.Minute}
-	go func() { _ = s.grpc.Serve(s.loopback) }() // it ends with Stop
+	go func() { _ = s.grpc.Serve(s.loopback) }() // returns when Stop is called
 	return s, nil
 }
 
@@ -101,11 +101,12 @@ func (s *Server) Serve(l net.Listener, tlsConfig *tls.Config) error {
 	m.SetReadTimeout(time.Minute)
 	calls := m.Match(cmux.HTTP2())
 	requests := m.Match(cmux.Any())
-	go func() { _ = s.grpc.Serve(calls) }()    // they end with Stop,
-	go func() { _ = s.http.Serve(requests) }() // or with the listener
+	go func() { _ = s.grpc.Serve(calls) }()    // returns after Stop, or when l is closed
+	go func() { _ = s.http.Serve(requests) }() // returns after Stop, or when l is closed
 	return ignoreClosed(m.Serve())
 }
 
+// withHTTP2 returns a copy of c that offers HTTP/2 and HTTP/1.1 through ALPN.
 func withHTTP2(c *tls.Config) *tls.Config {
 	c = c.Clone()
 	c.NextProtos = []string{"h2", "http/1.1"}
@@ -139,6 +140,6 @@ func (s *Server) Conn() grpc.ClientConnInterface { return s.gateway }
 
 // Stop ends all connections. Requests that are in progress may take effect without a response.
 func (s *Server) Stop() error {
-	s.grpc.Stop() // it can close the listener that HTTP shares with it
+	s.grpc.Stop() // may also close the listener that the HTTP server shares, hence ignoreClosed
 	return errors.Join(s.gateway.Close(), ignoreClosed(s.http.Close()), s.https.Close(), s.status.Close())
 }

@@ -287,7 +287,7 @@ func Code(err error) codes.Code {
 
 // wireError converts an error to a gRPC status error. It returns nil for nil.
 func wireError(err error) error {
-	if _, isStatus := status.FromError(err); isStatus { // or nil
+	if _, isStatus := status.FromError(err); isStatus { // also true for a nil error
 		return err
 	}
 	return status.Error(Code(err), err.Error())

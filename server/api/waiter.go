@@ -31,7 +31,8 @@ type waiter struct {
 	created kv.Revision
 }
 
-// enqueue puts the waiter's key, unless it already exists.
+// enqueue joins the queue for the lock or election name, by creating the key name/lease with value unless it exists.
+// If lease is 0, it grants a new one.
 func (s *service) enqueue(ctx context.Context, name, value string, lease kv.LeaseID) (c waiter, err error) {
 	if lease == 0 {
 		resp, err := s.backend.Do(ctx, kv.LeaseGrantRequest{TTL: sessionTTL})
@@ -56,7 +57,7 @@ func (s *service) enqueue(ctx context.Context, name, value string, lease kv.Leas
 	return c, nil
 }
 
-// acquire blocks until the waiter is first in the queue. On failure it deletes the waiter's key.
+// acquire blocks until c holds the lock, or wins the election, called name. On failure it deletes c's key.
 func (s *service) acquire(ctx context.Context, name string, c waiter) error {
 	err := s.awaitPredecessors(ctx, name, c)
 	if err == nil {
@@ -67,6 +68,7 @@ func (s *service) acquire(ctx context.Context, name string, c waiter) error {
 	return err
 }
 
+// awaitPredecessors blocks until all keys that were queued under name before c's key are deleted.
 func (s *service) awaitPredecessors(ctx context.Context, name string, c waiter) error {
 	for {
 		resp, err := s.backend.Do(ctx, kv.RangeRequest{
@@ -98,7 +100,7 @@ func (s *service) checkSession(ctx context.Context, c waiter) error {
 	return nil
 }
 
-// awaitChange waits until a key of a span changes, at the given revision or later.
+// awaitChange blocks until a key in span changes at revision from or later, or that revision is compacted.
 func (s *service) awaitChange(ctx context.Context, span kv.Span, from kv.Revision) error {
 	w := s.backend.Watch(ctx)
 	defer w.Close()
@@ -119,7 +121,7 @@ func (s *service) awaitChange(ctx context.Context, span kv.Span, from kv.Revisio
 	}
 }
 
-// leader returns the oldest key of an election, or nil, and the revision of the read.
+// leader returns the winning (oldest) key of the election name, or nil, and the revision of the read.
 func (s *service) leader(ctx context.Context, name string) (*kv.KeyValue, kv.Revision, error) {
 	resp, err := s.backend.Do(ctx, kv.RangeRequest{
 		Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
@@ -134,8 +136,8 @@ func (s *service) leader(ctx context.Context, name string) (*kv.KeyValue, kv.Rev
 	return &found.KVs[0], found.Revision, nil
 }
 
-// executeIfLeader executes a request in a transaction, provided that the leader's key still has the given create
-// revision.
+// executeIfLeader executes do only if key, an election winner's key, still has the create revision created. Otherwise
+// it returns errNotLeader.
 func (s *service) executeIfLeader(ctx context.Context, key string, created int64, do kv.Request) error {
 	resp, err := s.backend.Do(ctx, kv.TxnRequest{
 		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate, Number: created}}, Success: []kv.Request{do},

@@ -32,7 +32,7 @@ type Handler struct {
 	stats     stats
 }
 
-// New returns a handler for the member with a name and client URLs. Directories expire only while Run runs.
+// New returns a v2 API handler for b. name and urls appear in the member list. Call Run to make directories expire.
 func New(b server.Backend, name string, urls []string) *Handler {
 	h := &Handler{backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
 		ID: fmt.Sprintf("%x", b.Identity().Member), Name: name, PeerURLs: []string{server.PeerURL}, ClientURLs: urls,
@@ -51,6 +51,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
+// serveKeys serves all requests under /v2/keys.
 func (h *Handler) serveKeys(w http.ResponseWriter, r *http.Request) {
 	q, err := parseRequest(r)
 	switch {
@@ -79,10 +80,10 @@ func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request
 		return err
 	}
 	status := http.StatusOK
-	if q.action.puts() && e.PrevNode == nil {
+	if q.action.isPut() && e.PrevNode == nil {
 		status = http.StatusCreated
 	}
-	if q.action.puts() && q.noValue {
+	if q.action.isPut() && q.noValue {
 		e.Node, e.PrevNode = nil, nil
 	}
 	h.writeHeader(w, status, index)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// errorCode is a kind of error. Clients compare numbers and messages with etcd's.
+// errorCode is one of etcd's v2 errors: its number, message and HTTP status.
 type errorCode struct {
 	Number  int    `json:"errorCode"`
 	Message string `json:"message"`
@@ -42,7 +42,7 @@ type apiError struct {
 
 func (f *apiError) Error() string { return f.Message + " (" + f.Cause + ")" }
 
-// asAPIError translates the errors of the backend.
+// asAPIError converts err to a v2 error response. Unrecognized errors become "Raft Internal Error".
 func asAPIError(err error) *apiError {
 	if f, ok := errors.AsType[*apiError](err); ok {
 		return f

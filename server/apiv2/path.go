@@ -14,7 +14,7 @@ import (
 // markerKey returns the key that represents a directory. It is also the prefix of all keys in the directory.
 func markerKey(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }
 
-// pathOf returns the path that a key or a marker stands for.
+// pathOf returns the v2 path of a v3 key, by removing the trailing slash that marks a directory.
 func pathOf(key string) string { return strings.TrimSuffix(key, "/") }
 
 // pathsBetween iterates over the paths from below a directory down to a path: "/a/b" and "/a/b/c" for "/a" and
@@ -29,8 +29,8 @@ func pathsBetween(dir, to string) iter.Seq[string] {
 	}
 }
 
-// visible reports whether lists and watches of a directory show a path. Names that begin with _ are hidden, and so
-// are keys of v3 that no request can name.
+// visible reports whether listings and recursive watches of dir include the path p. Names that start with _ are
+// hidden, and so are v3 keys that are not valid v2 paths.
 func visible(dir, p string) bool {
 	below, inside := strings.CutPrefix(p, markerKey(dir))
 	return inside && below != "" && below[0] != '_' && !strings.Contains(below, "/_") &&
@@ -40,9 +40,8 @@ func visible(dir, p string) bool {
 // entry is the file or directory at a path, which need not exist.
 type entry struct {
 	path string
-	// pair is the key with this path, or else empty. For a directory it is the first key in it, which is the marker
-	// unless v3 has made the directory. Only v3 can make both a key and a directory; the directory then hides the
-	// key.
+	// pair is the v3 key-value pair behind the path, or zero if there is none. For a directory it is the first key
+	// with the prefix path+"/". If v3 clients created both a key and a directory, the directory wins.
 	pair kv.KeyValue
 }
 
@@ -53,10 +52,10 @@ func (e *entry) isDir() bool  { return len(e.pair.Key) > len(e.path) || e.path =
 // pathView is the state of a path and its parents at one revision.
 type pathView struct {
 	revision kv.Revision
-	// parents are the entries above the target, without the root.
+	// parents are the ancestor directories of the target path, outermost first, without the root.
 	parents []entry
 	target  entry
-	// contents are the first keys in the target.
+	// contents are the v3 keys inside the target directory, up to the limit of the read.
 	contents []kv.KeyValue
 }
 
@@ -65,7 +64,8 @@ func (h *Handler) readPath(ctx context.Context, target string, limit int64) (*pa
 	return h.readPathsAt(ctx, slices.Collect(pathsBetween("/", target)), 0, limit)
 }
 
-// readPathsAt reads paths at a revision. The last one is the target.
+// readPathsAt reads paths, a target preceded by its ancestors, at revision at (0 for the newest). It also reads up to
+// limit keys inside the target (0 for all).
 func (h *Handler) readPathsAt(ctx context.Context, paths []string, at kv.Revision, limit int64) (*pathView, error) {
 	var txn kv.TxnRequest
 	for i, p := range paths {
@@ -92,7 +92,8 @@ func (h *Handler) readPathsAt(ctx context.Context, paths []string, at kv.Revisio
 	return v, nil
 }
 
-func (v *pathView) fail(c errorCode, cause string) error { return &apiError{c, cause, v.revision} }
+// newError returns the v2 error c, with the revision of the view as its index.
+func (v *pathView) newError(c errorCode, cause string) error { return &apiError{c, cause, v.revision} }
 
 // checkReachable returns an error if a parent of the target is a file, or if mustExist is set and the target is
 // missing.
@@ -100,13 +101,13 @@ func (v *pathView) checkReachable(mustExist bool) error {
 	for _, e := range v.parents {
 		switch {
 		case e.isFile():
-			return v.fail(notDir, e.path)
+			return v.newError(notDir, e.path)
 		case mustExist && !e.exists():
-			return v.fail(notFound, e.path)
+			return v.newError(notFound, e.path)
 		}
 	}
 	if mustExist && !v.target.exists() {
-		return v.fail(notFound, v.target.path)
+		return v.newError(notFound, v.target.path)
 	}
 	return nil
 }
@@ -126,6 +127,7 @@ func (v *pathView) unchangedGuards() (all []kv.Compare) {
 	return all
 }
 
+// absentGuard returns a comparison that is true only if s contains no key.
 func absentGuard(s kv.Span) kv.Compare {
 	return kv.Compare{Key: s.Key, End: s.End, Target: kv.TargetMod}
 }

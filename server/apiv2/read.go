@@ -29,7 +29,7 @@ type node struct {
 	Created    kv.Revision `json:"createdIndex,omitempty"`
 }
 
-// toNode converts an entry, without its children. It returns nil if the entry does not exist.
+// toNode converts e to its JSON form, without children. It returns nil if e does not exist.
 func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	n := &node{Key: e.path, Dir: e.isDir(), Modified: e.pair.ModRevision, Created: e.pair.CreateRevision}
 	switch {
@@ -48,10 +48,10 @@ func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	return n
 }
 
-// changeEvent returns the event for a change of an entry at a revision.
+// changeEvent returns the v2 event for action a, which changed a key or directory from before to after at revision at.
 func (h *Handler) changeEvent(ctx context.Context, a action, at kv.Revision, before, after entry) *event {
 	e := &event{Action: a, PrevNode: h.toNode(ctx, before)}
-	if a.deletes() {
+	if a.isDelete() {
 		e.Node = &node{Key: before.path, Dir: before.isDir(), Modified: at, Created: before.pair.CreateRevision}
 	} else {
 		e.Node = h.toNode(ctx, after)
@@ -59,6 +59,7 @@ func (h *Handler) changeEvent(ctx context.Context, a action, at kv.Revision, bef
 	return e
 }
 
+// get reads a key or lists a directory. It returns the response body and the revision of the read.
 func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, error) {
 	v, err := h.readPath(ctx, q.path, 0)
 	if err == nil {
@@ -77,7 +78,7 @@ func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, err
 	return &event{Action: actionGet, Node: nodes[q.path]}, v.revision, nil
 }
 
-// list returns the visible entries in the target, by path.
+// list returns the non-hidden children of the target directory by path, or all descendants if recursive is set.
 func (v *pathView) list(recursive bool) map[string]entry {
 	entries := map[string]entry{}
 	for _, pair := range v.contents {

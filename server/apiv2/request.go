@@ -32,16 +32,18 @@ const (
 	actionExpire           action = "expire"
 )
 
-func (a action) deletes() bool {
+// isDelete reports whether a removes a key or directory.
+func (a action) isDelete() bool {
 	return a == actionDelete || a == actionCompareAndDelete || a == actionExpire
 }
 
-func (a action) puts() bool { return a != actionGet && !a.deletes() }
+// isPut reports whether a creates or updates a key or directory.
+func (a action) isPut() bool { return a != actionGet && !a.isDelete() }
 
 // request is a request to /v2/keys. Options that are not set are zero.
 type request struct {
 	action action
-	// path is clean and absolute. With inOrder it is the directory, and the server chooses the name.
+	// path is the cleaned, absolute key path. If inOrder is set (POST), it is the directory in which to create a key.
 	path    string
 	inOrder bool
 
@@ -63,8 +65,8 @@ func parseRequest(r *http.Request) (*request, error) {
 		recursive: f.flag("recursive"), wait: f.flag("wait"), dir: f.flag("dir"), stream: f.flag("stream"),
 		noValue: f.flag("noValueOnSuccess"), ttl: f.ttl(), refresh: f.flag("refresh"),
 	}
-	f.flag("sorted") // all lists are sorted,
-	f.flag("quorum") // and all reads are linearizable
+	f.flag("sorted") // only validated: listings are always sorted
+	f.flag("quorum") // only validated: reads are always linearizable
 	q.action = f.action(r.Method, q.prevValue != "" || q.prevIndex != 0)
 	f.rejectIf(q.wait && r.Method != http.MethodGet, invalidField, `"wait" can only be used with GET requests`)
 	f.rejectIf(f.Has("prevValue") && q.prevValue == "", noPrevValue, `"prevValue" cannot be empty`)
@@ -73,7 +75,7 @@ func parseRequest(r *http.Request) (*request, error) {
 	depth := strings.Count(q.path, "/")
 	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField,
 		"a key can have at most "+strconv.Itoa(maxDepth)+" levels")
-	q.refresh = q.refresh && q.action.puts() && q.action != actionCreate
+	q.refresh = q.refresh && q.action.isPut() && q.action != actionCreate
 	return q, f.err
 }
 
@@ -83,31 +85,34 @@ type form struct {
 	err error
 }
 
+// rejectIf records the error c if wrong is true, unless the form already has an error.
 func (f *form) rejectIf(wrong bool, c errorCode, cause string) {
 	if wrong && f.err == nil {
 		f.err = &apiError{errorCode: c, Cause: cause}
 	}
 }
 
+// flag parses the boolean field name, which is false if absent.
 func (f *form) flag(name string) bool {
 	if !f.Has(name) {
 		return false
 	}
 	value, err := strconv.ParseBool(f.Get(name))
-	if name != "prevExist" && name != "refresh" { // as in etcd
+	if name != "prevExist" && name != "refresh" { // etcd's error messages quote all other field names
 		name = strconv.Quote(name)
 	}
 	f.rejectIf(err != nil, invalidField, "invalid value for "+name)
 	return value
 }
 
-// number parses an unsigned integer field and clamps it to limit.
+// number parses the unsigned field name and clamps it to limit. If it is malformed, it records the error invalid.
 func (f *form) number(name string, limit uint64, invalid errorCode) uint64 {
 	n, err := strconv.ParseUint(f.Get(name), 10, 64)
 	f.rejectIf(err != nil, invalid, fmt.Sprintf("invalid value for %q", name))
 	return min(n, limit)
 }
 
+// index parses the field name as a v2 index, which is a revision. It returns 0 if the field is absent.
 func (f *form) index(name string) kv.Revision {
 	if !f.Has(name) {
 		return 0
@@ -123,6 +128,7 @@ func (f *form) ttl() kv.TTL {
 	return max(1, kv.TTL(f.number("ttl", uint64(kv.MaxTTL), invalidTTL)))
 }
 
+// action returns the v2 action for an HTTP method. compares is set if the request has prevValue or prevIndex.
 func (f *form) action(method string, compares bool) action {
 	switch exists := f.flag("prevExist"); {
 	case method == http.MethodGet, method == http.MethodHead:

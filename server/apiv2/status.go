@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// member is the JSON form of a cluster member in /v2/members.
 type member struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
@@ -17,9 +18,10 @@ type member struct {
 	ClientURLs []string `json:"clientURLs"`
 }
 
+// object is a JSON object.
 type object = map[string]any
 
-// routeStatus serves the members and the statistics.
+// routeStatus registers the handlers for /v2/members, /v2/stats and /v2/machines.
 func (h *Handler) routeStatus() {
 	route := func(pattern string, status int, page func() any) {
 		h.mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
@@ -72,6 +74,7 @@ func newStats() stats {
 	return s
 }
 
+// count increments the success counter of a, or its failure counter if err is not nil.
 func (s stats) count(a action, err error) {
 	outcome := "Success"
 	if err != nil {
@@ -80,6 +83,7 @@ func (s stats) count(a action, err error) {
 	s[counterNames[a]+outcome].Add(1)
 }
 
+// values returns the current counters as the JSON body of /v2/stats/store.
 func (s stats) values() any {
 	page := object{}
 	for name, n := range s {

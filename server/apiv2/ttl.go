@@ -12,13 +12,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// The IDs of this package's leases begin with the bytes "v2:". It never revokes others.
+// The ID of a lease that this package grants is the bytes "v2:" plus random bits. Other leases are never revoked.
 const (
 	leaseTag   = 0x76323a
 	randomBits = 40
 )
 
-// grantLease returns a new lease, or 0 for no time to live.
+// grantLease grants a lease for a v2 key with the given ttl. If ttl is 0, it returns 0, meaning no lease.
 func (h *Handler) grantLease(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error) {
 	if ttl == 0 {
 		return 0, nil
@@ -42,7 +42,7 @@ func (h *Handler) releaseLease(ctx context.Context, id kv.LeaseID) {
 	}
 }
 
-// releaseLeases releases the leases of deleted keys, many at a time, so that they share syncs.
+// releaseLeases revokes the now unused leases of deleted keys, concurrently so that the revocations share WAL syncs.
 func (h *Handler) releaseLeases(ctx context.Context, deleted []kv.KeyValue) {
 	const workers = 64
 	var all sync.WaitGroup
@@ -67,12 +67,14 @@ func (h *Handler) leaseExpiration(ctx context.Context, id kv.LeaseID) time.Time 
 	return timeAfter(min(l.TTL+1, l.Granted))
 }
 
+// timeAfter returns the time ttl seconds from now, in UTC.
 func timeAfter(ttl kv.TTL) time.Time { return time.Now().Add(time.Duration(ttl) * time.Second).UTC() }
 
-// deadlineFormat is the time layout of the marker's value in a directory with a TTL. A lease can't be used instead,
-// because the keys in the directory may have leases of their own.
+// deadlineFormat is the time layout in which a directory's own key ("/dir/") stores its expiry time. A lease can't be
+// used instead, because the keys in the directory may have leases of their own.
 const deadlineFormat = "directory expires " + time.RFC3339Nano
 
+// markerValue returns the value for a directory's own key ("/dir/"): its expiry time, or "" if ttl is 0.
 func markerValue(ttl kv.TTL) string {
 	if ttl == 0 {
 		return ""
@@ -80,7 +82,8 @@ func markerValue(ttl kv.TTL) string {
 	return timeAfter(ttl).Format(deadlineFormat)
 }
 
-// markerDeadline returns when a directory expires. It is zero if it doesn't, or if the pair is not a marker.
+// markerDeadline returns the expiry time stored in a directory's own key ("/dir/"). It is zero for other keys, and for
+// directories without a TTL.
 func markerDeadline(pair *kv.KeyValue) (t time.Time) {
 	if strings.HasPrefix(pair.Key, "/") && strings.HasSuffix(pair.Key[1:], "/") {
 		t, _ = time.Parse(deadlineFormat, pair.Value)
@@ -88,7 +91,7 @@ func markerDeadline(pair *kv.KeyValue) (t time.Time) {
 	return t
 }
 
-// retryAfter is how long expiry waits after an error of the backend.
+// retryAfter is how long the deletion of expired directories waits before it retries after a backend error.
 const retryAfter = time.Second
 
 // Run deletes expired directories until the context is done.
@@ -108,7 +111,8 @@ func waitBeforeRetry(ctx context.Context) bool {
 	}
 }
 
-// trackDeadlines keeps a timer for each marker with a deadline, until its watch is canceled.
+// trackDeadlines watches the store and keeps an expiry timer for each directory with a TTL. It returns when ctx is
+// done or the watch is canceled.
 func (h *Handler) trackDeadlines(ctx context.Context) {
 	timers := map[string]*time.Timer{}
 	defer func() {
@@ -144,7 +148,8 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 	}
 }
 
-// expire deletes a directory, unless its marker has changed.
+// expire executes q, the deletion of an expired directory, and retries after internal errors. It does nothing if the
+// directory was updated in the meantime.
 func (h *Handler) expire(ctx context.Context, q *request) {
 	for {
 		_, _, err := h.write(ctx, q)

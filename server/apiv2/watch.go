@@ -20,6 +20,7 @@ const actionKey = ".v2-change"
 // actionRefresh is stored in actionKey for a TTL refresh, which does not notify watchers.
 const actionRefresh = "refresh"
 
+// actionPut returns the put that records q's action and path under actionKey, from which v2 watchers learn them.
 func (q *request) actionPut(path string) kv.PutRequest {
 	word := string(q.action)
 	if q.refresh {
@@ -50,14 +51,15 @@ func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *requ
 // actionKey takes longer at older revisions.
 const maxWatchLag = 10_000
 
-// oldestWatchable returns the first revision that can be watched. An event needs the revision before it, too.
+// oldestWatchable returns the lowest revision at which a v2 watch can start. That is above the compacted revision,
+// because an event includes the key's previous state.
 func (h *Handler) oldestWatchable() kv.Revision {
 	now := h.backend.Status()
 	return max(now.Compacted, now.Revision-maxWatchLag) + 1
 }
 
-// streamEvents sends events from a revision on. If it can't continue, it ends the response as etcd does, and the
-// client retries.
+// streamEvents writes the events of watch q, starting at revision from; only the first unless q.stream is set. On an
+// error it just ends the response, as etcd does, and the client retries.
 func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, from kv.Revision) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
 	flush()
@@ -108,6 +110,7 @@ func (h *Handler) watchRevisions(ctx context.Context, span kv.Span, from kv.Revi
 	}
 }
 
+// watchesPath reports whether the watch request q covers path.
 func (q *request) watchesPath(path string) bool {
 	return path == q.path && path != "/" || q.recursive && visible(q.path, path)
 }
@@ -115,7 +118,8 @@ func (q *request) watchesPath(path string) bool {
 // eventsForWatcher converts the changes of one revision to the events that watcher q receives.
 func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (events []*event, err error) {
 	at := changes[0].KV.ModRevision
-	// A directory that v3 has made has no marker: its deletion shows only in its contents.
+	// All deletions are relevant: a directory that v3 created has no key of its own, so only its contents get
+	// deleted.
 	relevant := func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.watchesPath(pathOf(c.KV.Key)) }
 	if !slices.ContainsFunc(changes, relevant) {
 		return nil, nil
@@ -145,7 +149,7 @@ func (h *Handler) eventsFromV2(
 	ctx context.Context, q *request, a action, path string, changes []kv.Event,
 ) ([]*event, error) {
 	at := changes[0].KV.ModRevision
-	parentDeleted := a.deletes() && strings.HasPrefix(q.path, markerKey(path)) &&
+	parentDeleted := a.isDelete() && strings.HasPrefix(q.path, markerKey(path)) &&
 		slices.ContainsFunc(changes, func(c kv.Event) bool {
 			return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path))
 		})
@@ -153,7 +157,7 @@ func (h *Handler) eventsFromV2(
 		return nil, nil
 	}
 	before, after := entry{path: path}, entry{path: path}
-	for _, c := range changes { // there are two if a directory replaces a key
+	for _, c := range changes { // two changes have this path if a directory replaces a key
 		if pathOf(c.KV.Key) != path {
 			continue
 		}
@@ -161,7 +165,7 @@ func (h *Handler) eventsFromV2(
 			before.pair = *c.Prev
 		}
 	}
-	if a.deletes() && !before.exists() { // a directory without a marker, or above the watched path
+	if a.isDelete() && !before.exists() { // a directory without a marker, or above the watched path
 		v, err := h.readPathsAt(ctx, []string{path}, at-1, 1)
 		if err != nil {
 			return nil, err
@@ -171,7 +175,7 @@ func (h *Handler) eventsFromV2(
 	return []*event{h.changeEvent(ctx, a, at, before, after)}, nil
 }
 
-// eventFromV3 returns the event for a change by v3, or by the end of a lease.
+// eventFromV3 returns the v2 event for c, a change caused by a v3 client or by a lease's expiry.
 func (h *Handler) eventFromV3(ctx context.Context, c kv.Event) *event {
 	a, before := actionSet, entry{path: pathOf(c.KV.Key)}
 	if c.Prev != nil {

@@ -22,6 +22,7 @@ type pathLocks struct {
 	paths [256]sync.Mutex
 }
 
+// lock locks q's path, or all paths if q creates an in-order key.
 func (t *pathLocks) lock(q *request) (release func()) {
 	if q.inOrder {
 		t.all.Lock()
@@ -36,7 +37,7 @@ func (t *pathLocks) lock(q *request) (release func()) {
 	}
 }
 
-// write executes a mutating request, and retries it after conflicts.
+// write executes a mutating request, retrying after conflicts. It returns the response body and the new revision.
 func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, error) {
 	defer h.locks.lock(q)()
 	for ctx.Err() == nil {
@@ -51,6 +52,7 @@ func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, e
 	return nil, 0, ctx.Err()
 }
 
+// tryWrite makes one optimistic attempt at q. It returns errConflict if the path changes between read and commit.
 func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	target := q.path
 	if q.inOrder {
@@ -67,7 +69,7 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.action.deletes() {
+	if q.action.isDelete() {
 		return h.remove(ctx, q, v)
 	}
 	return h.put(ctx, q, v)
@@ -83,20 +85,20 @@ func (h *Handler) currentIndex(ctx context.Context) (kv.Revision, error) {
 func (q *request) checkPreconditions(v *pathView) error {
 	t := &v.target
 	if t.path == "/" {
-		return v.fail(rootReadOnly, "/")
+		return v.newError(rootReadOnly, "/")
 	}
-	if err := v.checkReachable(!q.replaces() || q.refresh); err != nil {
+	if err := v.checkReachable(!q.isSetOrCreate() || q.refresh); err != nil {
 		return err
 	}
 	switch {
 	case q.action == actionCreate && t.exists():
-		return v.fail(alreadyExists, t.path)
+		return v.newError(alreadyExists, t.path)
 	case q.action == actionCreate:
 		return nil
 	case t.isDir() && !q.acceptsDir():
-		return v.fail(notFile, t.path)
-	case t.isDir() && q.action.deletes() && !q.recursive && v.contents[len(v.contents)-1].Key != markerKey(t.path):
-		return v.fail(dirNotEmpty, t.path)
+		return v.newError(notFile, t.path)
+	case t.isDir() && q.action.isDelete() && !q.recursive && v.contents[len(v.contents)-1].Key != markerKey(t.path):
+		return v.newError(dirNotEmpty, t.path)
 	}
 	var differences []string
 	if q.prevValue != "" && q.prevValue != t.pair.Value {
@@ -106,14 +108,15 @@ func (q *request) checkPreconditions(v *pathView) error {
 		differences = append(differences, fmt.Sprintf("[%d != %d]", q.prevIndex, t.pair.ModRevision))
 	}
 	if len(differences) > 0 {
-		return v.fail(compareFailed, strings.Join(differences, " "))
+		return v.newError(compareFailed, strings.Join(differences, " "))
 	}
 	return nil
 }
 
-// replaces reports whether the request makes a new entry, rather than changing one.
-func (q *request) replaces() bool { return q.action == actionSet || q.action == actionCreate }
+// isSetOrCreate reports whether q writes a new key or directory (set, create), so that the path need not exist.
+func (q *request) isSetOrCreate() bool { return q.action == actionSet || q.action == actionCreate }
 
+// acceptsDir reports whether q may operate on an existing directory.
 func (q *request) acceptsDir() bool {
 	if q.action == actionDelete || q.action == actionExpire {
 		return q.dir || q.recursive
@@ -121,7 +124,7 @@ func (q *request) acceptsDir() bool {
 	return q.action == actionUpdate && q.value == ""
 }
 
-// put writes the target, and the directories above it that are missing.
+// put writes the key or directory v.target and its missing parents. It returns errConflict if v is out of date.
 func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, err error) {
 	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
 	for _, parent := range v.parents {
@@ -133,7 +136,7 @@ func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, e
 	if q.refresh {
 		put.Value = t.pair.Value
 	}
-	if t.isDir() || q.dir && q.replaces() {
+	if t.isDir() || q.dir && q.isSetOrCreate() {
 		put.Key, put.Value = markerKey(t.path), markerValue(q.ttl)
 	} else if put.Lease, err = h.grantLease(ctx, q.ttl); err != nil {
 		return nil, err
@@ -152,7 +155,7 @@ func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, e
 	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{t.path, stored}), nil
 }
 
-// remove deletes the target with its contents.
+// remove deletes the key or directory v.target with its contents. It returns errConflict if v is out of date.
 func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, error) {
 	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
 	span := kv.Span{Key: t.path}
@@ -174,6 +177,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{}), nil
 }
 
+// commit executes txn, and returns errConflict if its comparisons fail.
 func (h *Handler) commit(ctx context.Context, txn kv.TxnRequest) (kv.TxnResponse, error) {
 	resp, err := execute[kv.TxnResponse](ctx, h, txn)
 	if err == nil && !resp.Succeeded {

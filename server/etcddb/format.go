@@ -23,14 +23,14 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
-// storageVersion is the version of the format that Save writes. etcd 3.5, 3.6 and 3.7 start with it.
+// storageVersion is the etcd storage version that Save writes. etcd 3.5, 3.6 and 3.7 can all restore it.
 const storageVersion = "3.6.0"
 
 var (
 	keyBucket, leaseBucket, metaBucket, authBucket = []byte("key"), []byte("lease"), []byte("meta"), []byte("auth")
 
 	versionKey, authKey = []byte("storageVersion"), []byte("authEnabled")
-	// The values of the two compactionKeys differ while etcd is compacting.
+	// compactionKeys hold the scheduled and the finished compaction revision, which differ while etcd is compacting.
 	compactionKeys = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
 )
 
@@ -55,7 +55,8 @@ func decodeRevision(b []byte) (r kv.Revision, sub int64, err error) {
 	return kv.Revision(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[9:])), nil
 }
 
-// encodeChange returns a record of the bucket "key". Hash needs it byte for byte as etcd writes it.
+// encodeChange encodes c as a record of etcd's "key" bucket. The bytes must match etcd's exactly, because Hash covers
+// them.
 func encodeChange(c *mvcc.Change) (key, value []byte) {
 	key = encodeRevision(c.ModRevision, c.Sub)
 	if c.Deletion() {
@@ -67,6 +68,7 @@ func encodeChange(c *mvcc.Change) (key, value []byte) {
 	})
 }
 
+// decodeChange decodes a record of etcd's "key" bucket: one version of a key, or a tombstone.
 func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	deletion := len(key) == revisionBytes+1 && key[revisionBytes] == tombstone
 	if deletion {
@@ -91,11 +93,11 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	return c, nil
 }
 
-// marshal and unmarshal work with the generated types of both etcd 3.6 and 3.7.
+// marshal encodes a protobuf message. It works with the generated types of both etcd 3.6 and 3.7.
 func marshal(m protoadapt.MessageV1) []byte {
 	data, err := proto.Marshal(protoadapt.MessageV2Of(m))
 	if err != nil {
-		panic(fmt.Sprintf("etcddb: %T: %v", m, err)) // it has only numbers and bytes
+		panic(fmt.Sprintf("etcddb: %T: %v", m, err)) // unreachable: the messages have only numbers and bytes
 	}
 	return data
 }

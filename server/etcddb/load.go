@@ -51,7 +51,7 @@ type Options struct {
 
 // Load reads the keys, their history and the leases of a snapshot. It does not change the file.
 func Load(path string, o Options) (state *machine.Machine, err error) {
-	// bbolt trusts its files: it panics, or reads past the end of the mapping.
+	// On a corrupt file, bbolt panics or reads past the end of its mmap. Turn both into errors.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
@@ -110,6 +110,8 @@ func verifyChecksum(path string) error {
 	return err
 }
 
+// checkSupported returns an error if the database is not etcd's, has an unknown storage version, or has authentication
+// enabled without o.DropAuth.
 func (o Options) checkSupported(tx *bbolt.Tx) error {
 	if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
 		return ErrNotSnapshot
@@ -157,7 +159,7 @@ func readHistory(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 	return func(yield func(mvcc.Change, error) bool) {
 		c := keys.Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {
-			// An empty record only marks a revision that was bumped.
+			// Skip empty records, which only mark a revision bump (etcdutl snapshot restore --bump-revision).
 			if len(value) > 0 && !yield(decodeChange(key, value)) {
 				return
 			}

@@ -59,8 +59,8 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 			return err
 		}
 	}
-	// etcdutl takes the revision from the last record, and a bumped one has none. A deletion there does not change
-	// the hash.
+	// etcdutl takes the store's revision from the last record, but a revision bump writes none. So add an empty
+	// tombstone, which does not change the hash.
 	if store.Revision() > 1 && len(store.LatestEvents()) == 0 {
 		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
 	}
@@ -92,7 +92,7 @@ func (b *batch) put(key, value []byte) {
 	b.bytes += len(key) + len(value)
 }
 
-// commit writes the records so far. It creates the bucket even if there are none.
+// commit writes the buffered records in one bbolt transaction. It creates the bucket even if there are none.
 func (b *batch) commit(ctx context.Context) error {
 	records := b.records
 	b.records, b.bytes = nil, 0
@@ -111,6 +111,7 @@ func (b *batch) commit(ctx context.Context) error {
 	})
 }
 
+// sendParts calls send with each chunk of database and the number of bytes remaining, and finally with its SHA-256.
 func sendParts(database *io.SectionReader, send func([]byte, int64) error) error {
 	sum := sha256.New()
 	for remaining := database.Size(); remaining > 0; {

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Backup makes a durable copy of the directory at a path that does not exist yet. It uses hard links where possible,
-// so existing files must not be modified afterwards.
+// Backup makes a durable copy of the directory at the new path to. It uses hard links where possible, so existing
+// files must not be modified afterward.
 func (d *Dir) Backup(to string) error {
 	if err := os.Mkdir(to, dirMode); err != nil {
 		return err
@@ -49,7 +49,7 @@ func linkOrCopy(path, to string, entry fs.DirEntry) error {
 	return syncFile(to)
 }
 
-// syncDirs makes the names of all files in a new directory durable, and its own.
+// syncDirs syncs the directory at path, its subdirectories and its parent.
 func syncDirs(path string) error {
 	err := filepath.WalkDir(path, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {

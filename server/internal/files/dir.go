@@ -30,7 +30,7 @@ type Dir struct {
 	log  volumeLog
 	// err is the first error of a write or a sync. It is permanent.
 	err error
-	// hook, if not nil, wraps every step of a write.
+	// hook, if not nil, wraps each mutating file system operation, so that tests can inject failures.
 	hook StepHook
 }
 
@@ -41,7 +41,7 @@ type StepHook func(name string, do func() error) error
 // incomplete snapshots. It returns ErrLocked if another process has opened the directory.
 func Open(path string) (*Dir, error) { return OpenWithHook(path, nil) }
 
-// OpenWithHook is like Open, but runs every step of a write through a hook.
+// OpenWithHook is like Open, but wraps mutating file system operations in hook, so that tests can inject failures.
 func OpenWithHook(path string, hook StepHook) (*Dir, error) {
 	d := &Dir{path: path, hook: hook}
 	if err := d.prepare(); err != nil {
@@ -53,6 +53,7 @@ func OpenWithHook(path string, hook StepHook) (*Dir, error) {
 	return d, nil
 }
 
+// prepare creates, locks and syncs the data directory, and removes incomplete snapshots.
 func (d *Dir) prepare() error {
 	for _, path := range []string{d.path, d.logPath(), d.snapshotPath()} {
 		if err := os.MkdirAll(path, dirMode); err != nil {
@@ -77,7 +78,8 @@ func (d *Dir) prepare() error {
 func (d *Dir) logPath() string      { return filepath.Join(d.path, "log") }
 func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
 
-// mutate runs a function that writes, unless an earlier one has failed. Its error is permanent.
+// mutate runs the write operation f under the mutex. If f fails, this and all later calls return its error, prefixed
+// with what.
 func (d *Dir) mutate(what string, f func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -90,6 +92,7 @@ func (d *Dir) mutate(what string, f func() error) error {
 	return d.err
 }
 
+// step runs do, the file system operation called name, through the fault injection hook if there is one.
 func (d *Dir) step(name string, do func() error) error {
 	if d.hook != nil {
 		return d.hook(name, do)
@@ -121,15 +124,15 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 	})
 }
 
-// publish gives a complete file its final name, durably.
-func (d *Dir) publish(path, to string) error {
+// publish syncs the file at path, renames it to finalPath, and syncs the directory.
+func (d *Dir) publish(path, finalPath string) error {
 	if err := d.step("sync file", func() error { return syncFile(path) }); err != nil {
 		return err
 	}
-	if err := d.step("rename", func() error { return os.Rename(path, to) }); err != nil {
+	if err := d.step("rename", func() error { return os.Rename(path, finalPath) }); err != nil {
 		return err
 	}
-	return d.step("sync name", func() error { return syncDir(filepath.Dir(to)) })
+	return d.step("sync name", func() error { return syncDir(filepath.Dir(finalPath)) })
 }
 
 // lockDir opens the lock file of a data directory with the given flags and locks it, or returns ErrLocked.

@@ -29,22 +29,24 @@ func Read(path string) (l Log, err error) {
 // ReadLog returns the readable part of the log, and the first error. It modifies nothing.
 func (d *Dir) ReadLog() (Log, error) { return readLog(d.logPath()) }
 
-func readLog(path string) (l Log, first error) {
-	volumes, first := listNumbered(path)
-	if errors.Is(first, fs.ErrNotExist) {
+// readLog reads all WAL files under path. It continues after errors, and returns the first one with what it could
+// read.
+func readLog(path string) (l Log, firstErr error) {
+	volumes, firstErr := listNumbered(path)
+	if errors.Is(firstErr, fs.ErrNotExist) {
 		return l, nil
 	}
 	for _, volume := range volumes {
 		names, err := listNumbered(filepath.Join(path, volume))
-		first = cmp.Or(first, err)
+		firstErr = cmp.Or(firstErr, err)
 		for _, name := range names {
 			file := filepath.Join(path, volume, name)
 			data, err := os.ReadFile(file) // returns partial data on error
-			first = cmp.Or(first, err)
+			firstErr = cmp.Or(firstErr, err)
 			l.Files, l.Segments = append(l.Files, file), append(l.Segments, data)
 		}
 	}
-	return l, first
+	return l, firstErr
 }
 
 // ReadSnapshot opens a snapshot of a directory. The error matches fs.ErrNotExist if there is none of that name.

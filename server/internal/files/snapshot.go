@@ -14,10 +14,9 @@ import (
 // partSuffix is the file name extension of a snapshot that is being written.
 const partSuffix = ".part"
 
-// SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes
-// the contents and returns the snapshot's name, which may depend on them. An existing
-// snapshot with the same name is replaced. SaveSnapshot can run at the same time as all
-// other methods except SaveSnapshot itself.
+// SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
+// the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. SaveSnapshot can
+// run at the same time as all other methods except SaveSnapshot itself.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
 	d.mu.Lock()
 	failed := d.err
@@ -39,6 +38,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	})
 }
 
+// writeSnapshot creates the file at path, fills it by calling save, and syncs it. It returns the name that save chose.
 func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error)) (name string, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, fileMode)
 	if err != nil {
@@ -58,7 +58,7 @@ func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error))
 	return name, err
 }
 
-// snapshotFile returns the path of a snapshot.
+// snapshotFile returns the path of the snapshot called name, or an error if name is not valid.
 func (d *Dir) snapshotFile(name string) (string, error) {
 	if name == "" || name != filepath.Base(name) ||
 		strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
@@ -67,8 +67,7 @@ func (d *Dir) snapshotFile(name string) (string, error) {
 	return filepath.Join(d.snapshotPath(), name), nil
 }
 
-// OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches
-// fs.ErrNotExist.
+// OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches fs.ErrNotExist.
 func (d *Dir) OpenSnapshot(name string) (*os.File, error) {
 	path, err := d.snapshotFile(name)
 	if err != nil {
@@ -81,7 +80,7 @@ func (d *Dir) OpenSnapshot(name string) (*os.File, error) {
 // because they may have just been saved. Removed snapshots may reappear after a crash.
 func (d *Dir) RemoveSnapshots(newest string, others ...string) error {
 	return d.mutate("removing snapshots", func() error {
-		return d.removeWhere(func(name string) bool {
+		return d.removeSnapshotsIf(func(name string) bool {
 			return name < newest && !strings.HasSuffix(name, partSuffix) && !slices.Contains(others, name)
 		})
 	})
@@ -89,16 +88,17 @@ func (d *Dir) RemoveSnapshots(newest string, others ...string) error {
 
 // removePartialSnapshots removes incomplete snapshots.
 func (d *Dir) removePartialSnapshots() error {
-	return d.removeWhere(func(name string) bool { return strings.HasSuffix(name, partSuffix) })
+	return d.removeSnapshotsIf(func(name string) bool { return strings.HasSuffix(name, partSuffix) })
 }
 
-func (d *Dir) removeWhere(which func(name string) bool) error {
+// removeSnapshotsIf removes the snapshot files for whose names match returns true.
+func (d *Dir) removeSnapshotsIf(match func(name string) bool) error {
 	entries, err := os.ReadDir(d.snapshotPath())
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if which(e.Name()) {
+		if match(e.Name()) {
 			path := filepath.Join(d.snapshotPath(), e.Name())
 			if err := d.step("remove", func() error { return os.Remove(path) }); err != nil {
 				return err

@@ -25,13 +25,13 @@ func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 	return true
 }
 
-// endsMidRecord reports whether the file ends within a record. The library writes the length of each record before it.
+// endsMidRecord reports whether b, the tail of a file, is an incomplete record after tidwall/wal's length prefix.
 func endsMidRecord(b []byte) bool {
 	length, n := binary.Uvarint(b)
 	return n == 0 || n > 0 && wal.IsPartialRecord(b[n:], length)
 }
 
-// hasEmptySector reports whether the part of some sector that is in data[from:] is zero.
+// hasEmptySector reports whether data[from:] has a disk sector, or a partial one at either end, that is all zeros.
 func hasEmptySector(data []byte, from int64) bool {
 	for from < int64(len(data)) {
 		to := min(int64(len(data)), (from/sectorSize+1)*sectorSize)

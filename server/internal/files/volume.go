@@ -13,33 +13,33 @@ import (
 	tidwall "github.com/tidwall/wal"
 )
 
-// segmentSize is the size at which the library begins a new file. It keeps the newest file
-// in memory, and copies it as it grows.
+// segmentSize is the size in bytes at which tidwall/wal starts a new file. It is small because the library keeps the
+// newest file in memory, and copies it as it grows.
 const segmentSize = 1 << 20
 
-// volumeLog is the log of a member.
+// volumeLog is the write side of the WAL, which is a sequence of tidwall/wal logs (volumes), each in its own
+// directory.
 type volumeLog struct {
 	// loaded contains the paths of the files that Load returned.
 	loaded []string
-	// current is the volume to which records are appended, or nil before the first one.
+	// current is the tidwall/wal log (volume) to which records are appended, or nil before the first append.
 	current *tidwall.Log
 	path    string
-	// next is the number of the next record in current.
+	// next is the record number that the current volume expects next.
 	next uint64
-	// batch is empty between two writes. It keeps its memory.
+	// batch is reused for every write, to avoid allocations.
 	batch tidwall.Batch
-	// numFiles is the number of files in current, and size the size of the newest one. numDurable is how many of
-	// their directory entries are durable, or -1 if the volume's own entry is not.
+	// numFiles counts the current volume's files, and size is the length of the newest in bytes. numDurable counts
+	// the files whose directory entries are synced, and is -1 until the volume's own entry is.
 	numFiles, numDurable int
 	size                 int
 }
 
-// volumeName returns the name of a volume, or of a file in one, that begins with a record.
-// The library uses the same names for its files.
+// volumeName returns the name of the WAL directory (volume) or file whose first record has the given number. It
+// matches the file names of tidwall/wal.
 func volumeName(number uint64) string { return fmt.Sprintf("%020d", number) }
 
-// listNumbered returns the names in a directory that are numbers, in order. They are volumes or the
-// files of one.
+// listNumbered returns the sorted names in path that are record numbers: WAL directories, or the files in one.
 func listNumbered(path string) (names []string, err error) {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
@@ -50,9 +50,8 @@ func listNumbered(path string) (names []string, err error) {
 	return names, err // ReadDir sorts
 }
 
-// Load returns all files of the log, for wal.Recover, and makes them durable: if the process died
-// but the machine did not, parts of them may exist only in the page cache. Load must not be called
-// after Append.
+// Load returns all files of the log, for wal.Recover, and makes them durable: if the process died but the machine did
+// not, parts of them may exist only in the page cache. Load must not be called after Append.
 func (d *Dir) Load() (l Log, err error) {
 	err = d.mutate("loading the log", func() error {
 		if l, err = readLog(d.logPath()); err != nil {
@@ -104,7 +103,7 @@ func syncFile(path string) error {
 	return errors.Join(fsync(f), f.Close())
 }
 
-// fsync is replaced in tests that sync ten thousand times.
+// fsync syncs a file. It is a variable so that tests with many syncs can stub it out.
 var fsync = (*os.File).Sync
 
 // Truncate durably removes a torn tail from the log that Load returned. Call it before the first Append.
@@ -130,7 +129,7 @@ func (d *Dir) Truncate(c wal.LogEnd) error {
 	})
 }
 
-// remove deletes a file, and its volume if that is then empty.
+// remove deletes a WAL file, and also its directory if no WAL files remain there.
 func (d *Dir) remove(file string) error {
 	volume := filepath.Dir(file)
 	if err := d.step("remove", func() error { return os.Remove(file) }); err != nil {
@@ -142,8 +141,8 @@ func (d *Dir) remove(file string) error {
 	return d.step("remove", func() error { return os.RemoveAll(volume) })
 }
 
-// Append writes records to the log. They are durable after the next Sync. A new volume
-// begins with each Base record, each gap in the numbers, and the first record after Open.
+// Append writes records to the WAL. They are durable after the next Sync. It starts a new WAL directory (volume) after
+// Open, at each checkpoint record, and wherever record numbers are not consecutive.
 func (d *Dir) Append(records []wal.Encoded) error {
 	return d.mutate("appending to the log", func() error {
 		for len(records) > 0 {
@@ -163,7 +162,8 @@ func (d *Dir) Append(records []wal.Encoded) error {
 	})
 }
 
-// countAppendable returns how many of the records belong to the current volume.
+// countAppendable returns how many leading records can go into the open tidwall/wal log: those before the next
+// checkpoint or non-consecutive record number.
 func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	if v.current == nil {
 		return 0
@@ -200,8 +200,8 @@ func (d *Dir) write(records []wal.Encoded) error {
 	return err
 }
 
-// trackSize mirrors the library's accounting: it prefixes each record with its length, and starts a new file after
-// the record that fills one.
+// trackSize accounts for an appended record of length bytes. It mirrors when tidwall/wal starts a new file, so that
+// Sync knows when to sync the directory.
 func (v *volumeLog) trackSize(length int) {
 	var prefix [binary.MaxVarintLen64]byte
 	if v.size += binary.PutUvarint(prefix[:], uint64(length)) + length; v.size >= segmentSize {
@@ -209,8 +209,8 @@ func (v *volumeLog) trackSize(length int) {
 	}
 }
 
-// startVolume creates a volume that begins with a certain record. If a volume with this name
-// exists, an earlier start has created it but written no records.
+// startVolume closes the current tidwall/wal log (volume), and creates one whose first record has the given number. It
+// replaces an existing volume of that name, which can't contain any records.
 func (d *Dir) startVolume(number uint64) error {
 	v := &d.log
 	if err := d.step("close", v.close); err != nil {
@@ -223,7 +223,7 @@ func (d *Dir) startVolume(number uint64) error {
 	}{
 		{"remove", func() error { return os.RemoveAll(v.path) }},
 		{"make", func() error { return os.Mkdir(v.path, dirMode) }},
-		// The library begins a new log with index 1, but it continues an empty one.
+		// tidwall/wal starts a new log at index 1. An empty file named after number makes it start there instead.
 		{"create", func() error { return os.WriteFile(filepath.Join(v.path, volumeName(number)), nil, fileMode) }},
 	} {
 		if err := d.step(s.name, s.do); err != nil {
@@ -241,7 +241,7 @@ func (d *Dir) startVolume(number uint64) error {
 	return nil
 }
 
-// close closes the current volume. The library syncs it.
+// close syncs and closes the open tidwall/wal log, if there is one.
 func (v *volumeLog) close() error {
 	if v.current == nil {
 		return nil
@@ -261,7 +261,7 @@ func (d *Dir) Sync() error {
 		if err := d.step("sync", v.current.Sync); err != nil {
 			return err
 		}
-		// The library creates new files but does not make their names durable.
+		// tidwall/wal does not sync the directory after it creates a file, so do that here if there are new files.
 		if v.numFiles == v.numDurable {
 			return nil
 		}
@@ -278,9 +278,8 @@ func (d *Dir) Sync() error {
 	})
 }
 
-// Trim removes the volumes that end before a record. That record can be a durable Base
-// record, because nothing before it is needed. After a crash, some removed volumes may
-// exist again.
+// Trim removes the WAL directories (volumes) that contain only records below number, which should be a durable
+// checkpoint record. Removed directories may reappear after a crash.
 func (d *Dir) Trim(number uint64) error {
 	return d.mutate("trimming the log", func() error {
 		names, err := listNumbered(d.logPath())
