@@ -17,7 +17,8 @@ const (
 	maxHeap = 116 << 20
 	// smallLiveHeap is the largest live heap for which the target is minHeap.
 	smallLiveHeap = 16 << 20
-	// maxGCPercent delays the first collection until the heap reaches minHeap. With GOGC=100, it is at 4 MiB.
+	// maxGCPercent is the GOGC value that delays the first collection until the heap reaches minHeap. With GOGC=100,
+	// Go would first collect at 4 MiB.
 	maxGCPercent = 100 * minHeap / (4 << 20)
 )
 

@@ -24,7 +24,7 @@ func main() {
 	select {} // run until the UI terminates the worker
 }
 
-// handleCall decodes and executes one command.
+// handleCall serves one call from JavaScript: it executes the JSON command in args[0], and returns the new UI state.
 func handleCall(s *session.Session, args []js.Value) protocol.Frame {
 	if len(args) != 1 || args[0].Type() != js.TypeString {
 		return protocol.Frame{Problem: &protocol.Problem{Text: "castaway takes one command as a JSON string"}}

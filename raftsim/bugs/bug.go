@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Bug is a bug from a real Raft implementation that can be planted in a simulated cluster.
+// Bug is a bug from a real Raft implementation that can be injected into a simulated cluster.
 type Bug struct {
-	// Name in scenarios and on the command line.
+	// Name identifies the bug in scenarios and on the command line.
 	Name string
 	// Summary describes the bug in a sentence or two.
 	Summary string
@@ -21,17 +21,17 @@ type Bug struct {
 	Rule string
 	// Violates names the property that the bug's example scenario violates. Other runs may violate another one first.
 	Violates string
-	// BeyondModel means that correct rules don't survive this either. The violation is
-	// excused, because it follows a fault that no replicated system can survive.
+	// BeyondModel is set if the bug is a fault outside the fault model, such as an fsync that lies. Even a correct
+	// Raft can't survive it, so the resulting violation is reported as excused.
 	BeyondModel bool
-	// Note says how this differs from the original bug, or is empty.
+	// Note says how the simulated bug differs from the original, or is empty.
 	Note string
 
 	apply func(*raftsim.Config)
 }
 
-// Apply plants the bug in a run. It turns off the core's own invariants. Many of them would
-// notice the wrong rule at once and end the run before its consequences show.
+// Apply injects the bug into c. It also disables package raft's internal assertions, which would often end the run
+// before the bug's consequences show.
 func (b *Bug) Apply(c *raftsim.Config) {
 	c.SkipInvariants = true
 	b.apply(c)
@@ -52,7 +52,7 @@ func (b *Bug) Code() string {
 	return fmt.Sprintf("%s%06x", codePrefix, h.Sum()>>40)
 }
 
-// Find returns the bug with a name or a code. It returns false if there is none.
+// Find returns the bug whose Name or opaque alias (Bug.Code) equals name, or false if there is none.
 func Find(name string) (Bug, bool) {
 	all := All()
 	i := slices.IndexFunc(all, func(b Bug) bool {

@@ -92,6 +92,8 @@ func electionBugs() []Bug {
 	}
 }
 
+// always is a replacement for a rule (a safety decision in raftsim.Rules) that makes it always true.
 func always() bool { return true }
 
+// never is a replacement for a rule (a safety decision in raftsim.Rules) that makes it always false.
 func never() bool { return false }

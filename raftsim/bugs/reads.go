@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// readBugs returns bugs that show clients old data.
+// readBugs returns the bugs that cause stale reads.
 func readBugs() []Bug {
 	return []Bug{
 		{

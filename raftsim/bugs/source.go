@@ -9,7 +9,7 @@ type Source struct {
 	URL string
 }
 
-// Sources returns the places that b.Source names.
+// Sources splits b.Source into the individual bug reports, and adds their URLs.
 func (b *Bug) Sources() (list []Source) {
 	for name := range strings.SplitSeq(b.Source, "; ") {
 		list = append(list, Source{name, sourceURLs[name]})

@@ -17,7 +17,7 @@ type parsedAction struct {
 	text   string
 }
 
-func (d parsedAction) format() string {
+func (d parsedAction) canonicalText() string {
 	if d.text != "" {
 		return d.text
 	}
@@ -59,7 +59,7 @@ var actions = []keywordParser[action.Action]{
 	{"when", nil},
 }
 
-// actionNames are the action keywords. timedKeywords are all keywords that can follow `at TIME`.
+// actionNames lists the action keywords. timedKeywords adds the other keywords that can follow `at TIME`.
 var (
 	actionNames   = keywordsOf(actions)
 	timedKeywords = append(slices.Clip(actionNames), lessonKeywords()...)
@@ -73,9 +73,8 @@ func namesOf[T any](list []T, name func(T) string) []string {
 	return names
 }
 
-// ParseAction reads an action, as it follows `at TIME` in a scenario with that many
-// members. Examples are `crash S2`, `isolate leader` and `client you@S1 get counter`. It does
-// not check whether a client exists; Scenario.WithAction does.
+// ParseAction parses text as an action, such as `crash S2` or `client you@S1 get counter`, for a cluster of size
+// members. It does not check that a named client exists; Scenario.WithAction does.
 func ParseAction(text string, members int) (action.Action, error) {
 	sc := &Scenario{config: raftsim.DefaultConfig(members), anyClient: true}
 	d, err := sc.parseAction(text)
@@ -85,7 +84,7 @@ func ParseAction(text string, members int) (action.Action, error) {
 	return d.action, nil
 }
 
-// parseAction reads an action for the scenario. Its error is an *Error without a line.
+// parseAction parses text as an action on the members and clients of s. The error is an *Error with Line 0.
 func (s *Scenario) parseAction(text string) (parsedAction, error) {
 	d, at, err := s.readAction(text)
 	if err != nil {
@@ -130,7 +129,7 @@ func (r *parser) action() (parsedAction, error) {
 	return d, err
 }
 
-// parseActionArgs reads the arguments of the action with the given keyword.
+// parseActionArgs reads the arguments that follow the action keyword name.
 func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	switch name {
 	case "link":
@@ -145,7 +144,7 @@ func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	return parsedAction{action: a}, err
 }
 
-// parseWhen reads `EVENT [times N] ACTION`.
+// parseWhen reads the rest of `when EVENT [times N] ACTION`, which defers ACTION until EVENT occurs.
 func parseWhen(r *parser) (parsedAction, error) {
 	if r.depth++; r.depth > action.MaxWhenDepth {
 		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", action.MaxWhenDepth)
@@ -163,25 +162,26 @@ func parseWhen(r *parser) (parsedAction, error) {
 		return parsedAction{}, err
 	}
 	when.Action = d.action
-	return parsedAction{action: when, text: strings.TrimSuffix(when.String(), d.action.String()) + d.format()}, nil
+	text := strings.TrimSuffix(when.String(), d.action.String()) + d.canonicalText()
+	return parsedAction{action: when, text: text}, nil
 }
 
 // timedStatement is a statement that begins with `at TIME`.
 type timedStatement interface {
 	statement
-	when() unit.Time
+	scheduledAt() unit.Time
 }
 
-// statementTime is the time of a timed statement.
+// statementTime is the TIME of an `at TIME …` line. Statements embed it to implement timedStatement.
 type statementTime unit.Time
 
-func (m statementTime) when() unit.Time { return unit.Time(m) }
+func (m statementTime) scheduledAt() unit.Time { return unit.Time(m) }
 
-func (m statementTime) prefix() string { return "at " + m.when().String() + " " }
+func (m statementTime) formatAtClause() string { return "at " + m.scheduledAt().String() + " " }
 
-// advanceSchedule checks that the time is within the run and not before that of an earlier line, and records it.
+// advanceSchedule sets sc.lastTime to m. It fails if m precedes the previous `at` line or is past the run's end.
 func (m statementTime) advanceSchedule(sc *Scenario) error {
-	at := m.when()
+	at := m.scheduledAt()
 	if at < sc.lastTime {
 		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.lastTime)
 	}
@@ -193,13 +193,13 @@ func (m statementTime) advanceSchedule(sc *Scenario) error {
 	return nil
 }
 
-// atStatement is `at TIME ACTION`.
+// atStatement is the line `at TIME ACTION`, which schedules a fault or a request at a virtual time.
 type atStatement struct {
 	statementTime
 	parsedAction
 }
 
-func parseAt(r *parser) (statement, error) {
+func parseAtStatement(r *parser) (statement, error) {
 	at, err := parseWord(r, "a time", unit.ParseTime)
 	if err != nil {
 		return nil, err
@@ -226,22 +226,24 @@ func parseAt(r *parser) (statement, error) {
 	return st, nil
 }
 
-func (s *atStatement) format() string { return s.prefix() + s.parsedAction.format() }
+func (s *atStatement) canonicalText() string {
+	return s.formatAtClause() + s.parsedAction.canonicalText()
+}
 
 func (s *atStatement) apply(sc *Scenario) error {
-	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.when(), Action: s.action})
+	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.scheduledAt(), Action: s.action})
 	return nil
 }
 
-// runStatement is `run TIME`.
+// runStatement is the line `run TIME`, which sets the virtual duration of the run.
 type runStatement unit.Time
 
-func parseRun(r *parser) (statement, error) {
+func parseRunStatement(r *parser) (statement, error) {
 	length, err := parseWord(r, "how long to run, such as 20s", unit.ParsePositiveTime)
 	return runStatement(length), err
 }
 
-func (s runStatement) format() string { return "run " + unit.Time(s).String() }
+func (s runStatement) canonicalText() string { return "run " + unit.Time(s).String() }
 
 func (s runStatement) apply(sc *Scenario) error {
 	sc.length = unit.Time(s)

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// parseClientName reads the name of a client that must exist.
+// parseClientName returns name unchanged, or an error if it is malformed or s has no such client.
 func (s *Scenario) parseClientName(name string) (string, error) {
 	if err := checkClientName(name); err != nil {
 		return "", err
@@ -24,7 +24,7 @@ func (s *Scenario) parseClientName(name string) (string, error) {
 	return name, nil
 }
 
-// parseInvoke reads `NAME[@MEMBER] COMMAND`. Without a member, the leader gets the request.
+// parseInvoke reads the rest of the action `client NAME[@MEMBER] COMMAND`. MEMBER defaults to the leader.
 func parseInvoke(r *parser) (parsedAction, error) {
 	text, err := r.Next("a client's name")
 	if err != nil {
@@ -64,8 +64,8 @@ func parseInvoke(r *parser) (parsedAction, error) {
 	return parsedAction{action: watch}, r.sc.checkManual(name, pos)
 }
 
-// checkManual returns an error at the given byte offset if the client runs a workload, because only manual clients
-// accept watch commands.
+// checkManual returns an error at byte offset pos if client runs a workload. Only manual clients, which just execute
+// scheduled commands, accept watch commands.
 func (s *Scenario) checkManual(client string, pos int) error {
 	i := slices.IndexFunc(s.config.Clients, func(x raftsim.Client) bool { return x.Name == client })
 	if i < 0 || s.config.Clients[i].Manual {
@@ -75,22 +75,23 @@ func (s *Scenario) checkManual(client string, pos int) error {
 		client))
 }
 
-// parseDisconnect reads a client's name.
+// parseDisconnect reads the rest of the action `disconnect CLIENT`.
 func parseDisconnect(r *parser) (action.Action, error) {
 	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 	return action.Disconnect{Client: name}, err
 }
 
-// parseRequestFault reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
-func parseRequestFault(r *parser, edit action.DeliveryFault, response bool) (action.Action, error) {
-	a := action.RequestFault{Fault: edit, Response: response}
+// parseRequestFault reads the `[of CLIENT] [by TIME]` after `drop` or `delay` and `request` or `response`. response is
+// set if the fault hits the response.
+func parseRequestFault(r *parser, fault action.DeliveryFault, response bool) (action.Action, error) {
+	a := action.RequestFault{Fault: fault, Response: response}
 	var err error
 	if r.Accept("of") {
 		if a.Client, err = parseWord(r, "a client's name", r.sc.parseClientName); err != nil {
 			return nil, err
 		}
 	}
-	if edit == action.Delay {
+	if fault == action.Delay {
 		if _, err = r.Choice("word", "by"); err == nil {
 			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)
 		}
@@ -98,7 +99,7 @@ func parseRequestFault(r *parser, edit action.DeliveryFault, response bool) (act
 	return a, err
 }
 
-// parseDirectedLink reads a link such as S1>S2.
+// parseDirectedLink parses a network link such as S1>S2 into the From and To fields of the result.
 func parseDirectedLink(text string) (action.MessageName, error) {
 	left, right, ok := strings.Cut(text, ">")
 	from, ok1 := memberByName(left)

@@ -12,7 +12,7 @@ var diskFaults = []string{
 	"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "repair", "wipe",
 }
 
-// parseDisk reads `MEMBER FAULT …`.
+// parseDisk reads the rest of the action `disk MEMBER FAULT …`, which injects a disk fault.
 func parseDisk(r *parser) (action.Action, error) {
 	member, err := r.member()
 	if err != nil {
@@ -61,8 +61,7 @@ func parseDiskFull(r *parser, member action.Target) (action.Action, error) {
 	return action.FillDisk{Member: member, Bytes: bytes}, err
 }
 
-// parseDamage reads the damaged part of a disk, and optionally the distance from its end in
-// bytes.
+// parseDamage reads `log|snapshot [OFFSET]`: the file to corrupt, and the byte offset from its end (-1 if omitted).
 func parseDamage(r *parser) (part action.DiskPart, fromEnd int64, err error) {
 	name, err := r.Choice("part", action.LogPart.String(), action.SnapshotPart.String())
 	if name == action.SnapshotPart.String() {

@@ -9,26 +9,26 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// singleMemberParser returns the parser of an action on one member.
-func singleMemberParser(act func(action.Target) action.Action) func(*parser) (action.Action, error) {
+// singleMemberParser returns a parser that reads one member name and passes it to newAction.
+func singleMemberParser(newAction func(action.Target) action.Action) func(*parser) (action.Action, error) {
 	return func(r *parser) (action.Action, error) {
 		member, err := r.member()
-		return act(member), err
+		return newAction(member), err
 	}
 }
 
-// multiMemberParser returns the parser of an action that can name several members.
-func multiMemberParser(act func(action.Target) action.Action) func(*parser) (action.Action, error) {
+// multiMemberParser returns a parser that reads one or more member names and applies newAction's action to each.
+func multiMemberParser(newAction func(action.Target) action.Action) func(*parser) (action.Action, error) {
 	return func(r *parser) (action.Action, error) {
 		members, err := r.members()
 		if err != nil {
 			return nil, err
 		}
-		return forMembers(members, act(members[0])), nil
+		return forMembers(members, newAction(members[0])), nil
 	}
 }
 
-// forMembers returns an action on one or several members.
+// forMembers wraps a so that it runs on each of members. If there is only one, a must already target it.
 func forMembers(members []action.Target, a action.Action) action.Action {
 	if len(members) == 1 {
 		return a
@@ -55,7 +55,7 @@ func parseRestart(r *parser) (action.Action, error) {
 	return multiMemberParser(func(t action.Target) action.Action { return action.Restart{Member: t} })(r)
 }
 
-// parsePause reads `MEMBER`, or `client NAME TIME`.
+// parsePause reads the rest of the action `pause MEMBER…` or `pause client NAME DURATION`.
 func parsePause(r *parser) (action.Action, error) {
 	if !r.Accept("client") {
 		members, err := r.members("client")
@@ -79,7 +79,7 @@ func parseResume(r *parser) (action.Action, error) {
 	return multiMemberParser(func(t action.Target) action.Action { return action.Resume{Member: t} })(r)
 }
 
-// parseClock reads `MEMBER rate ±PPM`, `MEMBER jump ±TIME` or `MEMBER wall ±TIME`.
+// parseClock reads the rest of a `clock` fault: `MEMBER rate ±PPM`, `MEMBER jump ±TIME` or `MEMBER wall ±TIME`.
 func parseClock(r *parser) (action.Action, error) {
 	member, err := r.member()
 	if err != nil {
@@ -100,6 +100,7 @@ func parseClock(r *parser) (action.Action, error) {
 	return action.ClockJump{Member: member, By: by}, err
 }
 
+// parseSettle reads the rest of the action `settle TIME`, which requires the cluster to recover within TIME.
 func parseSettle(r *parser) (action.Action, error) {
 	within, err := parseWord(r, "a time limit such as 5s", unit.ParsePositiveTime)
 	return action.Settle{Within: within}, err
@@ -119,7 +120,7 @@ var membershipChanges = []struct {
 	{"remove", false, func(a *action.Reconfigure) *[]action.Target { return &a.Remove }},
 }
 
-// parseReconfigure reads changes such as `add S6 remove S1`, which together are one change.
+// parseReconfigure reads a list such as `add S6 remove S1`, and returns it as a single membership change.
 func parseReconfigure(r *parser) (action.Action, error) {
 	var a action.Reconfigure
 	var names []string

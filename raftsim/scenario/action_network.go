@@ -23,7 +23,7 @@ func parsePartition(r *parser) (action.Action, error) {
 	return action.Partition{A: a, B: b, OneWay: oneWay}, err
 }
 
-// parseMultiwayPartition reads groups of members with | between them.
+// parseMultiwayPartition reads a network partition into three or more groups, such as `S1 | S2 S3 | S4`.
 func parseMultiwayPartition(r *parser) (action.Action, error) {
 	var a action.MultiPartition
 	for {
@@ -47,6 +47,7 @@ func parseHeal(r *parser) (action.Action, error) {
 	return action.Heal{A: a, B: b, OneWay: oneWay}, err
 }
 
+// parseFlap reads the rest of the action `flap PERIOD GROUPS`, a partition that repeatedly forms and heals.
 func parseFlap(r *parser) (action.Action, error) {
 	period, err := parseWord(r, "a period such as 500ms", unit.ParseTime)
 	if err == nil && period < unit.Millisecond {
@@ -65,8 +66,8 @@ func parseFlap(r *parser) (action.Action, error) {
 // resetLinkKeyword is the keyword that resets links to the settings of the `network` statement.
 const resetLinkKeyword = "normal"
 
-// parseLink reads `[GROUPS] normal` or `[GROUPS] SETTINGS`. Settings that are not given are
-// those of the network.
+// parseLink reads the rest of the action `link [GROUPS] normal|SETTINGS`, which changes the quality of network links.
+// Omitted settings default to those of the `network` statement.
 func parseLink(r *parser) (parsedAction, error) {
 	words := append(settingNames(linkSettings), resetLinkKeyword)
 	a, b, oneWay, err := r.groups(words...)
@@ -89,7 +90,7 @@ func parseLink(r *parser) (parsedAction, error) {
 	for _, c := range list {
 		c.set(&quality)
 	}
-	// String would print all settings; text has only the given ones.
+	// SetLink.String would print every link setting, so build a text with only those that the user wrote.
 	d := parsedAction{action: act, text: act.String()}
 	d.text = d.text[:len(d.text)-len(" "+resetLinkKeyword)] + formatSettings(list)
 	act.Link = &quality
@@ -97,12 +98,12 @@ func parseLink(r *parser) (parsedAction, error) {
 	return d, nil
 }
 
-// messageFaultParser returns the parser of a change to a message in flight.
-func messageFaultParser(edit action.DeliveryFault) func(*parser) (action.Action, error) {
+// messageFaultParser returns the parser of the action that applies fault (drop, delay, …) to a message in flight.
+func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action, error) {
 	return func(r *parser) (action.Action, error) {
-		if edit == action.Drop || edit == action.Delay {
+		if fault == action.Drop || fault == action.Delay {
 			if response := r.Accept("response"); response || r.Accept("request") {
-				return parseRequestFault(r, edit, response)
+				return parseRequestFault(r, fault, response)
 			}
 		}
 		name, err := parseMessage(r, "a message such as S1>S2 AppendEntries 3.7")
@@ -116,8 +117,8 @@ func messageFaultParser(edit action.DeliveryFault) func(*parser) (action.Action,
 		}
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
-		a := action.MessageFault{Fault: edit, Message: name}
-		if err != nil || edit != action.Delay && edit != action.Duplicate || edit == action.Duplicate && r.Done() {
+		a := action.MessageFault{Fault: fault, Message: name}
+		if err != nil || fault != action.Delay && fault != action.Duplicate || fault == action.Duplicate && r.Done() {
 			return a, err
 		}
 		if _, err = r.Choice("word", "by"); err == nil {
@@ -127,7 +128,7 @@ func messageFaultParser(edit action.DeliveryFault) func(*parser) (action.Action,
 	}
 }
 
-// parseMessage reads a link and a kind of message: `S1>S2 AppendEntries`.
+// parseMessage reads a Raft message's link and kind, as in `S1>S2 AppendEntries`. expected is used in errors.
 func parseMessage(r *parser, expected string) (action.MessageName, error) {
 	text, err := r.Next(expected)
 	if err != nil {

@@ -17,7 +17,7 @@ var aliases = map[string]string{
 	"broken":      "violated",
 	"life":        "lifetime",
 
-	// Events.
+	// Former names of trace events.
 	"op-answered":     "op-completed",
 	"property-broken": "property-violated",
 	"lock-given-up":   "lock-released",
@@ -29,7 +29,7 @@ var aliases = map[string]string{
 	"disk-hangs":      "disk-stalled",
 	"forgotten":       "data-loss-undetected",
 
-	// Properties.
+	// Former names of checked properties.
 	"applied log":        "AppliedLog",
 	"serializable reads": "SerializableReads",
 	"explicit revisions": "ExplicitRevisions",

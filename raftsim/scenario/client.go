@@ -14,17 +14,17 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// ConsoleClient is the name of the console's client, which every scenario has. It sends the requests
-// of the schedule and of the user.
+// ConsoleClient is the name of the client that every scenario has implicitly. It has no workload, and sends scheduled
+// requests and those typed into the playground's console.
 const ConsoleClient = "you"
 
-// Defaults for clients.
+// Defaults for clients: the request timeout, and the minimum pause between requests (think time).
 const (
 	defaultTimeout = unit.Second
 	defaultThink   = 20 * unit.Millisecond
 )
 
-// clientStatement is `client NAME… WORKLOAD …`.
+// clientStatement is the line `client NAME… WORKLOAD …`, which declares clients that run the same workload.
 type clientStatement struct {
 	names    []string
 	workload *clientKind
@@ -57,7 +57,7 @@ func parseClient(r *parser) (statement, error) {
 	return s, err
 }
 
-// parseNames reads names up to the workload.
+// parseNames reads the client names into s.names, and the workload keyword that ends them into s.workload.
 func (s *clientStatement) parseNames(r *parser) error {
 	seen := map[string]bool{}
 	for {
@@ -97,7 +97,7 @@ func (s *clientStatement) suggestWorkload(err error) error {
 	return err
 }
 
-// checkClientName returns an error if text can't be a client's name.
+// checkClientName returns an error unless name is 1 to 32 letters, digits, -, _ and /, and does not start with -.
 func checkClientName(name string) error {
 	const maxLength = 32
 	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
@@ -108,7 +108,7 @@ func checkClientName(name string) error {
 	return nil
 }
 
-func (s *clientStatement) format() string {
+func (s *clientStatement) canonicalText() string {
 	return "client " + strings.Join(s.names, " ") + " " + s.formatWorkload() + formatSettings(s.settings)
 }
 
@@ -145,8 +145,9 @@ func (s *clientStatement) apply(sc *Scenario) error {
 	return nil
 }
 
+// client returns the configuration of the client called name, with the workload and settings of s.
 func (s *clientStatement) client(name string) raftsim.Client {
-	client := newClient(name)
+	client := newManualClient(name)
 	switch {
 	case s.workload.watches:
 		watch := s.watch
@@ -161,7 +162,7 @@ func (s *clientStatement) client(name string) raftsim.Client {
 	return client
 }
 
-func newClient(name string) raftsim.Client {
+func newManualClient(name string) raftsim.Client {
 	return raftsim.Client{Name: name, Timeout: defaultTimeout, Manual: true}
 }
 
@@ -172,7 +173,7 @@ type clientKind struct {
 	args []string
 	// newWorkload returns the workload with its default settings. It is nil for manual and watching clients.
 	newWorkload func(args []string) raftsim.Workload
-	// settings of this workload, in addition to those of every client.
+	// settings lists the settings specific to this workload; clientSettings apply as well.
 	settings []setting[raftsim.Client]
 	// watches is set if the keyword takes the arguments of etcdctl's watch.
 	watches bool
@@ -180,7 +181,7 @@ type clientKind struct {
 
 const second = unit.Second
 
-// workloads lists all workloads with their defaults.
+// workloads lists the workload keywords of the `client` statement, with their defaults and settings.
 var workloads = []clientKind{
 	{
 		keyword: "register", args: []string{"a prefix of keys"},
@@ -276,8 +277,10 @@ var workloads = []clientKind{
 	{keyword: "manual"},
 }
 
+// lockArgs describes the positional arguments of the lock workloads, for error messages.
 var lockArgs = []string{"the lock's key", "the key that the lock protects"}
 
+// newLock returns a constructor of lock workloads. If fenced is set, their writes check a fencing token.
 func newLock(fenced bool) func(args []string) raftsim.Workload {
 	return func(args []string) raftsim.Workload {
 		return &workload.Lock{
@@ -294,12 +297,12 @@ var lockSettings = []setting[raftsim.Client]{
 	intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Rounds })),
 }
 
-// inWorkload adapts an accessor for a field of a workload to the client that runs the workload.
+// inWorkload turns field, an accessor on workloads of type W, into an accessor on clients that run a W.
 func inWorkload[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
 	return func(c *raftsim.Client) *T { return field(any(c.Workload).(*W)) }
 }
 
-// clientSettings are available to every client.
+// clientSettings lists the settings of the `client` statement that don't depend on the workload.
 var clientSettings = []setting[raftsim.Client]{
 	{
 		"endpoint", parseEndpoint,
@@ -308,13 +311,13 @@ var clientSettings = []setting[raftsim.Client]{
 	positiveTimeSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
 }
 
-// workloadClientSettings are available to clients with a workload.
+// workloadClientSettings lists the settings for clients that generate their own requests.
 var workloadClientSettings = []setting[raftsim.Client]{
 	rangeSetting("think", func(c *raftsim.Client) *unit.Range { return &c.Think }),
 	intSetting("retries", 1, 1000, func(c *raftsim.Client) *int { return &c.Retries }),
 }
 
-// parseEndpoint reads the member to which a client sends its requests.
+// parseEndpoint implements setting.parse for `endpoint`, the member to which a client sends its requests.
 func parseEndpoint(r *parser) (string, func(*raftsim.Client), error) {
 	if r.Accept(anyLeader) {
 		return anyLeader, func(c *raftsim.Client) { c.Endpoint = 0 }, nil
@@ -334,14 +337,14 @@ func (w *clientKind) allSettings() []setting[raftsim.Client] {
 	}
 }
 
-// watchStops returns the words that end the arguments of a watch.
+// watchStops returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
 func (w *clientKind) watchStops() []string {
 	return append(settingNames(w.allSettings()), endpointAlias)
 }
 
-func findClientKind(word string) *clientKind {
+func findClientKind(keyword string) *clientKind {
 	for i := range workloads {
-		if workloads[i].keyword == word {
+		if workloads[i].keyword == keyword {
 			return &workloads[i]
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// membersStatement is `members N`.
+// membersStatement is the line `members N`, which sets the initial cluster size.
 type membersStatement int
 
 func parseMembers(r *parser) (statement, error) {
@@ -23,29 +23,29 @@ func parseMembers(r *parser) (statement, error) {
 	return membersStatement(n), err
 }
 
-func (s membersStatement) format() string { return "members " + strconv.Itoa(int(s)) }
+func (s membersStatement) canonicalText() string { return "members " + strconv.Itoa(int(s)) }
 
 func (s membersStatement) apply(sc *Scenario) error {
 	sc.config.Members = int(s)
 	return nil
 }
 
-// batchStatement is `batch N`.
+// batchStatement is the line `batch N`, which limits the number of entries in one AppendEntries message.
 type batchStatement int
 
-func parseBatch(r *parser) (statement, error) {
+func parseBatchStatement(r *parser) (statement, error) {
 	n, err := r.Int("how many entries", 1, raftsim.MaxBatch)
 	return batchStatement(n), err
 }
 
-func (s batchStatement) format() string { return "batch " + strconv.Itoa(int(s)) }
+func (s batchStatement) canonicalText() string { return "batch " + strconv.Itoa(int(s)) }
 
 func (s batchStatement) apply(sc *Scenario) error {
 	sc.config.Batch = int(s)
 	return nil
 }
 
-// quotaStatement is `quota-backend-bytes SIZE`.
+// quotaStatement is the line `quota-backend-bytes SIZE`, which limits the store's size like etcd's flag.
 type quotaStatement int64
 
 func parseQuota(r *parser) (statement, error) {
@@ -56,14 +56,16 @@ func parseQuota(r *parser) (statement, error) {
 	return quotaStatement(n), err
 }
 
-func (s quotaStatement) format() string { return "quota-backend-bytes " + unit.FormatSize(int64(s)) }
+func (s quotaStatement) canonicalText() string {
+	return "quota-backend-bytes " + unit.FormatSize(int64(s))
+}
 
 func (s quotaStatement) apply(sc *Scenario) error {
 	sc.config.Quota = int64(s)
 	return nil
 }
 
-// corruptCheckStatement is `corrupt-check-time TIME`.
+// corruptCheckStatement is the line `corrupt-check-time TIME`: the interval of etcd's periodic corruption check.
 type corruptCheckStatement unit.Time
 
 func parseCorruptCheck(r *parser) (statement, error) {
@@ -71,7 +73,7 @@ func parseCorruptCheck(r *parser) (statement, error) {
 	return corruptCheckStatement(t), err
 }
 
-func (s corruptCheckStatement) format() string {
+func (s corruptCheckStatement) canonicalText() string {
 	return "corrupt-check-time " + unit.Time(s).String()
 }
 
@@ -80,7 +82,7 @@ func (s corruptCheckStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// seedStatement is `seed N`.
+// seedStatement is the line `seed N`, which seeds all random choices of the run.
 type seedStatement uint64
 
 func parseSeed(r *parser) (statement, error) {
@@ -88,26 +90,26 @@ func parseSeed(r *parser) (statement, error) {
 	return seedStatement(n), err
 }
 
-func (s seedStatement) format() string { return "seed " + strconv.FormatUint(uint64(s), 10) }
+func (s seedStatement) canonicalText() string { return "seed " + strconv.FormatUint(uint64(s), 10) }
 
 func (s seedStatement) apply(sc *Scenario) error {
 	sc.config.Seed = uint64(s)
 	return nil
 }
 
-// rulesStatement is `rules etcd|paper OPTION…`.
+// rulesStatement is the line `rules etcd|paper OPTION…`: a preset of raft.Options, and overrides of it.
 type rulesStatement struct {
 	preset  string
 	options []string
 }
 
-// The predefined sets of rules.
+// The presets of the `rules` statement: etcd's Raft options, or those of the Raft paper.
 const (
 	rulesEtcd  = "etcd"
 	rulesPaper = "paper"
 )
 
-// ruleOptions are the options of the Raft core. `no-` before a name turns an option off.
+// ruleOptions maps the options of the `rules` statement to fields of raft.Options. The prefix `no-` disables one.
 var ruleOptions = []struct {
 	name  string
 	field func(*raft.Options) *bool
@@ -123,20 +125,20 @@ var ruleOptions = []struct {
 	{"blocking-sync", func(o *raft.Options) *bool { return &o.BlockingSync }},
 }
 
-const disablePrefix = "no-"
+const disableOptionPrefix = "no-"
 
-func parseRules(r *parser) (statement, error) {
+func parseRulesStatement(r *parser) (statement, error) {
 	set, err := r.Choice("rules", rulesEtcd, rulesPaper)
 	s := rulesStatement{preset: set}
 	var valid []string
 	for _, o := range ruleOptions {
-		valid = append(valid, o.name, disablePrefix+o.name)
+		valid = append(valid, o.name, disableOptionPrefix+o.name)
 	}
 	for err == nil && !r.Done() {
 		var name string
 		name, err = r.Choice("option", valid...)
-		bare := strings.TrimPrefix(name, disablePrefix)
-		if slices.Contains(s.options, bare) || slices.Contains(s.options, disablePrefix+bare) {
+		bare := strings.TrimPrefix(name, disableOptionPrefix)
+		if slices.Contains(s.options, bare) || slices.Contains(s.options, disableOptionPrefix+bare) {
 			err = fmt.Errorf("%s is given twice", bare)
 		}
 		s.options = append(s.options, name)
@@ -144,7 +146,7 @@ func parseRules(r *parser) (statement, error) {
 	return s, err
 }
 
-func (s rulesStatement) format() string {
+func (s rulesStatement) canonicalText() string {
 	return strings.Join(append([]string{"rules", s.preset}, s.options...), " ")
 }
 
@@ -155,7 +157,7 @@ func (s rulesStatement) apply(sc *Scenario) error {
 		options = raft.PaperOptions()
 	}
 	for _, name := range s.options {
-		bare, off := strings.CutPrefix(name, disablePrefix)
+		bare, off := strings.CutPrefix(name, disableOptionPrefix)
 		for _, o := range ruleOptions {
 			if o.name == bare {
 				*o.field(&options) = !off
@@ -194,11 +196,11 @@ var diskSettings = []setting[raftsim.Config]{
 var snapshotsSettings = []setting[raftsim.Config]{
 	intSetting("every", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Every }),
 	intSetting("keep", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Keep }),
-	newSetting("chunk", "a size such as 64KiB", parseChunk, func(n int) string { return unit.FormatSize(int64(n)) },
+	newSetting("chunk", "a size such as 64KiB", parseChunkSize, func(n int) string { return unit.FormatSize(int64(n)) },
 		func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
 }
 
-func parseChunk(text string) (int, error) {
+func parseChunkSize(text string) (int, error) {
 	n, err := unit.ParseSize(text)
 	if err == nil && (n < 1 || n > 1<<30) {
 		err = fmt.Errorf("%s is not a size from 1B to 1GiB", syntax.Quote(text))
@@ -217,10 +219,10 @@ func clusterSettingsParser(word string, settings []setting[raftsim.Config]) func
 	}
 }
 
-func (s *clusterStatement) format() string { return s.keyword + formatSettings(s.settings) }
+func (s *clusterStatement) canonicalText() string { return s.keyword + formatSettings(s.settings) }
 
-// apply refuses settings that contradict each other. Related settings are in one statement,
-// so the other statements don't matter.
+// apply stores the settings in sc.config, and returns an error if they contradict each other. It validates them in
+// isolation, because settings that constrain each other always share a statement.
 func (s *clusterStatement) apply(sc *Scenario) error {
 	alone := raftsim.DefaultConfig(1)
 	for _, c := range s.settings {
@@ -233,22 +235,22 @@ func (s *clusterStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// beyondModelStatement is `beyond-model`.
+// beyondModelStatement is the line `beyond-model`, which permits faults that even a correct Raft can't survive.
 type beyondModelStatement struct{}
 
 func parseBeyondModel(*parser) (statement, error) { return beyondModelStatement{}, nil }
 
-func (beyondModelStatement) format() string { return "beyond-model" }
+func (beyondModelStatement) canonicalText() string { return "beyond-model" }
 
 func (beyondModelStatement) apply(sc *Scenario) error {
 	sc.config.BeyondModel = true
 	return nil
 }
 
-// checkerStatement is `checker steps N`, the step budget of the linearizability checker.
+// checkerStatement is the line `checker steps N`, which sets the step budget of the linearizability checker.
 type checkerStatement int
 
-func parseChecker(r *parser) (statement, error) {
+func parseCheckerStatement(r *parser) (statement, error) {
 	if _, err := r.Choice("setting", "steps"); err != nil {
 		return nil, err
 	}
@@ -256,14 +258,14 @@ func parseChecker(r *parser) (statement, error) {
 	return checkerStatement(n), err
 }
 
-func (s checkerStatement) format() string { return "checker steps " + strconv.Itoa(int(s)) }
+func (s checkerStatement) canonicalText() string { return "checker steps " + strconv.Itoa(int(s)) }
 
 func (s checkerStatement) apply(sc *Scenario) error {
 	sc.checkerSteps = int(s)
 	return nil
 }
 
-// linkSettings are the settings of `network` and of the action `link`.
+// linkSettings lists the network quality settings that the `network` statement and the `link` action accept.
 var linkSettings = []setting[action.Link]{
 	{
 		"latency", parseLatency,
@@ -279,7 +281,7 @@ var linkSettings = []setting[action.Link]{
 // latencyShapes lists the latency distributions. The first one is the default.
 var latencyShapes = []random.Shape{random.Uniform, random.Normal, random.HeavyTail}
 
-// parseLatency reads a range of times, and optionally a shape.
+// parseLatency implements setting.parse for `latency`: a range such as 1ms..5ms, and an optional distribution.
 func parseLatency(r *parser) (string, func(*action.Link), error) {
 	spread, err := parseWord(r, "a time such as 5ms, or 1ms..5ms", unit.ParseRange)
 	if err != nil {
@@ -299,6 +301,7 @@ func parseLatency(r *parser) (string, func(*action.Link), error) {
 	return latency.String(), func(l *action.Link) { l.Latency = latency }, nil
 }
 
+// parseBandwidth parses a size such as 1MiB as bytes per second. It returns 0 for `unlimited`.
 func parseBandwidth(text string) (int64, error) {
 	if text == action.Unlimited {
 		return 0, nil
@@ -317,7 +320,7 @@ func formatBandwidth(n int64) string {
 	return unit.FormatSize(n)
 }
 
-// networkStatement is `network SETTINGS`.
+// networkStatement is the line `network SETTINGS`, which sets the default latency, loss and bandwidth of links.
 type networkStatement []parsedSetting[action.Link]
 
 func parseNetwork(r *parser) (statement, error) {
@@ -328,7 +331,7 @@ func parseNetwork(r *parser) (statement, error) {
 	return networkStatement(list), err
 }
 
-func (s networkStatement) format() string { return "network" + formatSettings(s) }
+func (s networkStatement) canonicalText() string { return "network" + formatSettings(s) }
 
 func (s networkStatement) apply(sc *Scenario) error {
 	for _, c := range s {

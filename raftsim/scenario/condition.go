@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// condition is a state of the cluster or of a client that a goal can require.
+// condition is a predicate on the simulation's state, as written after `is` in a `goal` statement.
 type condition struct {
 	// text is the condition in canonical form.
 	text  string
@@ -23,21 +23,21 @@ type condition struct {
 
 // conditions maps each condition keyword to the parser of its arguments.
 var conditions = []keywordParser[condition]{
-	{"leader", parseIsLeader},
+	{"leader", parseLeaderCondition},
 	{"leaders", countCondition(countLeaders)},
 	{"term", countCondition(highestTerm)},
 	{"split-vote", simpleCondition(isSplitVote)},
-	{"value", parseIsValue},
-	{"absent", parseIsAbsent},
+	{"value", parseValueCondition},
+	{"absent", parseAbsentCondition},
 	{"equal", simpleCondition(membersConverged)},
 	{"behind", simpleCondition(hasLaggingMember)},
 	{"unanswered", clientCondition(isUnanswered)},
-	{"stale", clientCondition(isStale)},
+	{"stale", clientCondition(isStaleRead)},
 	{"lost", simpleCondition((*raftsim.World).HasLostWrite)},
-	{"violated", parseIsViolated},
+	{"violated", parseViolatedCondition},
 }
 
-// parseCondition reads a condition, as it follows `is` or `and`.
+// parseCondition reads one condition of a `goal` statement, such as `leader S2`.
 func parseCondition(r *parser) (condition, error) {
 	name, err := r.Choice("condition", keywordsOf(conditions)...)
 	if err != nil {
@@ -57,15 +57,16 @@ func simpleCondition(holds func(*raftsim.World) bool) func(*parser) (condition, 
 	return func(*parser) (condition, error) { return condition{holds: holds}, nil }
 }
 
-// countCondition returns the parser of a condition on a number.
-func countCondition(number func(*raftsim.World) int) func(*parser) (condition, error) {
+// countCondition returns a parser that reads a range such as 1..3. Its condition holds if count(w) is in the range.
+func countCondition(count func(*raftsim.World) int) func(*parser) (condition, error) {
 	return func(r *parser) (condition, error) {
 		a, err := r.countRange()
-		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(number(w)) }}, err
+		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(count(w)) }}, err
 	}
 }
 
-// clientCondition returns the parser of a condition on a client's newest operation.
+// clientCondition returns a parser that reads a client name. Its condition calls holds on that client's last
+// operation.
 func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
 	return func(r *parser) (condition, error) {
 		name, err := parseWord(r, "a client's name", r.sc.parseClientName)
@@ -77,7 +78,7 @@ func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*parser) 
 	}
 }
 
-func parseIsLeader(r *parser) (condition, error) {
+func parseLeaderCondition(r *parser) (condition, error) {
 	e, err := parseExpectLeader(r)
 	if err != nil {
 		return condition{}, err
@@ -86,8 +87,8 @@ func parseIsLeader(r *parser) (condition, error) {
 	return condition{leader.want, func(w *raftsim.World) bool { return leader.matches(w.Leader()) }}, nil
 }
 
-// parseIsValue reads `KEY VALUE [at MEMBER]`.
-func parseIsValue(r *parser) (condition, error) {
+// parseValueCondition reads the rest of the goal condition `value KEY VALUE [at MEMBER]`.
+func parseValueCondition(r *parser) (condition, error) {
 	e, err := parseExpectValue(r)
 	if err != nil {
 		return condition{}, err
@@ -97,8 +98,8 @@ func parseIsValue(r *parser) (condition, error) {
 	return parseKeyCondition(r, want.key, text, func(value string, ok bool) bool { return ok && value == want.value })
 }
 
-// parseIsAbsent reads `KEY [at MEMBER]`.
-func parseIsAbsent(r *parser) (condition, error) {
+// parseAbsentCondition reads the rest of the goal condition `absent KEY [at MEMBER]`.
+func parseAbsentCondition(r *parser) (condition, error) {
 	key, err := r.NonEmpty("a key")
 	if err != nil {
 		return condition{}, err
@@ -106,16 +107,16 @@ func parseIsAbsent(r *parser) (condition, error) {
 	return parseKeyCondition(r, key, kv.Quote(key), func(_ string, ok bool) bool { return !ok })
 }
 
-// parseKeyCondition reads `[at MEMBER]`, and returns a condition on a key in the store of that member,
-// or of the one that has applied the most entries.
-func parseKeyCondition(r *parser, key, words string, matches func(value string, ok bool) bool) (condition, error) {
+// parseKeyCondition reads `[at MEMBER]`, and returns a condition that calls matches on key's value at that member (by
+// default, the most up-to-date one). argsText is the canonical text of the arguments already read.
+func parseKeyCondition(r *parser, key, argsText string, matches func(value string, ok bool) bool) (condition, error) {
 	if !r.Accept(atMember) {
-		return condition{words, func(w *raftsim.World) bool {
+		return condition{argsText, func(w *raftsim.World) bool {
 			return matches(lookupValue(w.CommittedStore(), key))
 		}}, nil
 	}
 	t, err := r.numberedMember()
-	return condition{words + " at " + t.String(), func(w *raftsim.World) bool {
+	return condition{argsText + " at " + t.String(), func(w *raftsim.World) bool {
 		if !slices.Contains(w.MemberIDs(), raft.ID(t)) || w.Store(raft.ID(t)) == nil {
 			return false
 		}
@@ -123,8 +124,8 @@ func parseKeyCondition(r *parser, key, words string, matches func(value string, 
 	}}, err
 }
 
-// parseIsViolated reads `[PROPERTY]`.
-func parseIsViolated(r *parser) (condition, error) {
+// parseViolatedCondition reads the rest of the goal condition `violated [PROPERTY]`. By default, any property counts.
+func parseViolatedCondition(r *parser) (condition, error) {
 	if r.Done() || slices.Contains([]string{"and", "for", "then"}, r.Peek()) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}
@@ -216,9 +217,9 @@ func isUnanswered(_ *raftsim.World, op *record.Op) bool {
 	return !op.Ended || op.Outcome == linearize.Unknown
 }
 
-func isStale(w *raftsim.World, op *record.Op) bool { return w.IsStaleRead(op) }
+func isStaleRead(w *raftsim.World, op *record.Op) bool { return w.IsStaleRead(op) }
 
-// lookupValue returns the value of a key in a store.
+// lookupValue returns the current value of key in s, and whether the key exists.
 func lookupValue(s *mvcc.Store, key string) (string, bool) {
 	response, err := s.Range(kv.RangeRequest{Span: kv.Span{Key: key}})
 	if err != nil || len(response.KVs) == 0 {

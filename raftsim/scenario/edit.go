@@ -11,9 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// WithSeed returns the scenario with another seed.
+// WithSeed returns a copy of s whose `seed` line is set to seed.
 func (s *Scenario) WithSeed(seed uint64) *Scenario {
-	text := seedStatement(seed).format()
+	text := seedStatement(seed).canonicalText()
 	lines := slices.Clone(s.lines)
 	if i := s.findLine("seed"); i >= 0 {
 		lines[i].text = withLineEnding(text+prefixIfSet(" ", lines[i].comment), lines[i].text)
@@ -23,10 +23,9 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	return mustParse(lines)
 }
 
-// WithAction returns the scenario with one more action, such as `crash S2`, after all
-// others up to that time. If the run would end earlier, it is extended to the next full
-// second. The error is an *Error. If the action itself is wrong, its Line is 0 and its
-// Column refers to the action's text.
+// WithAction returns a copy of s in which the action text, such as `crash S2`, runs at time at, after the other
+// actions of that time. A shorter run is extended to the next full second. The error is an *Error; if text itself is
+// invalid, Line is 0 and Column refers to text.
 func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
 	act, err := s.parseAction(text)
 	if err != nil {
@@ -40,7 +39,7 @@ func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
 	if at > s.length {
 		lines = s.withLength(min(unit.MaxDuration, (at/unit.Second+1)*unit.Second))
 	}
-	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.format())
+	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.canonicalText())
 	next, err := Parse((&Scenario{lines: edited}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
@@ -48,13 +47,12 @@ func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
 	return next, err
 }
 
-// insertionIndex returns the index of the line before which an action at that time belongs: after
-// the last action up to that time, or else before the first later one, or else before
-// `run`. Comments directly above a line stay with it.
+// insertionIndex returns the index in s.lines at which to insert an action for time at, so that the `at` lines stay
+// sorted. The first action goes before `run`. Comments directly above a line stay with that line.
 func (s *Scenario) insertionIndex(at unit.Time) int {
 	pos := -1
 	for i, l := range s.lines {
-		if a, ok := l.statement.(timedStatement); ok && a.when() <= at {
+		if a, ok := l.statement.(timedStatement); ok && a.scheduledAt() <= at {
 			pos = i + 1
 		}
 	}
@@ -70,9 +68,9 @@ func (s *Scenario) insertionIndex(at unit.Time) int {
 	return pos
 }
 
-// insert returns the lines with a new one before index i.
+// insert returns a copy of s.lines with text inserted as a new line at index i.
 func (s *Scenario) insert(i int, text string) []line {
-	end := lineEnd(s.lines[i-1].text)
+	end := trailingNewline(s.lines[i-1].text)
 	lines := slices.Clone(s.lines)
 	if end == "" { // the last line has no line break
 		lines[i-1].text += "\n"
@@ -81,10 +79,12 @@ func (s *Scenario) insert(i int, text string) []line {
 	return slices.Insert(lines, i, line{text: text + end})
 }
 
+// withLength returns a copy of s.lines whose `run` statement is set to length.
 func (s *Scenario) withLength(length unit.Time) []line {
 	lines := slices.Clone(s.lines)
 	i := s.findLine("run")
-	lines[i].text = withLineEnding(runStatement(length).format()+prefixIfSet(" ", lines[i].comment), lines[i].text)
+	lines[i].text = withLineEnding(
+		runStatement(length).canonicalText()+prefixIfSet(" ", lines[i].comment), lines[i].text)
 	return lines
 }
 
@@ -99,9 +99,9 @@ func prefixIfSet(lead, text string) string {
 }
 
 // withLineEnding returns text with the same line ending as old.
-func withLineEnding(text, old string) string { return text + lineEnd(old) }
+func withLineEnding(text, old string) string { return text + trailingNewline(old) }
 
-func lineEnd(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
+func trailingNewline(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
 
 // mustParse parses edited lines, and panics if they are not a valid scenario.
 func mustParse(lines []line) *Scenario {
@@ -112,13 +112,13 @@ func mustParse(lines []line) *Scenario {
 	return s
 }
 
-// bugStatement is `bug NAME`, which replaces one rule by a wrong one.
+// bugStatement is the line `bug NAME`, which injects a known bug from package bugs.
 type bugStatement string
 
-func parseBug(r *parser) (statement, error) {
+func parseBugStatement(r *parser) (statement, error) {
 	if _, ok := bugs.Find(r.Peek()); ok {
 		name, err := r.Next("")
-		return bugStatement(name), err // a challenge code is kept, so that it does not reveal the bug
+		return bugStatement(name), err // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
 	}
 	name, err := r.Choice("bug", bugNames()...)
 	return bugStatement(name), err
@@ -128,25 +128,25 @@ func bugNames() []string {
 	return namesOf(bugs.All(), func(x bugs.Bug) string { return x.Name })
 }
 
-func (s bugStatement) format() string { return "bug " + string(s) }
+func (s bugStatement) canonicalText() string { return "bug " + string(s) }
 
 func (s bugStatement) apply(sc *Scenario) error {
 	sc.bug = string(s)
 	return nil
 }
 
-// plantBug applies the bug to the finished configuration.
-func (s *Scenario) plantBug() {
+// injectBug applies the bug named by the `bug` statement, if any, to s.config.
+func (s *Scenario) injectBug() {
 	if b, ok := bugs.Find(s.bug); ok {
 		b.Apply(&s.config)
 	}
 }
 
-// Bug returns the name of the planted bug, or "".
+// Bug returns the name of the injected bug, or "" if there is none.
 func (s *Scenario) Bug() string { return s.bug }
 
-// WithBug returns the scenario with this bug instead of any other. Its error, an *Error
-// without a line, lists similar names.
+// WithBug returns a copy of s that injects the bug called name, replacing any other bug. For an unknown name, the
+// error is an *Error that suggests similar names.
 func (s *Scenario) WithBug(name string) (*Scenario, error) {
 	if _, ok := bugs.Find(name); !ok {
 		return nil, &Error{Text: syntax.UnknownWord("bug", name, bugNames()).Error()}
@@ -162,14 +162,14 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 	for pos > 1 && isComment(s.lines[pos-1]) {
 		pos--
 	}
-	next, err := Parse((&Scenario{lines: s.insert(pos, bugStatement(name).format())}).String())
+	next, err := Parse((&Scenario{lines: s.insert(pos, bugStatement(name).canonicalText())}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
 	}
 	return next, err
 }
 
-// WithoutBug returns the scenario without a planted bug.
+// WithoutBug returns s without its `bug` statement, so that no bug is injected.
 func (s *Scenario) WithoutBug() *Scenario {
 	i := s.findLine("bug")
 	if i < 0 {

@@ -11,11 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// expectation is a condition on the end of a run.
+// expectation is the assertion of an `expect` statement, which is checked when the run has ended.
 type expectation interface {
 	statement
 	// check returns a short description of the actual outcome, and whether it meets the expectation.
-	check(*Result) (found string, holds bool)
+	check(*Result) (actual string, met bool)
 }
 
 // expectations maps each keyword after `expect` to the parser of its arguments.
@@ -48,23 +48,23 @@ func parseExpect(r *parser) (statement, error) {
 	return expectStatement{parsed}, err
 }
 
-// expectStatement is `expect …`.
+// expectStatement is a line `expect …`, an assertion on the result of the run.
 type expectStatement struct{ expectation }
 
-func (e expectStatement) format() string { return "expect " + e.expectation.format() }
+func (e expectStatement) canonicalText() string { return "expect " + e.expectation.canonicalText() }
 
 func (e expectStatement) apply(sc *Scenario) error {
 	const maxExpectations = 100
 	if len(sc.expects) == maxExpectations {
 		return fmt.Errorf("too many expectations: expected at most %d", maxExpectations)
 	}
-	if sc.seenExpects[e.format()] {
-		return fmt.Errorf("%s is already in an earlier line", e.format())
+	if sc.seenExpects[e.canonicalText()] {
+		return fmt.Errorf("%s is already in an earlier line", e.canonicalText())
 	}
 	if sc.seenExpects == nil {
 		sc.seenExpects = map[string]bool{}
 	}
-	sc.seenExpects[e.format()] = true
+	sc.seenExpects[e.canonicalText()] = true
 	if err := e.expectation.apply(sc); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ type alwaysValid struct{}
 
 func (alwaysValid) apply(*Scenario) error { return nil }
 
-// expectLeader is `expect leader [S2|any|none]`.
+// expectLeader is the assertion `expect leader [S2|any|none]` on who leads at the end of the run.
 type expectLeader struct {
 	alwaysValid
 	want string
@@ -97,9 +97,9 @@ func parseExpectLeader(r *parser) (expectation, error) {
 	return expectLeader{want: who}, err
 }
 
-func (e expectLeader) format() string { return "leader " + e.want }
+func (e expectLeader) canonicalText() string { return "leader " + e.want }
 
-func (e expectLeader) check(r *Result) (string, bool) {
+func (e expectLeader) check(r *Result) (actual string, met bool) {
 	found := noLeader
 	if id := r.World.Leader(); id != 0 {
 		found = raft.Name(id)
@@ -118,7 +118,7 @@ func (e expectLeader) matches(id raft.ID) bool {
 	return id != 0 && raft.Name(id) == e.want
 }
 
-// expectElections is `expect elections AMOUNT`.
+// expectElections is the assertion `expect elections RANGE` on the number of elections won during the run.
 type expectElections struct {
 	alwaysValid
 	countRange
@@ -129,13 +129,13 @@ func parseExpectElections(r *parser) (expectation, error) {
 	return expectElections{countRange: a}, err
 }
 
-func (e expectElections) format() string { return "elections " + e.String() }
+func (e expectElections) canonicalText() string { return "elections " + e.String() }
 
-func (e expectElections) check(r *Result) (string, bool) {
+func (e expectElections) check(r *Result) (actual string, met bool) {
 	return fmt.Sprintf("%d won", r.Elections), e.contains(r.Elections)
 }
 
-// expectCount is `expect count PATTERN AMOUNT`.
+// expectCount is the assertion `expect count PATTERN RANGE` on the number of trace events that match PATTERN.
 type expectCount struct {
 	action.Pattern
 	countRange
@@ -152,7 +152,7 @@ func parseExpectCount(r *parser) (expectation, error) {
 	return expectCount{p, a, new(int)}, err
 }
 
-func (e expectCount) format() string {
+func (e expectCount) canonicalText() string {
 	return "count " + e.Pattern.String() + " " + e.countRange.String()
 }
 
@@ -162,15 +162,15 @@ func (e expectCount) apply(sc *Scenario) error {
 	return nil
 }
 
-func (e expectCount) check(r *Result) (string, bool) {
+func (e expectCount) check(r *Result) (actual string, met bool) {
 	n := r.counts[*e.index]
 	return strconv.Itoa(n), e.contains(n)
 }
 
-// expectGoals is `expect goals`: all goals must be reached.
+// expectGoals is the assertion `expect goals`: the run must reach every `goal` of the scenario.
 type expectGoals struct{}
 
-func (expectGoals) format() string { return "goals" }
+func (expectGoals) canonicalText() string { return "goals" }
 
 func (expectGoals) apply(sc *Scenario) error {
 	if sc.findLine("goal") < 0 {
@@ -179,7 +179,7 @@ func (expectGoals) apply(sc *Scenario) error {
 	return nil
 }
 
-func (expectGoals) check(r *Result) (string, bool) {
+func (expectGoals) check(r *Result) (actual string, met bool) {
 	n := 0
 	for _, g := range r.Goals {
 		if g.Reached {
@@ -189,7 +189,7 @@ func (expectGoals) check(r *Result) (string, bool) {
 	return fmt.Sprintf("%d of %d reached", n, len(r.Goals)), n == len(r.Goals)
 }
 
-// expectValue is `expect value KEY VALUE`.
+// expectValue is the assertion `expect value KEY VALUE` on a key's value at the end of the run.
 type expectValue struct {
 	alwaysValid
 	key, value string
@@ -204,9 +204,11 @@ func parseExpectValue(r *parser) (expectation, error) {
 	return expectValue{key: key, value: value}, err
 }
 
-func (e expectValue) format() string { return "value " + kv.Quote(e.key) + " " + kv.Quote(e.value) }
+func (e expectValue) canonicalText() string {
+	return "value " + kv.Quote(e.key) + " " + kv.Quote(e.value)
+}
 
-func (e expectValue) check(r *Result) (string, bool) {
+func (e expectValue) check(r *Result) (actual string, met bool) {
 	value, ok := r.finalValue(e.key)
 	if !ok {
 		return "there is no such key", false
@@ -214,7 +216,7 @@ func (e expectValue) check(r *Result) (string, bool) {
 	return "it is " + syntax.Quote(value), value == e.value
 }
 
-// expectAbsent is `expect absent KEY`.
+// expectAbsent is the assertion `expect absent KEY`: the key must not exist at the end of the run.
 type expectAbsent struct {
 	alwaysValid
 	key string
@@ -225,9 +227,9 @@ func parseExpectAbsent(r *parser) (expectation, error) {
 	return expectAbsent{key: key}, err
 }
 
-func (e expectAbsent) format() string { return "absent " + kv.Quote(e.key) }
+func (e expectAbsent) canonicalText() string { return "absent " + kv.Quote(e.key) }
 
-func (e expectAbsent) check(r *Result) (string, bool) {
+func (e expectAbsent) check(r *Result) (actual string, met bool) {
 	value, ok := r.finalValue(e.key)
 	if ok {
 		return "it is " + syntax.Quote(value), false

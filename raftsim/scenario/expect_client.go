@@ -25,7 +25,7 @@ func findWorkload[W any](sc *Scenario, matches func(*W) bool) *W {
 	return nil
 }
 
-// expectIncrements is `expect increments KEY`.
+// expectIncrements is the assertion `expect increments KEY`: no increment of that counter is lost or duplicated.
 type expectIncrements string
 
 func parseExpectIncrements(r *parser) (expectation, error) {
@@ -36,13 +36,13 @@ func parseExpectIncrements(r *parser) (expectation, error) {
 	return expectIncrements(key), err
 }
 
-func (e expectIncrements) format() string { return "increments " + kv.Quote(string(e)) }
+func (e expectIncrements) canonicalText() string { return "increments " + kv.Quote(string(e)) }
 
 func (expectIncrements) apply(*Scenario) error { return nil }
 
-// check requires that every acknowledged increment counts once, every one with an unknown
-// outcome at most once, and nothing else counts.
-func (e expectIncrements) check(r *Result) (string, bool) {
+// check requires the counter's final value to equal the number of acknowledged increments, plus the unacknowledged
+// ones that took effect.
+func (e expectIncrements) check(r *Result) (actual string, met bool) {
 	i := slices.IndexFunc(r.Counters, func(c Counter) bool { return c.Key == string(e) })
 	c := r.Counters[i]
 	final, err := int64(0), error(nil)
@@ -54,7 +54,7 @@ func (e expectIncrements) check(r *Result) (string, bool) {
 	return found, err == nil && final == c.Acknowledged+c.TookEffect
 }
 
-// expectBank is `expect bank PREFIX`: the total must stay the same.
+// expectBank is the assertion `expect bank PREFIX`: every read of all accounts must find the initial total.
 type expectBank struct {
 	alwaysValid
 	bank *workload.Bank
@@ -72,9 +72,9 @@ func parseExpectBank(r *parser) (expectation, error) {
 	return expectBank{bank: bank}, nil
 }
 
-func (e expectBank) format() string { return "bank " + kv.Quote(e.bank.Prefix) }
+func (e expectBank) canonicalText() string { return "bank " + kv.Quote(e.bank.Prefix) }
 
-func (e expectBank) check(r *Result) (string, bool) {
+func (e expectBank) check(r *Result) (actual string, met bool) {
 	if err := e.bank.Check(r.History); err != nil {
 		return err.Error(), false
 	}
@@ -102,17 +102,17 @@ func parseExpectStaleWrites(r *parser) (expectation, error) {
 	return expectStaleWrites{lock: lock, countRange: a}, err
 }
 
-func (e expectStaleWrites) format() string {
+func (e expectStaleWrites) canonicalText() string {
 	return "stale-writes " + kv.Quote(e.lock.Key) + " " + e.String()
 }
 
-func (e expectStaleWrites) check(r *Result) (string, bool) {
+func (e expectStaleWrites) check(r *Result) (actual string, met bool) {
 	n := len(e.lock.StaleWrites(r.World))
 	return strconv.Itoa(n), e.contains(n)
 }
 
-// expectResponse is `expect response CLIENT COMMAND RESPONSE…`, with one response for each time that the client sent
-// the request.
+// expectResponse is the assertion `expect response CLIENT COMMAND RESPONSE…`. It lists one expected response for each
+// time that the client sent the command.
 type expectResponse struct {
 	alwaysValid
 	client, command string
@@ -154,7 +154,7 @@ func parseQuotedCommand(text string) (kv.Request, error) {
 	return request, err
 }
 
-func (e expectResponse) format() string {
+func (e expectResponse) canonicalText() string {
 	words := "response " + e.client + " " + kv.Quote(e.command)
 	for _, a := range e.responses {
 		words += " " + kv.Quote(a)
@@ -162,7 +162,7 @@ func (e expectResponse) format() string {
 	return words
 }
 
-func (e expectResponse) check(r *Result) (string, bool) {
+func (e expectResponse) check(r *Result) (actual string, met bool) {
 	var found []string
 	holds := true
 	for i := range r.World.NumOps() {

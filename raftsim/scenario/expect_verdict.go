@@ -11,8 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// verdictExcused is the verdict on a violation after a fault that no replicated system can
-// survive.
+// verdictExcused is the verdict on a violation after a fault that no replicated system can survive.
 const verdictExcused = "excused"
 
 // verdicts are the keywords that can follow `expect verdict`.
@@ -20,7 +19,7 @@ var verdicts = []string{
 	linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String(),
 }
 
-// expectVerdict is `expect verdict linearizable|violation|excused|undecided`.
+// expectVerdict is the assertion `expect verdict linearizable|violation|excused|undecided`; see Result.VerdictName.
 type expectVerdict struct {
 	alwaysValid
 	verdict string
@@ -31,17 +30,16 @@ func parseExpectVerdict(r *parser) (expectation, error) {
 	return expectVerdict{verdict: verdict}, err
 }
 
-func (e expectVerdict) format() string { return "verdict " + e.verdict }
+func (e expectVerdict) canonicalText() string { return "verdict " + e.verdict }
 
-func (e expectVerdict) check(r *Result) (string, bool) {
+func (e expectVerdict) check(r *Result) (actual string, met bool) {
 	return r.VerdictName(), r.VerdictName() == e.verdict
 }
 
 // linearizability is the property name under which the linearizability verdict is reported.
 const linearizability = string(linearize.PropertyLinearizability)
 
-// propertyNames returns the names that `expect holds` and `expect violated` accept, starting with the cluster
-// properties.
+// propertyNames returns the property names that `expect holds` and `expect violated` accept.
 func propertyNames() []string {
 	return append(append(check.Properties(), linearizability), guaranteeNames...)
 }
@@ -64,7 +62,7 @@ var guaranteeNames = func() (names []string) {
 	return names
 }()
 
-// expectHolds is `expect holds PROPERTY`.
+// expectHolds is the assertion `expect holds PROPERTY`: the run must not violate the named property.
 type expectHolds struct {
 	alwaysValid
 	property string
@@ -75,10 +73,10 @@ func parseExpectHolds(r *parser) (expectation, error) {
 	return expectHolds{property: property}, err
 }
 
-func (e expectHolds) format() string { return "holds " + kv.Quote(e.property) }
+func (e expectHolds) canonicalText() string { return "holds " + kv.Quote(e.property) }
 
-// check fails for a property that was not checked.
-func (e expectHolds) check(r *Result) (string, bool) {
+// check implements expectation. A guarantee that the run did not check does not count as holding.
+func (e expectHolds) check(r *Result) (actual string, met bool) {
 	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Holds
 	}
@@ -86,7 +84,7 @@ func (e expectHolds) check(r *Result) (string, bool) {
 	return found, !violation
 }
 
-// expectViolated is `expect violated PROPERTY`.
+// expectViolated is the assertion `expect violated PROPERTY`: the run must violate the named property.
 type expectViolated struct {
 	alwaysValid
 	property string
@@ -97,9 +95,9 @@ func parseExpectViolated(r *parser) (expectation, error) {
 	return expectViolated{property: property}, err
 }
 
-func (e expectViolated) format() string { return "violated " + kv.Quote(e.property) }
+func (e expectViolated) canonicalText() string { return "violated " + kv.Quote(e.property) }
 
-func (e expectViolated) check(r *Result) (string, bool) {
+func (e expectViolated) check(r *Result) (actual string, met bool) {
 	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Violated
 	}
@@ -138,12 +136,12 @@ func (r *Result) findViolation(property string) (string, bool) {
 	}
 }
 
-// expectSettled is `expect settled`.
+// expectSettled is the assertion `expect settled`: the cluster must have recovered after a `settle` action.
 type expectSettled struct{ alwaysValid }
 
-func (expectSettled) format() string { return "settled" }
+func (expectSettled) canonicalText() string { return "settled" }
 
-func (expectSettled) check(r *Result) (string, bool) {
+func (expectSettled) check(r *Result) (actual string, met bool) {
 	if r.SettledAt == 0 {
 		return "the cluster did not recover", false
 	}

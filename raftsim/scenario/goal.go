@@ -12,12 +12,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Goal is a sequence of events and states to bring about in a run, by scheduled actions or interactively.
+// Goal is a task in a lesson: a sequence of events and states that the user or the schedule must bring about.
 type Goal struct {
-	// Text describes the goal. Hints are shown one after the other.
+	// Text describes the goal to the user. Hints are revealed one at a time.
 	Text  string
 	Hints []string
-	// Offers are actions that lead to the goal, in this order.
+	// Offers are suggested actions which, executed in order, reach the goal.
 	Offers []Offer
 	steps  []goalStep
 }
@@ -31,15 +31,15 @@ type goalStep struct {
 	minDuration unit.Time
 }
 
-// goalProgress is the progress towards a goal. It is a plain value. The zero value is the beginning.
+// goalProgress records how far a run has advanced through a Goal's steps. The zero value means not started.
 type goalProgress struct {
-	// Steps is the number of steps done, and Seen how often the event of the next one has
-	// occurred. For a state, Seen is 1 while it holds, and Since is when that began.
+	// Steps counts the completed goal steps. If the next step is an event, Seen counts its occurrences. If it is a
+	// state, Seen is 1 while the state holds, and Since is when it began to hold.
 	Steps, Seen int
 	Since       unit.Time
 }
 
-// advance returns the progress after one more step of a world.
+// advance returns p updated with the events and the resulting state of w's latest simulation step.
 func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 	events := w.Events()
 	for i := range events {
@@ -64,7 +64,7 @@ func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 	return p
 }
 
-// nextStep returns the next step, or nil if the goal is reached.
+// nextStep returns the first step of g that p has not completed, or nil if the goal is reached.
 func (g *Goal) nextStep(p goalProgress) *goalStep {
 	if g.isReached(p) {
 		return nil
@@ -72,9 +72,10 @@ func (g *Goal) nextStep(p goalProgress) *goalStep {
 	return &g.steps[p.Steps]
 }
 
-// isReached reports whether the goal is reached.
+// isReached reports whether p has completed all steps of g.
 func (g *Goal) isReached(p goalProgress) bool { return p.Steps == len(g.steps) }
 
+// holds reports whether w currently satisfies every condition in s.state.
 func (s *goalStep) holds(w *raftsim.World) bool {
 	return !slices.ContainsFunc(s.state, func(c condition) bool { return !c.holds(w) })
 }
@@ -93,7 +94,7 @@ const (
 	maxGoalSteps = 20
 )
 
-// goalStatement is `goal TEXT STEP then STEP …`.
+// goalStatement is the line `goal TEXT STEP then STEP …`, which defines a task for the user of a lesson.
 type goalStatement struct {
 	text  string
 	steps []goalStep
@@ -135,7 +136,8 @@ func parseGoalStep(r *parser) (s goalStep, err error) {
 	return s, err
 }
 
-func (s *goalStep) format() string {
+// canonicalText returns the step in the syntax of a `goal` statement.
+func (s *goalStep) canonicalText() string {
 	if s.state == nil {
 		words := s.event.String()
 		if s.times > 1 {
@@ -156,7 +158,7 @@ func (s *goalStep) format() string {
 	return words
 }
 
-func (s goalStatement) format() string { return (&Goal{Text: s.text, steps: s.steps}).String() }
+func (s goalStatement) canonicalText() string { return (&Goal{Text: s.text, steps: s.steps}).String() }
 
 // String returns the goal as a line of a scenario.
 func (g *Goal) String() string {
@@ -165,7 +167,7 @@ func (g *Goal) String() string {
 		if i > 0 {
 			words += " then"
 		}
-		words += " " + g.steps[i].format()
+		words += " " + g.steps[i].canonicalText()
 	}
 	return words
 }
@@ -178,7 +180,7 @@ func (s goalStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// hintStatement is `hint TEXT`. It belongs to the goal before it.
+// hintStatement is the line `hint TEXT`, which adds a hint to the preceding `goal` line.
 type hintStatement string
 
 func parseHint(r *parser) (statement, error) {
@@ -186,7 +188,7 @@ func parseHint(r *parser) (statement, error) {
 	return hintStatement(text), err
 }
 
-func (s hintStatement) format() string { return "hint " + kv.Quote(string(s)) }
+func (s hintStatement) canonicalText() string { return "hint " + kv.Quote(string(s)) }
 
 func (s hintStatement) apply(sc *Scenario) error {
 	g := sc.lastGoal()
@@ -197,7 +199,7 @@ func (s hintStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// lastGoal returns the newest goal, or nil if there is none.
+// lastGoal returns the most recently parsed goal, or nil if there is none.
 func (s *Scenario) lastGoal() *Goal {
 	if len(s.goals) == 0 {
 		return nil
@@ -205,7 +207,7 @@ func (s *Scenario) lastGoal() *Goal {
 	return &s.goals[len(s.goals)-1]
 }
 
-// GoalResult is a goal, and when it was reached.
+// GoalResult says whether a run reached a lesson's goal, and at what virtual time.
 type GoalResult struct {
 	Text    string
 	Reached bool
@@ -218,15 +220,15 @@ type goalState struct {
 	at unit.Time
 }
 
-// TrackGoals makes a world of this scenario keep track of the goals.
+// TrackGoals makes w, which must run s, evaluate the goals after every step. GoalsAt returns the results.
 func (s *Scenario) TrackGoals(w *raftsim.World) {
 	if len(s.goals) > 0 {
 		w.Derive(s.updateGoals)
 	}
 }
 
-// updateGoals returns the []goalState after a step of a world. It never modifies the previous slice, which clones of
-// the world share.
+// updateGoals is the World.Derive callback that tracks goals. It takes the []goalState from before w's latest step and
+// returns the new one. It copies on write, because clones of w share the slice.
 func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 	old, _ := before.([]goalState)
 	if old == nil {
@@ -272,16 +274,16 @@ type Offer struct {
 	ActionText string
 }
 
-// maxOffers is the maximum number of offers of a goal.
+// maxOffers is the maximum number of suggested actions (`offer` lines) per goal.
 const maxOffers = 20
 
-// offerStatement is `offer TEXT ACTION`. It belongs to the goal before it.
+// offerStatement is the line `offer TEXT ACTION`, which suggests an action for reaching the preceding `goal`.
 type offerStatement struct {
 	text string
 	parsedAction
 }
 
-func parseOffer(r *parser) (statement, error) {
+func parseOfferStatement(r *parser) (statement, error) {
 	text, err := r.NonEmpty("a button label in quotes")
 	if err != nil {
 		return nil, err
@@ -290,8 +292,8 @@ func parseOffer(r *parser) (statement, error) {
 	return offerStatement{text, d}, err
 }
 
-func (s offerStatement) format() string {
-	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.format()
+func (s offerStatement) canonicalText() string {
+	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.canonicalText()
 }
 
 func (s offerStatement) apply(sc *Scenario) error {
@@ -309,6 +311,6 @@ func (s offerStatement) apply(sc *Scenario) error {
 	if errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
 		return invalid.Err
 	}
-	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.format()})
+	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.canonicalText()})
 	return nil
 }

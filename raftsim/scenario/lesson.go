@@ -9,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Caption is a text that is shown at a certain time.
+// Caption is a line of narration that the playground shows when playback reaches virtual time At.
 type Caption struct {
 	At   unit.Time
 	Text string
 }
 
-// Mark is a named point in time.
+// Mark is a bookmark in a run: a virtual time named by an `at TIME mark NAME` line.
 type Mark struct {
 	At   unit.Time
 	Name string
@@ -41,13 +41,13 @@ type lesson struct {
 	questions []Question
 }
 
-// Captions returns the captions in order of time.
+// Captions returns the narration from the `at TIME say` lines, in order of time.
 func (s *Scenario) Captions() []Caption { return slices.Clone(s.lesson.captions) }
 
-// Marks returns the marks in order of time.
+// Marks returns the bookmarks from the `at TIME mark` lines, in order of time.
 func (s *Scenario) Marks() []Mark { return slices.Clone(s.lesson.marks) }
 
-// Questions returns the questions in order of time.
+// Questions returns the quiz questions from the `at TIME ask` lines, in order of time.
 func (s *Scenario) Questions() []Question { return slices.Clone(s.lesson.questions) }
 
 // lessonStatements lists the keywords that can follow `at TIME` but are not actions.
@@ -55,9 +55,9 @@ var lessonStatements = []struct {
 	word  string
 	parse func(*parser, statementTime) (timedStatement, error)
 }{
-	{"say", parseSay},
-	{"mark", parseMark},
-	{"ask", parseAsk},
+	{"say", parseSayStatement},
+	{"mark", parseMarkStatement},
+	{"ask", parseAskStatement},
 }
 
 func lessonKeywords() []string {
@@ -68,6 +68,7 @@ func lessonKeywords() []string {
 	return names
 }
 
+// findLessonParser returns the parser for word if it is `say`, `mark` or `ask`, and otherwise nil.
 func findLessonParser(word string) func(*parser, statementTime) (timedStatement, error) {
 	for _, t := range lessonStatements {
 		if t.word == word {
@@ -77,36 +78,38 @@ func findLessonParser(word string) func(*parser, statementTime) (timedStatement,
 	return nil
 }
 
-// sayStatement is `at TIME say TEXT`.
+// sayStatement is the line `at TIME say TEXT`, which shows a caption during playback.
 type sayStatement struct {
 	statementTime
 	text string
 }
 
-func parseSay(r *parser, at statementTime) (timedStatement, error) {
+func parseSayStatement(r *parser, at statementTime) (timedStatement, error) {
 	text, err := r.NonEmpty("a sentence in quotes")
 	return &sayStatement{at, text}, err
 }
 
-func (s *sayStatement) format() string { return s.prefix() + "say " + kv.Quote(s.text) }
+func (s *sayStatement) canonicalText() string { return s.formatAtClause() + "say " + kv.Quote(s.text) }
 
 func (s *sayStatement) apply(sc *Scenario) error {
-	sc.lesson.captions = append(sc.lesson.captions, Caption{s.when(), s.text})
+	sc.lesson.captions = append(sc.lesson.captions, Caption{s.scheduledAt(), s.text})
 	return nil
 }
 
-// markStatement is `at TIME mark NAME`.
+// markStatement is the line `at TIME mark NAME`, which bookmarks a point in the run.
 type markStatement struct {
 	statementTime
 	name string
 }
 
-func parseMark(r *parser, at statementTime) (timedStatement, error) {
+func parseMarkStatement(r *parser, at statementTime) (timedStatement, error) {
 	name, err := r.NonEmpty("a name for the moment")
 	return &markStatement{at, name}, err
 }
 
-func (s *markStatement) format() string { return s.prefix() + "mark " + kv.Quote(s.name) }
+func (s *markStatement) canonicalText() string {
+	return s.formatAtClause() + "mark " + kv.Quote(s.name)
+}
 
 func (s *markStatement) apply(sc *Scenario) error {
 	for _, m := range sc.lesson.marks {
@@ -114,11 +117,11 @@ func (s *markStatement) apply(sc *Scenario) error {
 			return fmt.Errorf("there is already a mark %s at %v", syntax.Quote(s.name), m.At)
 		}
 	}
-	sc.lesson.marks = append(sc.lesson.marks, Mark{s.when(), s.name})
+	sc.lesson.marks = append(sc.lesson.marks, Mark{s.scheduledAt(), s.name})
 	return nil
 }
 
-// askStatement is `at TIME ask QUESTION right ANSWER wrong ANSWER …`.
+// askStatement is the line `at TIME ask QUESTION right ANSWER wrong ANSWER …`, which defines a quiz question.
 type askStatement struct {
 	statementTime
 	text    string
@@ -131,7 +134,7 @@ const (
 	wrongAnswer = "wrong"
 )
 
-func parseAsk(r *parser, at statementTime) (timedStatement, error) {
+func parseAskStatement(r *parser, at statementTime) (timedStatement, error) {
 	s := &askStatement{statementTime: at}
 	var err error
 	if s.text, err = r.NonEmpty("a question in quotes"); err != nil {
@@ -156,8 +159,8 @@ func parseAsk(r *parser, at statementTime) (timedStatement, error) {
 	return s, nil
 }
 
-func (s *askStatement) format() string {
-	words := s.prefix() + "ask " + kv.Quote(s.text)
+func (s *askStatement) canonicalText() string {
+	words := s.formatAtClause() + "ask " + kv.Quote(s.text)
 	for _, a := range s.answers {
 		kind := wrongAnswer
 		if a.Right {
@@ -169,6 +172,6 @@ func (s *askStatement) format() string {
 }
 
 func (s *askStatement) apply(sc *Scenario) error {
-	sc.lesson.questions = append(sc.lesson.questions, Question{s.when(), s.text, s.answers})
+	sc.lesson.questions = append(sc.lesson.questions, Question{s.scheduledAt(), s.text, s.answers})
 	return nil
 }

@@ -29,10 +29,10 @@ func parseMemberID(text string) (action.Target, error) {
 	return t, nil
 }
 
-// member reads S1, S2, … or leader.
+// member reads the name of one of the scenario's members, such as S1, or the word `leader`.
 func (r *parser) member() (action.Target, error) { return parseWord(r, "a member", r.sc.parseMember) }
 
-// members reads one or more members, up to the end or to one of the words in ends.
+// members reads one or more distinct member names, up to the end of the line or a word in ends.
 func (r *parser) members(ends ...string) ([]action.Target, error) {
 	var list []action.Target
 	for len(list) == 0 || !r.Done() && !slices.Contains(ends, r.Peek()) {
@@ -48,7 +48,7 @@ func (r *parser) members(ends ...string) ([]action.Target, error) {
 	return list, nil
 }
 
-// numberedMember reads S1, S2, ….
+// numberedMember reads a member name such as S1. Unlike parser.member, it rejects the word `leader`.
 func (r *parser) numberedMember() (action.Target, error) {
 	return parseWord(r, "a member", func(text string) (action.Target, error) {
 		t, err := r.sc.parseMember(text)
@@ -59,7 +59,7 @@ func (r *parser) numberedMember() (action.Target, error) {
 	})
 }
 
-// parseMember reads S1, S2, … or leader.
+// parseMember parses text as the name of a member of s, such as S1, or as the word `leader`.
 func (s *Scenario) parseMember(text string) (action.Target, error) {
 	if text == action.Leader.String() {
 		return action.Leader, nil
@@ -76,7 +76,7 @@ func (s *Scenario) parseMember(text string) (action.Target, error) {
 	return 0, syntax.UnknownWord("member", text, names)
 }
 
-// memberNames returns the members that can exist at any time of the run.
+// memberNames returns the names of the initial members and of those that the schedule adds.
 func (s *Scenario) memberNames() []string {
 	var names []string
 	for i := 1; i <= s.config.Members; i++ {
@@ -88,8 +88,7 @@ func (s *Scenario) memberNames() []string {
 	return names
 }
 
-// groups reads members, optionally followed by | or > and more members. It stops before a
-// word in ends.
+// groups reads the two sides of a network fault: `A…`, `A… | B…` or (oneWay) `A… > B…`. It stops at a word in ends.
 func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err error) {
 	group, sides := &a, 1
 	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(ends, r.Peek())) {

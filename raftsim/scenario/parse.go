@@ -33,13 +33,14 @@ type parser struct {
 	depth int
 }
 
+// newParser returns a parser for words, a statement of sc. end is the byte offset at which the statement ends.
 func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
 	r := &parser{Reader: syntax.NewReader(words, end), sc: sc}
 	r.Aliases = aliases
 	return r
 }
 
-// parseWord reads one word and parses it.
+// parseWord reads the next word and converts it with parse. expected describes the word in the error if it is missing.
 func parseWord[T any](r *parser, expected string, parse func(string) (T, error)) (T, error) {
 	text, err := r.Next(expected)
 	if err != nil {
@@ -61,10 +62,9 @@ func keywordsOf[T any](table []keywordParser[T]) []string {
 
 // statement is a parsed line of a scenario.
 type statement interface {
-	// format returns the statement in canonical form, which its parser can read.
-	format() string
-	// apply adds the statement to the scenario. It returns an error if they contradict each
-	// other.
+	// canonicalText returns the statement in canonical form, which its parser can read.
+	canonicalText() string
+	// apply adds the statement to the scenario. It returns an error if they contradict each other.
 	apply(*Scenario) error
 }
 
@@ -75,12 +75,11 @@ type statementKind struct {
 	parse func(*parser) (statement, error)
 	// repeatable is set if the statement can appear more than once.
 	repeatable bool
-	// phase orders the statements, because a statement can refer to a later line.
+	// phase is the parsing pass that handles this kind. Several passes let a line refer to a later line.
 	phase int
 }
 
-// The phases: the number of members, the cluster, its clients, the schedule, and the
-// expectations.
+// The parsing passes, in order. A statement can use whatever earlier passes have defined.
 const (
 	phaseMembers = iota
 	phaseCluster
@@ -94,8 +93,8 @@ const (
 var statementKinds = []statementKind{
 	{keyword: "members", parse: parseMembers},
 	{keyword: "seed", parse: parseSeed, phase: phaseCluster},
-	{keyword: "rules", parse: parseRules, phase: phaseCluster},
-	{keyword: "batch", parse: parseBatch, phase: phaseCluster},
+	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
+	{keyword: "batch", parse: parseBatchStatement, phase: phaseCluster},
 	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
 	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
 	{keyword: "network", parse: parseNetwork, phase: phaseCluster},
@@ -104,16 +103,16 @@ var statementKinds = []statementKind{
 	{keyword: "quota-backend-bytes", parse: parseQuota, phase: phaseCluster},
 	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
-	{keyword: "benign", parse: parseBenign, phase: phaseCluster},
-	{keyword: "pin", parse: parsePin, repeatable: true, phase: phaseCluster},
-	{keyword: "checker", parse: parseChecker, phase: phaseCluster},
-	{keyword: "run", parse: parseRun, phase: phaseCluster},
-	{keyword: "bug", parse: parseBug, phase: phaseClients},
+	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},
+	{keyword: "pin", parse: parsePinStatement, repeatable: true, phase: phaseCluster},
+	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
+	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
+	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},
 	{keyword: "client", parse: parseClient, repeatable: true, phase: phaseClients},
-	{keyword: "at", parse: parseAt, repeatable: true, phase: phaseSchedule},
+	{keyword: "at", parse: parseAtStatement, repeatable: true, phase: phaseSchedule},
 	{keyword: "goal", parse: parseGoal, repeatable: true, phase: phaseExpectations},
 	{keyword: "hint", parse: parseHint, repeatable: true, phase: phaseExpectations},
-	{keyword: "offer", parse: parseOffer, repeatable: true, phase: phaseExpectations},
+	{keyword: "offer", parse: parseOfferStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "expect", parse: parseExpect, repeatable: true, phase: phaseExpectations},
 }
 
@@ -137,8 +136,7 @@ func Read(r io.Reader) (*Scenario, error) {
 	return Parse(string(text))
 }
 
-// Parse reads a scenario and checks everything that can be known before it runs. The error
-// is an *Error.
+// Parse reads a scenario and checks everything that can be known before it runs. The error is an *Error.
 func Parse(text string) (*Scenario, error) {
 	if len(text) > MaxBytes {
 		return nil, &Error{
@@ -172,7 +170,7 @@ func (s *Scenario) errorInLine(i, at int, err error) error {
 	return &Error{Line: i + 1, Column: syntax.Column(s.lines[i].text, at), Text: err.Error()}
 }
 
-// splitLine splits a line into words and looks up its keyword.
+// splitLine splits text into words and looks up its keyword. If first is set, text must be the version line.
 func splitLine(text string, first bool) (line, error) {
 	l := line{text: text}
 	text = strings.TrimSuffix(strings.TrimSuffix(text, "\n"), "\r")
@@ -185,7 +183,7 @@ func splitLine(text string, first bool) (line, error) {
 	}
 	l.comment = comment
 	if first {
-		return l, checkVersion(words)
+		return l, checkVersionLine(words)
 	}
 	if len(words) == 0 {
 		return l, nil
@@ -197,7 +195,7 @@ func splitLine(text string, first bool) (line, error) {
 	return l, nil
 }
 
-func checkVersion(words []syntax.Word) error {
+func checkVersionLine(words []syntax.Word) error {
 	found := strings.Join(syntax.Texts(words), " ")
 	if found == versionLine {
 		return nil
@@ -213,23 +211,23 @@ func checkVersion(words []syntax.Word) error {
 }
 
 // findStatementKind returns the kind of statement that begins with a keyword.
-func findStatementKind(found string) (*statementKind, error) {
+func findStatementKind(keyword string) (*statementKind, error) {
 	for i := range statementKinds {
-		if statementKinds[i].keyword == found {
+		if statementKinds[i].keyword == keyword {
 			return &statementKinds[i], nil
 		}
 	}
-	if i := slices.Index(statementKeywords(), aliases[found]); i >= 0 {
+	if i := slices.Index(statementKeywords(), aliases[keyword]); i >= 0 {
 		return &statementKinds[i], nil
 	}
-	return nil, syntax.UnknownWord("word", found, statementKeywords())
+	return nil, syntax.UnknownWord("word", keyword, statementKeywords())
 }
 
 func statementKeywords() []string {
 	return namesOf(statementKinds, func(x statementKind) string { return x.keyword })
 }
 
-// build creates the scenario from its lines, phase by phase.
+// build parses and applies the statements in s.lines, in one pass per phase, and validates the result.
 func (s *Scenario) build() error {
 	if err := s.checkStatementCounts(); err != nil {
 		return err
@@ -270,7 +268,7 @@ func (s *Scenario) locateConfigError(err error) error {
 	return err
 }
 
-// parseStatement parses and applies the statement of a line.
+// parseStatement parses the statement in s.lines[i] and applies it to s.
 func (s *Scenario) parseStatement(i int) error {
 	l := &s.lines[i]
 	end := len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
@@ -289,14 +287,14 @@ func (s *Scenario) parseStatement(i int) error {
 	return nil
 }
 
-// endPhase prepares the next phase.
+// endPhase runs after each parsing pass, and derives what later passes need, such as the members that join.
 func (s *Scenario) endPhase(phase int) {
 	switch phase {
 	case phaseClients:
 		if !s.hasClient(ConsoleClient) {
-			s.config.Clients = append(s.config.Clients, newClient(ConsoleClient))
+			s.config.Clients = append(s.config.Clients, newManualClient(ConsoleClient))
 		}
-		s.plantBug()
+		s.injectBug()
 		s.findJoining()
 	case phaseSchedule:
 		s.joining = nil
@@ -308,8 +306,8 @@ func (s *Scenario) endPhase(phase int) {
 	}
 }
 
-// findJoining finds the members that the schedule adds, so that every line can name them.
-// Errors in these lines are reported later.
+// findJoining pre-scans the schedule for added members and stores them in s.joining, so that any line can name them.
+// It ignores syntax errors, which the full parse reports later.
 func (s *Scenario) findJoining() {
 	for i := range s.lines {
 		l := &s.lines[i]

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Qualifiers of an event.
+// Keywords that narrow an event pattern: `at MEMBER`, `by CLIENT`, `of KIND` and `on KEY`.
 const (
 	atMember = "at"
 	byClient = "by"
@@ -20,7 +20,7 @@ const (
 	onKey    = "on"
 )
 
-// requestKinds are the commands that can follow `of`.
+// requestKinds lists the etcdctl commands by which an event pattern can filter, as in `of put`.
 var requestKinds = slices.DeleteFunc(etcdctl.Commands(), func(c string) bool { return c == "compact" || c == "watch" })
 
 // parsePattern reads the name of an event, followed by `at MEMBER`, `by CLIENT`, `of MESSAGE` or
@@ -51,7 +51,7 @@ func parsePattern(r *parser) (p action.Pattern, err error) {
 	}
 }
 
-// parseTimes reads `times N`, or returns 1.
+// parseTimes reads an optional `times N` clause and returns N, which defaults to 1.
 func parseTimes(r *parser) (int, error) {
 	if !r.Accept("times") {
 		return 1, nil
@@ -63,7 +63,7 @@ func parseTimes(r *parser) (int, error) {
 // countRange is an inclusive range of counts.
 type countRange struct{ min, max int }
 
-// parseCountRange reads 3, 1..3, or 2.. without an upper limit.
+// parseCountRange parses an exact count ("3"), an inclusive range ("1..3") or a lower bound ("2..").
 func parseCountRange(text string) (countRange, error) {
 	low, high, isRange := strings.Cut(text, "..")
 	from, err := syntax.ParseInt(low, 0, maxNumber)

@@ -12,22 +12,22 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
-// benignStatement is `benign`: every random choice is harmless unless a pin sets it.
+// benignStatement is the line `benign`: each random choice takes its harmless value, unless a `pin` line sets it.
 type benignStatement struct{}
 
-func parseBenign(*parser) (statement, error) { return benignStatement{}, nil }
+func parseBenignStatement(*parser) (statement, error) { return benignStatement{}, nil }
 
-func (benignStatement) format() string { return "benign" }
+func (benignStatement) canonicalText() string { return "benign" }
 
 func (benignStatement) apply(sc *Scenario) error {
 	sc.config.Benign = true
 	return nil
 }
 
-// pinStatement is `pin KIND … VALUE`, which fixes one random choice regardless of the seed.
+// pinStatement is the line `pin KIND … VALUE`, which fixes the outcome of one random choice regardless of the seed.
 type pinStatement random.Choice
 
-func parsePin(r *parser) (statement, error) {
+func parsePinStatement(r *parser) (statement, error) {
 	kinds := random.Purposes()
 	names := syntax.Names(kinds)
 	name, err := r.Choice("kind of choice", names...)
@@ -56,6 +56,7 @@ func parsePin(r *parser) (statement, error) {
 	return p, err
 }
 
+// parseLink reads a network link and a message kind, such as `S1>S2 AppendEntries`, into p.Key.
 func (p *pinStatement) parseLink(r *parser) error {
 	name, err := parseMessage(r, "a link such as S1>S2")
 	p.Key.From, p.Key.To, p.Key.Kind = uint16(name.From), uint16(name.To), name.Kind
@@ -70,7 +71,7 @@ func parseUint64(text string) (uint64, error) {
 	return n, nil
 }
 
-// parseOrdinal reads TERM.ORDINAL.
+// parseOrdinal reads a pair such as 3.7: a Raft term, and the sequence number of a message or choice in that term.
 func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 	const expected = "its term and number in it, such as 3.7"
 	text, err := r.Next(expected)
@@ -86,7 +87,7 @@ func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 	return term, ordinal, nil
 }
 
-func (p pinStatement) format() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
+func (p pinStatement) canonicalText() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
 
 func (p pinStatement) apply(sc *Scenario) error {
 	if sc.pinned[p.Key] {

@@ -236,8 +236,8 @@ func TestActionRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v: %v", want, err)
 		}
-		if got.format() != want.String() && !strings.Contains(got.format(), "link") {
-			t.Fatalf("%v is printed as %v", want, got.format())
+		if got.canonicalText() != want.String() && !strings.Contains(got.canonicalText(), "link") {
+			t.Fatalf("%v is printed as %v", want, got.canonicalText())
 		}
 		if i, ok := want.(action.Invoke); ok { // as bytes: nil and empty lists are the same
 			j := got.action.(action.Invoke)
@@ -264,7 +264,7 @@ func sameRun(a, b *Scenario) bool {
 func formatExpectations(s *Scenario) []string {
 	var words []string
 	for _, e := range s.expects {
-		words = append(words, e.format())
+		words = append(words, e.canonicalText())
 	}
 	for _, g := range s.goals {
 		words = append(words, g.String()+fmt.Sprint(g.Hints, g.Offers))

@@ -19,15 +19,15 @@ import (
 type Options struct {
 	// Observe is called for every event, in order. The event is valid only during the call.
 	Observe func(*trace.Event)
-	// AfterStep is called after every step of the world. It must not change the world.
+	// AfterStep is called after every simulation step. It must not modify the world.
 	AfterStep func(*raftsim.World)
 	// Check configures the linearizability checker.
 	Check linearize.Options
 }
 
-// Result is the result of a run.
+// Result holds the final state of a scenario's run, the checkers' verdicts and the outcome of each `expect`.
 type Result struct {
-	// World at the end of the run, for everything that the other fields don't contain.
+	// World is the simulator's state at the end of the run.
 	World *raftsim.World
 	// History contains the clients' operations, and Verdict says whether it is linearizable.
 	History linearize.History
@@ -38,14 +38,13 @@ type Result struct {
 	Guarantees []linearize.Property
 	// Elections is the number of elections that were won.
 	Elections int
-	// Counters that clients of the scenario increment.
+	// Counters has the increment totals for each key that a cas-counter workload uses.
 	Counters []Counter
-	// Expectations of the scenario, in order.
+	// Expectations has the result of each `expect` statement, in source order.
 	Expectations []Expectation
-	// Goals of the scenario, in order.
+	// Goals says for each `goal` statement, in source order, whether and when it was reached.
 	Goals []GoalResult
-	// SettledAt is when the cluster had recovered after `settle`. It is 0 if that did not
-	// happen or was not requested.
+	// SettledAt is when the cluster passed the liveness check of a `settle` action, or 0 if it never did.
 	SettledAt unit.Time
 
 	// expects are the parsed expectations. counts has the number of matching events for each `expect count`.
@@ -53,11 +52,11 @@ type Result struct {
 	counts  []int
 }
 
-// Counter compares a counter with its increments. Final must be Acknowledged + TookEffect;
-// otherwise an increment was lost or counted twice.
+// Counter tallies the increments of a cas-counter workload's key. Final must equal Acknowledged + TookEffect;
+// otherwise an increment was lost or applied twice.
 type Counter struct {
 	Key string
-	// Final is the value at the end, or "" if the key does not exist.
+	// Final is the counter's value at the end of the run, or "" if the key does not exist.
 	Final string
 	// Acknowledged is the number of increments with a successful response, and LostRaces the number whose comparison
 	// failed.
@@ -106,7 +105,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)
 		found, holds := e.check(r)
-		r.Expectations = append(r.Expectations, Expectation{e.format(), holds, found})
+		r.Expectations = append(r.Expectations, Expectation{e.canonicalText(), holds, found})
 	}
 	return r, nil
 }
@@ -121,6 +120,7 @@ func (r *Result) collectCounters(s *Scenario) {
 	}
 }
 
+// counter tallies the increments of key in r.History by outcome.
 func (r *Result) counter(key string) Counter {
 	c := Counter{Key: key}
 	c.Final, _ = r.finalValue(key)
@@ -130,29 +130,28 @@ func (r *Result) counter(key string) Counter {
 		}
 		switch op.Outcome {
 		case linearize.Answered:
-			if succeeded(op.Response) {
+			if txnSucceeded(op.Response) {
 				c.Acknowledged++
 			} else {
 				c.LostRaces++
 			}
 		case linearize.Unknown:
 			c.Unknown++
-			if effect := r.World.Op(i).Effect; effect.Applied && !effect.Lost && succeeded(effect.Response) {
+			if effect := r.World.Op(i).Effect; effect.Applied && !effect.Lost && txnSucceeded(effect.Response) {
 				c.TookEffect++
 			}
-		case linearize.Refused: // it had no effect
+		case linearize.Refused: // a refused increment never takes effect
 		}
 	}
 	return c
 }
 
-func succeeded(r kv.Response) bool {
+func txnSucceeded(r kv.Response) bool {
 	txn, ok := r.(kv.TxnResponse)
 	return ok && txn.Succeeded
 }
 
-// finalValue returns the value of a key at the end, from the member that has applied the most
-// entries.
+// finalValue returns key's value at the end of the run on the most up-to-date member, and whether it exists.
 func (r *Result) finalValue(key string) (string, bool) {
 	return lookupValue(r.World.CommittedStore(), key)
 }
@@ -178,9 +177,8 @@ func (r *Result) VerdictName() string {
 	return r.OverallResult().String()
 }
 
-// OK reports whether all expectations hold and the run is linearizable. It need not be
-// linearizable if the scenario expects another verdict or a violated property. A run on which the
-// checkers disagree is never OK.
+// OK reports whether all expectations hold and the run is linearizable. It need not be linearizable if the scenario
+// expects another verdict or a violated property. A run on which the checkers disagree is never OK.
 func (r *Result) OK() bool {
 	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
 		return false
@@ -198,19 +196,20 @@ func (r *Result) OK() bool {
 	return asExpected
 }
 
-// Hash returns the hash of all events as 16 hexadecimal digits.
+// Hash returns the run's fingerprint, a hash of all its trace events, as 16 hexadecimal digits.
 func (r *Result) Hash() string {
 	digits := strconv.FormatUint(r.World.Hash(), 16)
 	return "0000000000000000"[len(digits):] + digits
 }
 
-// eventCounter counts elections and expected events during a run.
+// eventCounter counts won elections and the matches of `expect count` patterns during a run.
 type eventCounter struct {
 	sc     *Scenario
 	result *Result
 }
 
-func (w *eventCounter) observe(e *trace.Event, observe func(*trace.Event)) {
+// observe counts e in w.result, and then passes it to forward, which may be nil.
+func (w *eventCounter) observe(e *trace.Event, forward func(*trace.Event)) {
 	switch {
 	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 		w.result.Elections++
@@ -222,7 +221,7 @@ func (w *eventCounter) observe(e *trace.Event, observe func(*trace.Event)) {
 			w.result.counts[i]++
 		}
 	}
-	if observe != nil {
-		observe(e)
+	if forward != nil {
+		forward(e)
 	}
 }

@@ -11,14 +11,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Defaults of a scenario.
+// Defaults for a scenario without a `members` or `seed` statement.
 const (
 	defaultMembers = 3
 	defaultSeed    = 1
 )
 
-// Scenario is a parsed scenario. It is immutable: the methods that edit it return a new
-// one.
+// Scenario is a parsed scenario. It is immutable: the methods that edit it return a new one.
 type Scenario struct {
 	lines  []line
 	config raftsim.Config
@@ -43,7 +42,7 @@ type Scenario struct {
 	anyClient bool
 }
 
-// String returns the text byte for byte.
+// String returns the scenario's source text byte for byte, including comments and spacing.
 func (s *Scenario) String() string {
 	var text strings.Builder
 	for _, l := range s.lines {
@@ -62,7 +61,7 @@ func (s *Scenario) Format() string {
 		case i == 0:
 			words = versionLine
 		case l.statement != nil:
-			words = l.statement.format()
+			words = l.statement.canonicalText()
 		}
 		if words != "" && l.comment != "" {
 			words += " "
@@ -72,8 +71,7 @@ func (s *Scenario) Format() string {
 	return text.String()
 }
 
-// Lines returns the statements in canonical form, each with its comment without the #.
-// Either can be empty.
+// Lines yields each line's statement in canonical form and its comment without the #. Either can be empty.
 func (s *Scenario) Lines() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		for i, l := range s.lines {
@@ -81,7 +79,7 @@ func (s *Scenario) Lines() iter.Seq2[string, string] {
 			if i == 0 {
 				words = versionLine
 			} else if l.statement != nil {
-				words = l.statement.format()
+				words = l.statement.canonicalText()
 			}
 			if !yield(words, strings.TrimSpace(strings.TrimLeft(l.comment, "#"))) {
 				return
@@ -90,8 +88,7 @@ func (s *Scenario) Lines() iter.Seq2[string, string] {
 	}
 }
 
-// Config returns the configuration of a world that runs the scenario. It shares no memory
-// with the scenario.
+// Config returns the configuration of a world that runs the scenario. It shares no memory with the scenario.
 func (s *Scenario) Config() raftsim.Config {
 	c := s.config
 	c.Clients = slices.Clone(c.Clients)
@@ -109,10 +106,10 @@ func (s *Scenario) Config() raftsim.Config {
 	return c
 }
 
-// Length returns the length of the run.
+// Length returns the virtual duration of the run.
 func (s *Scenario) Length() unit.Time { return s.length }
 
-// Rules returns the name of the Raft core's set of options: "etcd" or "paper".
+// Rules returns the name of the scenario's preset of Raft options: "etcd" or "paper".
 func (s *Scenario) Rules() string { return s.rules }
 
 func (s *Scenario) hasClient(name string) bool {

@@ -12,25 +12,23 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// setting is a named setting of a C. The settings of `network`, `client` and other
-// statements are listed in tables of this type.
+// setting describes how to parse and format one `NAME VALUE` option of a statement, such as `drop 1%` in a `network`
+// line. C is the configuration struct that stores the value.
 type setting[C any] struct {
 	name string
-	// parse reads the values. It returns them in canonical form, and a function that sets
-	// them.
+	// parse reads the setting's value. It returns the value's canonical text, and a function that stores it in a C.
 	parse func(*parser) (canonical string, set func(*C), err error)
-	// diff returns the value in c in canonical form, and whether it differs from the one in defaults.
+	// diff returns the canonical text of the setting's value in c, if that differs from its value in defaults.
 	diff func(defaults, c *C) (value string, differs bool)
 }
 
-// parsedSetting is a setting with its values, in canonical form.
+// parsedSetting is a parsed `NAME VALUE` option: its canonical text, and a function that stores the value in a C.
 type parsedSetting[C any] struct {
 	text string
 	set  func(*C)
 }
 
-// newSetting returns a setting with one word as its value. expected describes the value in
-// errors.
+// newSetting returns a setting whose one-word value is stored in field. expected describes the value in errors.
 func newSetting[C any, T comparable](
 	name, expected string, parse func(string) (T, error), format func(T) string, field func(*C) *T,
 ) setting[C] {
@@ -53,6 +51,7 @@ func fieldDiff[C any, T comparable](format func(T) string, field func(*C) *T) fu
 	}
 }
 
+// rangeSetting returns a setting that stores a range of durations, such as 1ms..5ms, in field.
 func rangeSetting[C any](name string, field func(*C) *unit.Range) setting[C] {
 	return newSetting(name, "a time such as 5ms, or 1ms..5ms", unit.ParseRange, unit.Range.String, field)
 }
@@ -70,6 +69,7 @@ func probabilitySetting[C any](name string, field func(*C) *unit.PerMillion) set
 	return newSetting(name, "a percentage such as 0.5%", unit.ParsePercent, unit.PerMillion.String, field)
 }
 
+// intSetting returns a setting that stores an integer in [low, high] in field.
 func intSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {
 	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int, error) {
 		n, err := syntax.ParseInt(text, low, high)
@@ -77,6 +77,7 @@ func intSetting[C any](name string, low, high int64, field func(*C) *int) settin
 	}, strconv.Itoa, field)
 }
 
+// int64Setting returns a setting that stores an integer in [low, high] in field.
 func int64Setting[C any](name string, low, high int64, field func(*C) *int64) setting[C] {
 	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int64, error) {
 		return syntax.ParseInt(text, low, high)
@@ -87,7 +88,7 @@ func ttlSetting[C any](name string, field func(*C) *kv.TTL) setting[C] {
 	return newSetting(name, "whole seconds such as 5s", parseTTL, formatTTL, field)
 }
 
-// flagSetting returns a setting without a value.
+// flagSetting returns a setting that takes no value: its name alone sets field to true.
 func flagSetting[C any](name string, field func(*C) *bool) setting[C] {
 	return setting[C]{name, func(*parser) (string, func(*C), error) {
 		return "", func(c *C) { *field(c) = true }, nil
@@ -98,7 +99,7 @@ func settingNames[C any](settings []setting[C]) []string {
 	return namesOf(settings, func(x setting[C]) string { return x.name })
 }
 
-// parseSettings reads the rest of the line as settings. Each can appear once.
+// parseSettings reads the rest of the line as settings, each at most once. kind is what errors call a setting.
 func parseSettings[C any](r *parser, kind string, settings []setting[C]) ([]parsedSetting[C], error) {
 	var list []parsedSetting[C]
 	seen := map[string]bool{}
@@ -139,10 +140,10 @@ func formatChanged[C any](settings []setting[C], defaults, c *C) (text string) {
 	return text
 }
 
-// maxNumber limits numbers that have no other limit.
+// maxNumber is the upper bound for counts in a scenario that have no more specific limit.
 const maxNumber = math.MaxInt32
 
-// parseTTL reads whole seconds.
+// parseTTL parses a lease's time to live, which must be whole seconds, such as 5s.
 func parseTTL(text string) (kv.TTL, error) {
 	t, err := unit.ParsePositiveTime(text)
 	if err == nil && t%unit.Second != 0 {

@@ -13,8 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// String returns a summary of the run in a few lines. The last two are the verdict and the
-// hash.
+// String returns a summary of the run in a few lines. The last two are the verdict and the hash.
 func (r *Result) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "elections: %d won\n", r.Elections)
@@ -68,7 +67,7 @@ func (r *Result) violatesLinearizability() bool {
 	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != crosscheck.Disagreed
 }
 
-// ViolatedProperty returns the name of the property that Reason is about, or "".
+// ViolatedProperty returns the name of the violated property that Result.Reason explains, or "" if none.
 func (r *Result) ViolatedProperty() string {
 	if violation := r.World.Violation(); violation != nil {
 		return violation.Property
@@ -97,7 +96,7 @@ func (g GoalResult) String() string {
 	return fmt.Sprintf("goal %s: reached at %v", kv.Quote(g.Text), g.At)
 }
 
-// String returns the expectation and what was found.
+// String returns the `expect` line, whether it holds, and the actual outcome.
 func (e Expectation) String() string {
 	holds := "holds"
 	if !e.Holds {

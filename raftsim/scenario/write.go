@@ -14,7 +14,7 @@ import (
 )
 
 // Write returns the text of a scenario with the given configuration and length. It sorts the schedule by time and
-// omits default settings. Replaced rules are not written; pass the name of the planted bug instead. It returns an
+// omits default settings. Replaced rules are not written; pass the name of the injected bug instead. It returns an
 // error if the language can't express the configuration, for example a custom workload.
 func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 	w := describe(c, length, bug)
@@ -34,23 +34,24 @@ func Describe(c *raftsim.Config, length unit.Time, bug string) string {
 	return describe(c, length, bug).text.String()
 }
 
+// describe prints the scenario for Write and Describe, and returns the printer that holds the text.
 func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	w := &printer{defaults: raftsim.DefaultConfig(defaultMembers)}
-	w.line(versionLine)
-	w.writeCluster(c)
+	w.writeLine(versionLine)
+	w.writeClusterSettings(c)
 	if c.Machine != nil {
-		w.line("machine " + w.typeName("the state machine", c.Machine))
+		w.writeLine("machine " + w.typeName("the state machine", c.Machine))
 	}
 	if bug != "" {
-		w.line("bug " + bug)
+		w.writeLine("bug " + bug)
 	}
 	w.writeClients(c.Clients)
 	schedule := slices.Clone(c.Schedule)
 	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, s := range schedule {
-		w.line("at " + s.At.String() + " " + w.formatAction(&c.Network, s.Action))
+		w.writeLine("at " + s.At.String() + " " + w.formatAction(&c.Network, s.Action))
 	}
-	w.line(runStatement(length).format())
+	w.writeLine(runStatement(length).canonicalText())
 	return w
 }
 
@@ -62,60 +63,59 @@ type printer struct {
 	unsupported string
 }
 
-// typeName returns the Go type of a value that the language can't express, and records it in w.unsupported.
-func (w *printer) typeName(what string, x any) string {
+// typeName returns the Go type of x, which a scenario can't express, and records it in w.unsupported after label.
+func (w *printer) typeName(label string, x any) string {
 	name := fmt.Sprintf("%T", x)
-	w.unsupported = cmp.Or(w.unsupported, what+" "+name)
+	w.unsupported = cmp.Or(w.unsupported, label+" "+name)
 	return name
 }
 
-func (w *printer) line(words string) { w.text.WriteString(words + "\n") }
+func (w *printer) writeLine(words string) { w.text.WriteString(words + "\n") }
 
-// settings writes a keyword and its formatted settings, unless there are none.
-func (w *printer) settings(keyword, settings string) {
+// writeSettings writes a keyword and its formatted settings, unless there are none.
+func (w *printer) writeSettings(keyword, settings string) {
 	if settings != "" {
-		w.line(keyword + settings)
+		w.writeLine(keyword + settings)
 	}
 }
 
-func (w *printer) writeCluster(c *raftsim.Config) {
+func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	defaults := &w.defaults
 	if c.Members != defaultMembers {
-		w.line(membersStatement(c.Members).format())
+		w.writeLine(membersStatement(c.Members).canonicalText())
 	}
 	if c.Seed != defaultSeed && !c.Benign {
-		w.line(seedStatement(c.Seed).format())
+		w.writeLine(seedStatement(c.Seed).canonicalText())
 	}
 	if c.Options != defaults.Options {
-		w.line(rulesStatementFor(c.Options).format())
+		w.writeLine(rulesStatementFor(c.Options).canonicalText())
 	}
 	if c.Batch != defaults.Batch {
-		w.line(batchStatement(c.Batch).format())
+		w.writeLine(batchStatement(c.Batch).canonicalText())
 	}
-	w.settings("timing", formatChanged(timingSettings, defaults, c))
-	w.settings("clocks", formatChanged(clocksSettings, defaults, c))
-	w.settings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))
-	w.settings("disk", formatChanged(diskSettings, defaults, c))
-	w.settings("snapshots", formatChanged(snapshotsSettings, defaults, c))
+	w.writeSettings("timing", formatChanged(timingSettings, defaults, c))
+	w.writeSettings("clocks", formatChanged(clocksSettings, defaults, c))
+	w.writeSettings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))
+	w.writeSettings("disk", formatChanged(diskSettings, defaults, c))
+	w.writeSettings("snapshots", formatChanged(snapshotsSettings, defaults, c))
 	if c.Quota != 0 {
-		w.line(quotaStatement(c.Quota).format())
+		w.writeLine(quotaStatement(c.Quota).canonicalText())
 	}
 	if c.CorruptCheckTime != 0 {
-		w.line(corruptCheckStatement(c.CorruptCheckTime).format())
+		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
 	}
 	if c.BeyondModel {
-		w.line("beyond-model")
+		w.writeLine("beyond-model")
 	}
 	if c.Benign {
-		w.line("benign")
+		w.writeLine("benign")
 	}
 	for _, choice := range c.Choices {
-		w.line(pinStatement(choice).format())
+		w.writeLine(pinStatement(choice).canonicalText())
 	}
 }
 
-// formatAction returns an action in the syntax of its parser. For a link, it omits settings
-// that equal the network's.
+// formatAction returns a in scenario syntax. For a `link` action, it omits settings equal to those in network.
 func (w *printer) formatAction(network *action.Link, a action.Action) string {
 	link, ok := a.(action.SetLink)
 	if !ok || link.Link == nil {
@@ -136,7 +136,7 @@ func rulesStatementFor(o raft.Options) rulesStatement {
 			case on:
 				s.options = append(s.options, option.name)
 			default:
-				s.options = append(s.options, disablePrefix+option.name)
+				s.options = append(s.options, disableOptionPrefix+option.name)
 			}
 		}
 		return s
@@ -148,10 +148,10 @@ func rulesStatementFor(o raft.Options) rulesStatement {
 	return etcd
 }
 
-// writeClients writes the clients. Consecutive clients with equal settings share a line. The console's client need
-// not be written if it is the last one, as in a scenario without it.
+// writeClients writes the `client` lines. Consecutive clients with equal settings share a line. A trailing
+// ConsoleClient with default settings is omitted, because Parse adds it.
 func (w *printer) writeClients(clients []raftsim.Client) {
-	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newClient(ConsoleClient) {
+	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newManualClient(ConsoleClient) {
 		clients = clients[:n-1]
 	}
 	for i := 0; i < len(clients); {
@@ -160,7 +160,7 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 		for ; i < len(clients) && w.formatClient(clients[i]) == words; i++ {
 			line += " " + clients[i].Name
 		}
-		w.line(line + " " + words)
+		w.writeLine(line + " " + words)
 	}
 }
 
@@ -168,7 +168,7 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 func (w *printer) formatClient(c raftsim.Client) string {
 	if lock, ok := c.Workload.(*workload.Lock); ok && lock.Writes < 1 {
 		normalized := *lock
-		normalized.Writes = 1 // which is what 0 means
+		normalized.Writes = 1 // Lock treats 0 as 1, but the parser rejects 0
 		c.Workload = &normalized
 	}
 	keyword, args := clientKeyword(&c)

@@ -15,7 +15,7 @@ import (
 // a transaction that compares both mod revisions with those that it has read. The transaction
 // fails if another client was faster. The total never changes.
 type Bank struct {
-	// Prefix of the accounts' keys, which is followed by the account number, from 0.
+	// Prefix is the common prefix of the account keys. Account i has the key Prefix + i, counting from 0.
 	Prefix string
 	// Accounts is the number of accounts, from 2 to MaxAccounts. Balance is the initial balance
 	// of each.
@@ -25,17 +25,17 @@ type Bank struct {
 	// with an unknown outcome; 0 means unlimited.
 	Transfers int
 
-	// completed counts the transfers that were acknowledged or are unknown.
+	// completed counts the transfers that succeeded or whose outcome is unknown.
 	completed int
 }
 
-// Limits of a Bank.
+// Upper bounds for Bank.Accounts and Bank.Balance.
 const (
 	MaxAccounts = 100
 	maxBalance  = 1 << 40
 )
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last != nil {
 		switch response := t.Last.Response.(type) {
@@ -53,9 +53,11 @@ func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 	return b.read(), true
 }
 
-// read returns the request for all accounts.
+// read returns the range request that reads all accounts.
 func (b *Bank) read() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix(b.Prefix)} }
 
+// afterRead returns the request that follows a read of all accounts: their creation if there are none, or else a
+// transfer. It returns false if no transfer is possible, which stops the client.
 func (b *Bank) afterRead(t *raftsim.Turn, all kv.RangeResponse) (kv.Request, bool) {
 	if len(all.KVs) == 0 {
 		return b.createAccounts(), true
@@ -77,7 +79,8 @@ func (b *Bank) createAccounts() kv.Request {
 	return r
 }
 
-// transfer returns the request for a random transfer, or nil if it is impossible.
+// transfer returns a transaction that moves a random amount between two of accounts. It returns nil if there are fewer
+// than two, or if all are empty.
 func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
 	var funded []int
 	balances := make([]int64, len(accounts))
@@ -105,13 +108,13 @@ func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
 	}
 }
 
-// isTransfer distinguishes a transfer from the creation of the accounts.
+// isTransfer reports whether r is a transfer, as opposed to a read or the creation of the accounts.
 func (b *Bank) isTransfer(r kv.Request) bool {
 	txn, ok := r.(kv.TxnRequest)
 	return ok && len(txn.Compare) == 2
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (b *Bank) Clone() raftsim.Workload {
 	clone := *b
 	return &clone
@@ -125,13 +128,13 @@ func (b *Bank) Validate() error {
 	if b.Balance < 1 || b.Balance > maxBalance {
 		return fmt.Errorf("balance: %d is not between 1 and %d", b.Balance, int64(maxBalance))
 	}
-	return cmp.Or(notEmpty("prefix", b.Prefix), notNegative("transfers", b.Transfers))
+	return cmp.Or(checkNotEmpty("prefix", b.Prefix), checkNotNegative("transfers", b.Transfers))
 }
 
 // String describes the client's progress.
 func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.completed) }
 
-// BankKeepsMoney is the invariant that every read of all accounts finds all of them, with the initial total.
+// BankKeepsMoney names the invariant that a read of all accounts misses none, and sums to the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
 // Invariant implements raftsim.CheckedWorkload.

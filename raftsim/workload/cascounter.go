@@ -31,7 +31,7 @@ type CASCounter struct {
 	completed int
 }
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	read := kv.RangeRequest{Span: kv.Span{Key: c.Key}}
 	if last := t.Last; last != nil {
@@ -54,7 +54,8 @@ func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
 
 func (c *CASCounter) isDone() bool { return c.Increments > 0 && c.completed >= c.Increments }
 
-// valueAfter returns what a read would have returned directly after a transaction with an else branch.
+// valueAfter returns the counter's value just after the increment request, in the form of a read response: the value
+// written if the comparison succeeded, or else the value that the else branch read.
 func (c *CASCounter) valueAfter(request kv.TxnRequest, response kv.TxnResponse) kv.RangeResponse {
 	if !response.Succeeded {
 		return response.Responses[0].(kv.RangeResponse)
@@ -65,16 +66,17 @@ func (c *CASCounter) valueAfter(request kv.TxnRequest, response kv.TxnResponse) 
 
 // Validate returns an error that names the first invalid field.
 func (c *CASCounter) Validate() error {
-	return cmp.Or(notEmpty("key", c.Key), notNegative("increments", c.Increments))
+	return cmp.Or(checkNotEmpty("key", c.Key), checkNotNegative("increments", c.Increments))
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (c *CASCounter) Clone() raftsim.Workload {
 	clone := *c
 	return &clone
 }
 
-// increment returns the transaction that writes the next number.
+// increment returns a compare-and-swap from the value in read to that value plus 1. It returns false if the value is
+// not a number or would overflow.
 func (c *CASCounter) increment(read kv.RangeResponse) (kv.Request, bool) {
 	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, int64(0)
 	if len(read.KVs) > 0 {
@@ -93,12 +95,11 @@ func (c *CASCounter) increment(read kv.RangeResponse) (kv.Request, bool) {
 	return txn, true
 }
 
-// mayHaveSucceeded reports whether a transaction was acknowledged or has an unknown outcome. All
-// others are repeated.
+// mayHaveSucceeded reports whether the transaction of e succeeded or has an unknown outcome. Retrying it could then
+// apply it twice.
 func mayHaveSucceeded(e *raftsim.LastResult) bool { return succeeded(e.Response) || e.Unknown() }
 
-// IsIncrement reports whether r increments the counter like a CASCounter: only if the value is
-// still the one that was read.
+// IsIncrement reports whether r is a compare-and-swap that adds 1 to key, as a CASCounter sends.
 func IsIncrement(r kv.Request, key string) bool {
 	txn, ok := r.(kv.TxnRequest)
 	if !ok || len(txn.Compare) != 1 || len(txn.Success) != 1 || len(txn.Failure) > 1 ||

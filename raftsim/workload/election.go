@@ -19,25 +19,25 @@ import (
 // A leader's proclamation is the value of its key. It is written only if the key still exists
 // with the same create revision.
 type Election struct {
-	// Prefix of the candidates' keys, which is followed by the ID of their lease.
+	// Prefix is the common prefix of the candidates' keys. Each candidate appends its lease ID.
 	Prefix string
-	// TTL of the lease.
+	// TTL is the time to live of the candidate's lease, in seconds.
 	TTL kv.TTL
-	// Term is how long a leader leads before it resigns. Pause is the time before each of its
-	// proclamations.
+	// Term is how long an elected client leads before it resigns; it is unrelated to Raft terms. Pause is the delay
+	// before each proclamation (an update of the leader's key).
 	Term, Pause unit.Range
-	// Terms is the number of terms after which the client is finished; 0 means unlimited.
+	// Terms is how many times the client leads before it stops; 0 means unlimited.
 	Terms int
 
 	session session
 	step    electionStep
-	// token is the create revision of the candidate's key, or 0.
+	// token is the create revision of this client's candidate key, or 0 if the client is not a candidate.
 	token kv.Revision
-	// leads reports whether the client believes that it is the leader. It resigns at resignAt.
-	leads    bool
+	// isLeader is set while the client believes that it has won the election. It resigns at resignAt.
+	isLeader bool
 	resignAt unit.Time
-	// terms counts the client's terms as leader, values its proclamations.
-	terms, values int
+	// termsWon counts the elections that the client has won, and proclamations its writes as leader.
+	termsWon, proclamations int
 }
 
 // electionStep is the kind of the client's last request.
@@ -51,10 +51,10 @@ const (
 	electionResign
 )
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	e.handleResult(t)
-	if !e.leads && e.Terms > 0 && e.terms >= e.Terms {
+	if !e.isLeader && e.Terms > 0 && e.termsWon >= e.Terms {
 		return e.shutDown()
 	}
 	request := e.session.request(t, e.TTL)
@@ -65,7 +65,7 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case e.token == 0:
 		e.step = electionCampaign
 		return createOrGet(e.key(), t.Name, e.session.id), true
-	case !e.leads:
+	case !e.isLeader:
 		e.step = electionObserve
 		return e.observe(), true
 	case t.Now < e.resignAt:
@@ -75,10 +75,10 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 }
 
-// key returns the key of the candidate.
+// key returns this client's candidate key: Prefix followed by its lease ID.
 func (e *Election) key() string { return e.Prefix + e.session.id.String() }
 
-// handleResult processes the result of the last request.
+// handleResult updates the client's lease and candidacy from t.Last, the result of its previous request.
 func (e *Election) handleResult(t *raftsim.Turn) {
 	e.session.handleResult(t.Last)
 	if t.Last != nil {
@@ -94,6 +94,8 @@ func (e *Election) handleResult(t *raftsim.Turn) {
 	}
 }
 
+// handleTxn processes the response to a campaign, which yields the candidate key's create revision, or to a
+// proclamation, whose failure ends the candidacy.
 func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	switch {
 	case e.step == electionCampaign && response.Succeeded:
@@ -107,45 +109,46 @@ func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	}
 }
 
-// handleOldestKey processes the read of the oldest key. If there is none, or if it is newer than the candidate's key,
-// the candidate's key has been deleted.
+// handleOldestKey processes a read of the oldest candidate key. If that key is the client's own, the client leads. If
+// it is missing or newer, the client's key must have been deleted.
 func (e *Election) handleOldestKey(t *raftsim.Turn, response kv.RangeResponse) {
 	switch {
 	case e.step != electionObserve || e.token == 0:
 	case len(response.KVs) == 0 || response.KVs[0].CreateRevision > e.token:
 		e.dropCandidacy(t)
 	case response.KVs[0].CreateRevision == e.token:
-		e.leads, e.resignAt = true, t.Now+t.Duration(e.Term)
-		e.terms++
+		e.isLeader, e.resignAt = true, t.Now+t.Duration(e.Term)
+		e.termsWon++
 		t.Claim = trace.Claim{Key: e.Prefix, Token: e.token}
 	}
 }
 
+// dropCandidacy records that the client is no longer a candidate or the leader.
 func (e *Election) dropCandidacy(t *raftsim.Turn) {
-	e.token, e.leads = 0, false
+	e.token, e.isLeader = 0, false
 	t.Claim = trace.Claim{}
 }
 
-// observe returns the request for the oldest key.
+// observe returns the request that reads the oldest candidate key, whose owner is the leader.
 func (e *Election) observe() kv.Request {
 	return kv.RangeRequest{Span: kv.Prefix(e.Prefix), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1}
 }
 
-// proclaim returns the next proclamation after a pause. It divides a long pause, so that the
-// lease can be kept alive.
+// proclaim returns a transaction that updates the leader's key, provided that the key still exists. It delays the
+// request by at most a third of the TTL, to leave time for keep-alives.
 func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
 	t.Pause = min(t.Duration(e.Pause), ttlDuration(e.TTL)/3)
 	e.step = electionProclaim
-	e.values++
+	e.proclamations++
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: e.key(), Target: kv.TargetCreate, Number: int64(e.token)}},
 		Success: []kv.Request{kv.PutRequest{
-			Key: e.key(), Value: withNumber(t.Name+".", e.values), Lease: e.session.id,
+			Key: e.key(), Value: withNumber(t.Name+".", e.proclamations), Lease: e.session.id,
 		}},
 	}
 }
 
-// resign gives up the leadership: it either revokes the lease or deletes the key.
+// resign returns a request that gives up leadership: at random, it revokes the lease or deletes the candidate key.
 func (e *Election) resign(t *raftsim.Turn) kv.Request {
 	e.step = electionResign
 	key, token := e.key(), e.token
@@ -156,7 +159,7 @@ func (e *Election) resign(t *raftsim.Turn) kv.Request {
 	return deleteIfCreatedAt(key, token)
 }
 
-// shutDown revokes the lease, if there is one, and ends the client's work.
+// shutDown returns a request that revokes the client's lease, or false if no lease is left and the client is done.
 func (e *Election) shutDown() (kv.Request, bool) {
 	e.step = electionResign
 	e.token = 0
@@ -166,7 +169,7 @@ func (e *Election) shutDown() (kv.Request, bool) {
 	return nil, false
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (e *Election) Clone() raftsim.Workload {
 	clone := *e
 	return &clone
@@ -175,8 +178,8 @@ func (e *Election) Clone() raftsim.Workload {
 // Validate returns an error that names the first invalid field.
 func (e *Election) Validate() error {
 	return cmp.Or(
-		notEmpty("prefix", e.Prefix), validTTL(e.TTL),
-		validRange("term", e.Term), validRange("pause", e.Pause), notNegative("terms", e.Terms),
+		checkNotEmpty("prefix", e.Prefix), checkTTL(e.TTL),
+		checkRange("term", e.Term), checkRange("pause", e.Pause), checkNotNegative("terms", e.Terms),
 	)
 }
 
@@ -184,7 +187,7 @@ func (e *Election) Validate() error {
 func (e *Election) String() string {
 	role := "no candidate"
 	switch {
-	case e.leads:
+	case e.isLeader:
 		role = fmt.Sprintf("leads with token %d", e.token)
 	case e.token != 0:
 		role = fmt.Sprintf("candidate since revision %d", e.token)

@@ -9,16 +9,14 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Lease registers a service, as is common with etcd: with a key that is attached to a lease,
-// and exists as long as the lease is kept alive. Sometimes the client requests the remaining
-// time. At the end of the registration, the client revokes the lease, or lets it expire and
-// checks that the key is gone.
+// Lease is a service registration workload: the client attaches a key to a lease, keeps the lease alive, and
+// occasionally queries its TTL. Then it either revokes the lease, or lets it expire and reads the key again.
 type Lease struct {
-	// Prefix of the keys, which is followed by the client's name.
+	// Prefix, followed by the client's name, is the key under which the client registers.
 	Prefix string
-	// TTL of the lease.
+	// TTL is the time to live of the client's lease, in seconds.
 	TTL kv.TTL
-	// Lifetime is the duration of a registration.
+	// Lifetime is how long the client keeps each registration's lease alive.
 	Lifetime unit.Range
 	// Expire is the probability that the client lets the lease expire instead of revoking it.
 	Expire unit.PerMillion
@@ -27,42 +25,44 @@ type Lease struct {
 	Rounds int
 
 	session session
-	// registered is the lease of the client's key, or 0. end is the end of the registration.
-	registered kv.LeaseID
-	end        unit.Time
+	// registeredLease is the lease attached to the client's key, or 0 while the client is not registered.
+	// deregisterAt is when the client will stop keeping that lease alive.
+	registeredLease kv.LeaseID
+	deregisterAt    unit.Time
 	// awaitingExpiry reports whether the client is waiting for the lease to expire.
 	awaitingExpiry bool
-	// rounds counts the registrations.
+	// rounds counts how many times the client has registered its key.
 	rounds int
 }
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
 	l.handleResult(t)
 	switch {
 	case l.awaitingExpiry:
 		return l.readAfterExpiry(t), true
-	case l.registered == 0 && l.Rounds > 0 && l.rounds >= l.Rounds:
+	case l.registeredLease == 0 && l.Rounds > 0 && l.rounds >= l.Rounds:
 		return nil, false
-	case l.registered != 0 && t.Now >= l.end:
-		return l.finish(t), true
+	case l.registeredLease != 0 && t.Now >= l.deregisterAt:
+		return l.deregister(t), true
 	}
 	if request := l.session.request(t, l.TTL); request != nil {
 		return request, true
 	}
-	if l.registered == 0 {
+	if l.registeredLease == 0 {
 		return kv.PutRequest{Key: l.key(t), Value: t.Name, Lease: l.session.id}, true
 	}
 	if t.Choose(3) == 2 {
 		return kv.LeaseTimeToLiveRequest{ID: l.session.id, Keys: true}, true
 	}
-	t.Pause = min(l.end-t.Now, ttlDuration(l.TTL)/4)
+	t.Pause = min(l.deregisterAt-t.Now, ttlDuration(l.TTL)/4)
 	return nil, true
 }
 
+// key returns the key under which the client registers: Prefix followed by the client's name.
 func (l *Lease) key(t *raftsim.Turn) string { return l.Prefix + t.Name }
 
-// handleResult processes the result of the last request.
+// handleResult updates the client's lease and registration from t.Last, the result of its previous request.
 func (l *Lease) handleResult(t *raftsim.Turn) {
 	if l.awaitingExpiry {
 		return // the lease expires without further requests
@@ -72,7 +72,7 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 		switch response := t.Last.Response.(type) {
 		case kv.PutResponse:
 			if l.session.granted {
-				l.registered, l.end = l.session.id, t.Now+t.Duration(l.Lifetime)
+				l.registeredLease, l.deregisterAt = l.session.id, t.Now+t.Duration(l.Lifetime)
 				l.rounds++
 			}
 		case kv.LeaseTimeToLiveResponse:
@@ -82,13 +82,14 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 		}
 	}
 	if l.session.resetIfExpired(t.Now); !l.session.granted {
-		l.registered = 0
+		l.registeredLease = 0
 	}
 }
 
-// finish ends a registration.
-func (l *Lease) finish(t *raftsim.Turn) kv.Request {
-	l.registered = 0
+// deregister ends the service registration. It returns a request that revokes the lease or, with probability Expire,
+// returns nil and pauses the client until the lease has expired.
+func (l *Lease) deregister(t *raftsim.Turn) kv.Request {
+	l.registeredLease = 0
 	if t.Happens(l.Expire) {
 		l.awaitingExpiry = true
 		t.Pause = max(0, l.session.validUntil-t.Now) + ttlDuration(l.TTL)
@@ -97,14 +98,14 @@ func (l *Lease) finish(t *raftsim.Turn) kv.Request {
 	return l.session.revoke()
 }
 
-// readAfterExpiry checks the key after the lease has expired. Then the next registration can start.
+// readAfterExpiry forgets the expired lease and returns a read of the client's key, which should be gone.
 func (l *Lease) readAfterExpiry(t *raftsim.Turn) kv.Request {
 	l.awaitingExpiry = false
 	l.session.reset()
 	return kv.RangeRequest{Span: kv.Span{Key: l.key(t)}}
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (l *Lease) Clone() raftsim.Workload {
 	clone := *l
 	return &clone
@@ -113,8 +114,8 @@ func (l *Lease) Clone() raftsim.Workload {
 // Validate returns an error that names the first invalid field.
 func (l *Lease) Validate() error {
 	return cmp.Or(
-		notEmpty("prefix", l.Prefix), validTTL(l.TTL), validRange("lifetime", l.Lifetime),
-		validProbability("expire", l.Expire), notNegative("rounds", l.Rounds),
+		checkNotEmpty("prefix", l.Prefix), checkTTL(l.TTL), checkRange("lifetime", l.Lifetime),
+		checkProbability("expire", l.Expire), checkNotNegative("rounds", l.Rounds),
 	)
 }
 
@@ -124,7 +125,7 @@ func (l *Lease) String() string {
 	switch {
 	case l.awaitingExpiry:
 		state = "waits for it to expire"
-	case l.registered != 0:
+	case l.registeredLease != 0:
 		state = "registered"
 	}
 	return fmt.Sprintf("lease: %v, %s", &l.session, state)

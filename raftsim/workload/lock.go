@@ -27,11 +27,11 @@ import (
 // compares the create revision of the lock's key, the fencing token. Without Fenced, it is a
 // plain put.
 type Lock struct {
-	// Key of the lock, and Resource that it protects. The values written to Resource start with
-	// the writer's token.
+	// Key is the lock's key, and Resource the key that the lock protects. Each value written to Resource starts with
+	// the writer's fencing token.
 	Key, Resource string
 	Fenced        bool
-	// TTL of the lease.
+	// TTL is the time to live of the lock's lease, in seconds.
 	TTL kv.TTL
 	// Work is the duration of the work before each write. Writes is the number of writes while
 	// the client holds the lock; 0 means 1.
@@ -48,8 +48,8 @@ type Lock struct {
 	token      kv.Revision
 	written    int
 	workDoneAt unit.Time
-	// rounds counts the acquisitions, values all writes.
-	rounds, values int
+	// rounds counts the lock acquisitions, and totalWrites the writes to Resource across all of them.
+	rounds, totalWrites int
 }
 
 // lockStep is the kind of the client's last request.
@@ -62,7 +62,7 @@ const (
 	lockRelease
 )
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	l.handleResult(t)
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
@@ -82,7 +82,7 @@ func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 }
 
-// handleResult processes the result of the last request.
+// handleResult updates the client's lease and lock ownership from t.Last, the result of its previous request.
 func (l *Lock) handleResult(t *raftsim.Turn) {
 	l.session.handleResult(t.Last)
 	if t.Last != nil {
@@ -111,7 +111,7 @@ func (l *Lock) handleAcquire(t *raftsim.Turn, response kv.TxnResponse) {
 	}
 }
 
-// singleKeyValue returns the key-value pair that a transaction with a single read has found.
+// singleKeyValue returns the key-value pair in response, or false unless response is one read that found one key.
 func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
 	if len(response.Responses) == 1 {
 		if found, ok := response.Responses[0].(kv.RangeResponse); ok && len(found.KVs) == 1 {
@@ -121,12 +121,14 @@ func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
 	return kv.KeyValue{}, false
 }
 
+// markHeld records that the client has acquired the lock with the given fencing token, and declares it in t.Claim.
 func (l *Lock) markHeld(t *raftsim.Turn, token kv.Revision) {
 	l.token, l.written, l.workDoneAt = token, 0, 0
 	l.rounds++
 	t.Claim = trace.Claim{Key: l.Key, Token: token}
 }
 
+// markNotHeld records that the client no longer believes that it holds the lock, and clears t.Claim.
 func (l *Lock) markNotHeld(t *raftsim.Turn) {
 	l.token = 0
 	t.Claim = trace.Claim{}
@@ -138,6 +140,7 @@ func (l *Lock) acquire(t *raftsim.Turn) kv.Request {
 	return createOrGet(l.Key, t.Name, l.session.id)
 }
 
+// createOrGet returns a transaction that creates key with value and lease, or reads key if it already exists.
 func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate}},
@@ -146,8 +149,8 @@ func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
 	}
 }
 
-// work returns the next write when the work for it is done. It divides long work, so that the
-// lease can be kept alive.
+// work simulates work under the lock by setting t.Pause, and returns the write to send afterwards. If the work
+// outlasts a third of the TTL, it pauses only that long and returns nil, to leave time for a keep-alive.
 func (l *Lock) work(t *raftsim.Turn) kv.Request {
 	if l.workDoneAt == 0 {
 		l.workDoneAt = t.Now + t.Duration(l.Work)
@@ -159,8 +162,8 @@ func (l *Lock) work(t *raftsim.Turn) kv.Request {
 	}
 	l.step, l.workDoneAt = lockWrite, 0
 	l.written++
-	l.values++
-	put := kv.PutRequest{Key: l.Resource, Value: fmt.Sprintf("%d %s.%d", l.token, t.Name, l.values)}
+	l.totalWrites++
+	put := kv.PutRequest{Key: l.Resource, Value: fmt.Sprintf("%d %s.%d", l.token, t.Name, l.totalWrites)}
 	if !l.Fenced {
 		return put
 	}
@@ -170,7 +173,7 @@ func (l *Lock) work(t *raftsim.Turn) kv.Request {
 	}
 }
 
-// release releases the lock: it either revokes the lease or deletes the key.
+// release returns a request that releases the lock: at random, it revokes the lease or deletes the lock's key.
 func (l *Lock) release(t *raftsim.Turn) kv.Request {
 	l.step = lockRelease
 	token := l.token
@@ -189,7 +192,7 @@ func deleteIfCreatedAt(key string, created kv.Revision) kv.Request {
 	}
 }
 
-// shutDown revokes the lease, if there is one, and ends the client's work.
+// shutDown returns a request that revokes the client's lease, or false if no lease is left and the client is done.
 func (l *Lock) shutDown() (kv.Request, bool) {
 	l.step = lockRelease
 	if l.session.id != 0 {
@@ -198,7 +201,7 @@ func (l *Lock) shutDown() (kv.Request, bool) {
 	return nil, false
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (l *Lock) Clone() raftsim.Workload {
 	clone := *l
 	return &clone
@@ -207,8 +210,8 @@ func (l *Lock) Clone() raftsim.Workload {
 // Validate returns an error that names the first invalid field.
 func (l *Lock) Validate() error {
 	return cmp.Or(
-		notEmpty("key", l.Key), notEmpty("resource", l.Resource), validTTL(l.TTL), validRange("work", l.Work),
-		notNegative("writes", l.Writes), notNegative("rounds", l.Rounds),
+		checkNotEmpty("key", l.Key), checkNotEmpty("resource", l.Resource), checkTTL(l.TTL), checkRange("work", l.Work),
+		checkNotNegative("writes", l.Writes), checkNotNegative("rounds", l.Rounds),
 	)
 }
 
@@ -232,8 +235,8 @@ func (l *Lock) Invariant() raftsim.Invariant {
 	return l.Fencing()
 }
 
-// Fencing returns the check for the property Fencing. Without Fenced, it finds the stale
-// writes, which nothing prevents.
+// Fencing returns an invariant that flags writes to Resource with an outdated fencing token. Unlike Invariant, it does
+// so even if Fenced is unset, when such writes are expected.
 func (l *Lock) Fencing() raftsim.Invariant {
 	newest := kv.Revision(0)
 	return raftsim.Invariant{Name: Fencing, Observe: func(r kv.Request, response kv.Response) string {
@@ -247,7 +250,8 @@ func (l *Lock) Fencing() raftsim.Invariant {
 	}}
 }
 
-// StaleWrites returns the operations that violate Fencing, in the order of the log.
+// StaleWrites returns, in log order, the history indexes of the writes that took effect with an outdated fencing
+// token.
 func (l *Lock) StaleWrites(w *raftsim.World) (stale []int) {
 	fencing := l.Fencing()
 	for _, a := range w.Record().AppliedLog() {
@@ -273,7 +277,7 @@ func (l *Lock) isAcquisition(r kv.Request, response kv.Response) bool {
 	return ok && put.Key == l.Key
 }
 
-// tokenOf returns the token in the value that a request has written to the resource.
+// tokenOf returns the fencing token in the value that r wrote to Resource, or false if r wrote no such value.
 func (l *Lock) tokenOf(r kv.Request, response kv.Response) (kv.Revision, bool) {
 	if txn, ok := r.(kv.TxnRequest); ok && succeeded(response) && len(txn.Success) == 1 {
 		r = txn.Success[0]

@@ -22,7 +22,7 @@ type Mixed struct {
 	// Compact is the proportion of compactions among all requests, Leases that of lease
 	// requests. They replace some of the gets and puts.
 	Compact, Leases unit.PerMillion
-	// TTL of the leases.
+	// TTL is the time to live of the leases that the client requests, in seconds.
 	TTL kv.TTL
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
@@ -30,18 +30,18 @@ type Mixed struct {
 	sent int
 	// maxRevision is the newest revision in any response so far.
 	maxRevision kv.Revision
-	// leases are the last leases that the client requested.
+	// leases holds the IDs from the client's most recent grant requests, for use in later requests.
 	leases []kv.LeaseID
 }
 
-// Limits of a Mixed.
+// Limits of the Mixed workload.
 const (
 	MaxMixedKeys = 100
 	// maxMixedLeases is the number of leases that a client remembers.
 	maxMixedLeases = 3
 )
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last != nil && t.Last.Response != nil {
 		m.maxRevision = max(m.maxRevision, t.Last.Response.At())
@@ -68,11 +68,12 @@ func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 }
 
+// key returns one of the workload's keys at random.
 func (m *Mixed) key(t *raftsim.Turn) string {
 	return withNumber(m.Prefix, int(t.Choose(uint64(m.Keys))))
 }
 
-// span returns a single key, a range between two keys, or all keys.
+// span returns a random key range: a single key, the range between two keys, or the whole prefix.
 func (m *Mixed) span(t *raftsim.Turn) kv.Span {
 	switch t.Choose(4) {
 	default:
@@ -85,14 +86,16 @@ func (m *Mixed) span(t *raftsim.Turn) kv.Span {
 	}
 }
 
-// recentRevision returns one of the last revisions, most often the newest.
+// recentRevision returns a random one of the ten revisions up to m.maxRevision, most often m.maxRevision itself.
 func (m *Mixed) recentRevision(t *raftsim.Turn) kv.Revision {
 	back := kv.Revision(t.Choose(2) * t.Choose(10))
 	return max(1, m.maxRevision-back)
 }
 
+// value returns a value that is unique to the client and its current request.
 func (m *Mixed) value(t *raftsim.Turn) string { return fmt.Sprintf("%s.%d", t.Name, m.sent) }
 
+// get returns a range request with random keys and options.
 func (m *Mixed) get(t *raftsim.Turn) kv.Request {
 	r := kv.RangeRequest{Span: m.span(t), Serializable: t.Happens(m.Serializable)}
 	switch t.Choose(6) {
@@ -110,6 +113,7 @@ func (m *Mixed) get(t *raftsim.Turn) kv.Request {
 	return r
 }
 
+// put returns a put with a random key and random options.
 func (m *Mixed) put(t *raftsim.Turn) kv.Request {
 	r := kv.PutRequest{Key: m.key(t), Value: m.value(t), PrevKV: t.Choose(4) == 1}
 	switch t.Choose(8) {
@@ -125,7 +129,7 @@ func (m *Mixed) put(t *raftsim.Turn) kv.Request {
 	return r
 }
 
-// txn returns a transaction. depth limits the nested transactions.
+// txn returns a random transaction with at most depth levels of transactions nested in it.
 func (m *Mixed) txn(t *raftsim.Turn, depth int) kv.Request {
 	var r kv.TxnRequest
 	for range t.Choose(3) {
@@ -135,6 +139,7 @@ func (m *Mixed) txn(t *raftsim.Turn, depth int) kv.Request {
 	return r
 }
 
+// compare returns a random comparison for a transaction.
 func (m *Mixed) compare(t *raftsim.Turn) kv.Compare {
 	c := kv.Compare{Key: m.key(t), Target: kv.Target(t.Choose(4)), Operator: kv.Operator(t.Choose(4))}
 	switch c.Target {
@@ -176,8 +181,10 @@ func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 	return ops
 }
 
+// lease returns a random element of m.leases, which must not be empty.
 func (m *Mixed) lease(t *raftsim.Turn) kv.LeaseID { return m.leases[t.Choose(uint64(len(m.leases)))] }
 
+// leaseRequest returns a random lease operation, or a put that attaches a key to a lease.
 func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	kind := t.Choose(6)
 	if len(m.leases) == 0 || kind == 0 {
@@ -200,7 +207,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	}
 }
 
-// Clone implements Workload. Clones can share the list of leases, because it is never modified
+// Clone implements raftsim.Workload. Clones can share the list of leases, because it is never modified
 // in place.
 func (m *Mixed) Clone() raftsim.Workload {
 	clone := *m
@@ -213,14 +220,14 @@ func (m *Mixed) Validate() error {
 		return fmt.Errorf("keys: %d is not between 1 and %d", m.Keys, MaxMixedKeys)
 	}
 	if m.Leases > 0 {
-		if err := validTTL(m.TTL); err != nil {
+		if err := checkTTL(m.TTL); err != nil {
 			return err
 		}
 	}
 	return cmp.Or(
-		notEmpty("prefix", m.Prefix), validProbability("serializable", m.Serializable),
-		validProbability("compact", m.Compact),
-		validProbability("leases", m.Leases), notNegative("requests", m.Requests),
+		checkNotEmpty("prefix", m.Prefix), checkProbability("serializable", m.Serializable),
+		checkProbability("compact", m.Compact),
+		checkProbability("leases", m.Leases), checkNotNegative("requests", m.Requests),
 	)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Register puts and gets random keys. All values are different, also between clients.
+// Register is a workload that puts and gets random keys. Every written value is unique, even across clients.
 type Register struct {
 	// Keys is the number of keys; 0 means 1. Each is Prefix followed by a number from 0.
 	Keys   int
@@ -22,11 +22,11 @@ type Register struct {
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
 
-	// sent counts the requests.
+	// sent counts the requests issued so far. It also makes each written value unique.
 	sent int
 }
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if g.Requests > 0 && g.sent == g.Requests {
 		return nil, false
@@ -39,7 +39,7 @@ func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 	return kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: t.Happens(g.Serializable)}, true
 }
 
-// Clone implements Workload.
+// Clone implements raftsim.Workload.
 func (g *Register) Clone() raftsim.Workload {
 	clone := *g
 	return &clone
@@ -48,10 +48,10 @@ func (g *Register) Clone() raftsim.Workload {
 // Validate returns an error that names the first invalid field.
 func (g *Register) Validate() error {
 	return cmp.Or(
-		notNegative("keys", g.Keys),
-		validProbability("writes", g.Writes),
-		validProbability("serializable", g.Serializable),
-		notNegative("requests", g.Requests),
+		checkNotNegative("keys", g.Keys),
+		checkProbability("writes", g.Writes),
+		checkProbability("serializable", g.Serializable),
+		checkNotNegative("requests", g.Requests),
 	)
 }
 

@@ -27,8 +27,8 @@ type session struct {
 	validUntil unit.Time
 }
 
-// request returns the next request for the lease, or nil if none is needed. It renews a lease
-// with less than two thirds of its TTL left.
+// request returns the grant or keep-alive that the lease needs now, or nil. A keep-alive is due when less than two
+// thirds of ttl remain.
 func (s *session) request(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 	if s.id == 0 {
 		s.id, s.requestedAt = kv.LeaseID(t.ID()), t.Now
@@ -77,7 +77,7 @@ func (s *session) handleGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 	}
 }
 
-// resetIfExpired gives up a lease that may have expired.
+// resetIfExpired forgets the lease if it may have expired by now, the time on the client's clock.
 func (s *session) resetIfExpired(now unit.Time) {
 	if s.granted && now >= s.validUntil {
 		s.reset()

@@ -7,28 +7,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-func notNegative(field string, n int) error {
+func checkNotNegative(field string, n int) error {
 	if n < 0 {
 		return fmt.Errorf("%s: %d is less than 0", field, n)
 	}
 	return nil
 }
 
-func notEmpty(field, text string) error {
+func checkNotEmpty(field, text string) error {
 	if text == "" {
 		return fmt.Errorf("%s: it is empty", field)
 	}
 	return nil
 }
 
-func validProbability(field string, c unit.PerMillion) error {
+func checkProbability(field string, c unit.PerMillion) error {
 	if c > unit.Always {
 		return fmt.Errorf("%s: %d millionths are more than 100%%", field, c)
 	}
 	return nil
 }
 
-func validRange(field string, s unit.Range) error {
+func checkRange(field string, s unit.Range) error {
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("%s: %w", field, err)
 	}
@@ -38,7 +38,7 @@ func validRange(field string, s unit.Range) error {
 // maxTTL limits the TTL of workloads' leases to one hour.
 const maxTTL = kv.TTL(unit.MaxDuration / unit.Second)
 
-func validTTL(ttl kv.TTL) error {
+func checkTTL(ttl kv.TTL) error {
 	if ttl < 1 || ttl > maxTTL {
 		return fmt.Errorf("ttl: %d s is not between 1 and %d", ttl, maxTTL)
 	}

@@ -12,8 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Mismatch returns why a submitted run does not belong to a lesson, or "" if it does. The run must have the lesson's
-// cluster, clients, bug, seed, goals and scheduled actions. It may add actions, last longer, and be translated.
+// Mismatch returns why run, a student's submission, is not a solution attempt for lesson, or "" if it is one. run must
+// have the lesson's cluster, clients, bug, seed, goals and actions. It may add actions, last longer, and be
+// translated.
 func Mismatch(lesson, run *scenario.Scenario) string {
 	if !slices.Equal(goalConditions(lesson), goalConditions(run)) {
 		return "its goals are not those of the lesson"
@@ -38,10 +39,11 @@ func Mismatch(lesson, run *scenario.Scenario) string {
 	return ""
 }
 
-// describeCounterpart completes "but this run …" for a line of the lesson that the run lacks.
-func describeCounterpart(found []string, line string) string {
+// describeCounterpart completes the message "the lesson has LINE, but this run …". It quotes the line in runLines with
+// the same keyword as line, or else returns "does not".
+func describeCounterpart(runLines []string, line string) string {
 	word, _, _ := strings.Cut(line, " ")
-	for _, other := range found {
+	for _, other := range runLines {
 		if strings.HasPrefix(other, word+" ") && word != "client" && word != "pin" {
 			return fmt.Sprintf("has %q", other)
 		}
@@ -49,8 +51,7 @@ func describeCounterpart(found []string, line string) string {
 	return "does not"
 }
 
-// canonicalLines returns a scenario in canonical lines: those that describe the cluster, its clients, the
-// bug and the seed, and those of the schedule.
+// canonicalLines formats sc canonically, and splits the lines into the `at` lines (schedule) and all others (cluster).
 func canonicalLines(sc *scenario.Scenario) (cluster, schedule []string) {
 	c := sc.Config()
 	for _, line := range strings.Split(scenario.Describe(&c, unit.Second, sc.Bug()), "\n") {
@@ -63,7 +64,7 @@ func canonicalLines(sc *scenario.Scenario) (cluster, schedule []string) {
 	return cluster, schedule
 }
 
-// goalConditions returns the goals of a scenario as lines without their texts.
+// goalConditions returns sc's `goal` lines without their descriptions, so that translations compare equal.
 func goalConditions(sc *scenario.Scenario) []string {
 	var lines []string
 	for _, g := range sc.Goals() {
@@ -73,7 +74,7 @@ func goalConditions(sc *scenario.Scenario) []string {
 	return lines
 }
 
-// liveness is checked only some time after all faults have ended.
+// liveness names the one cluster property that is checked only after faults end, and so can't be a Challenge's goal.
 const liveness = "Liveness"
 
 // Challenge returns an exercise without hints: the cluster of a bug's example scenario, without its actions, and with

@@ -32,7 +32,7 @@ type Lesson struct {
 	// Name is the base name of the lesson's files, such as 04-two-leaders.
 	Name     string
 	Scenario *scenario.Scenario
-	// Markdown is the source of the text. Package markdown parses it at build time.
+	// Markdown is the source of the lesson's text. Package markdown parses it at build time.
 	Markdown []byte
 }
 
@@ -84,7 +84,7 @@ func lessonNames(from fs.FS, language string) ([]string, error) {
 	return names, nil
 }
 
-// readLesson reads both files of a lesson. Its errors begin with the file name.
+// readLesson loads the scenario and the Markdown text of the lesson called name. Its errors begin with the file name.
 func readLesson(from fs.FS, language, name string) (*Lesson, error) {
 	sc, err := readScenario(from, path.Join(language, name+scenarioSuffix))
 	if err != nil {

@@ -12,19 +12,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// goalTimeout is how long Play waits for a goal after its last offer.
+// goalTimeout is how long Play keeps simulating after a goal's last suggested action, waiting for the goal to be
+// reached.
 const goalTimeout = 30 * unit.Second
 
-// Play simulates a reader who only follows a lesson's offers. Starting at the question, it performs the offers of
-// each unreached goal, with a pause after each. It stops at the first goal that they don't reach, and returns the
-// final state of all goals. observe, if not nil, is called for every event.
+// Play simulates a reader who only follows the suggested actions (offers) of lesson sc. Starting at the quiz question,
+// it performs each unreached goal's actions, pause apart, and stops at the first goal that stays unreached. It returns
+// the final state of all goals. observe, if not nil, is called for every event.
 func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([]scenario.GoalResult, error) {
 	w, err := raftsim.New(sc.Config())
 	if err != nil {
 		return nil, err
 	}
 	sc.TrackGoals(w)
-	// runUntil runs the world up to a time. If goal is not negative, it stops as soon as that goal is reached.
+	// runUntil simulates up to time to. If goal is not negative, it stops once the goal with that index is reached.
 	runUntil := func(to unit.Time, goal int) {
 		for next, ok := w.NextStepTime(); ok && next <= to; next, ok = w.NextStepTime() {
 			if goal >= 0 && sc.GoalsAt(w)[goal].Reached {
@@ -56,8 +57,8 @@ func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([
 	return sc.GoalsAt(w), nil
 }
 
-// ForStudent returns a lesson with a seed derived from a student's ID, so that each student gets a different run. It
-// skips seeds with which the lesson's offers don't reach its goals.
+// ForStudent returns sc with a seed derived from the student's id, so that each student gets a different run. It skips
+// seeds with which the lesson's suggested actions don't reach its goals.
 func ForStudent(sc *scenario.Scenario, id string) *scenario.Scenario {
 	const numSeeds, maxAttempts = 1_000_000, 100
 	h := fnv.New64a()

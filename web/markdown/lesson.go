@@ -10,7 +10,7 @@ import (
 // Lesson is the text of a lesson, in the form that docs/teach/lessons.md describes.
 type Lesson struct {
 	Title string `json:"title"`
-	// Intro leads to the scenario's question.
+	// Intro is the introductory text, which is shown before the lesson's quiz question.
 	Intro []Block `json:"intro"`
 	// Goals has the instructions for each goal of the scenario.
 	Goals []Section `json:"goals"`
@@ -21,17 +21,17 @@ type Lesson struct {
 	Minutes   int    `json:"minutes"`
 	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
 	BuildsOn []string `json:"-"`
-	// Notes are the notes for the lecturer, except for the objective.
+	// Notes holds the teaching notes for the lecturer. The first note is omitted, because it is stored in Objective.
 	Notes []Note `json:"notes"`
 }
 
-// Note is one labelled item of the notes for the lecturer.
+// Note is one item of a lesson's teaching notes, written as "Label: Text".
 type Note struct {
 	Label string `json:"label"`
 	Text  Text   `json:"text"`
 }
 
-// noteLabels are the required labels of the notes for the lecturer, in order.
+// noteLabels lists the labels that the items of a lesson's teaching notes must have, in order.
 var noteLabels = []string{"After it", "Minutes", "Builds on", "Ask first", "Likely answers", "Say"}
 
 // ParseLesson parses the text of a lesson whose scenario has numGoals goals.
@@ -53,7 +53,8 @@ func ParseLesson(source []byte, numGoals int) (*Lesson, error) {
 	return l, nil
 }
 
-// setNotes fills in the fields that come from the notes for the lecturer.
+// setNotes parses blocks, the teaching notes in the lesson's last section, into Objective, Minutes, BuildsOn and
+// Notes.
 func (l *Lesson) setNotes(blocks []Block) error {
 	var items []Text
 	for _, block := range blocks {

@@ -37,7 +37,7 @@ func (t Text) String() string {
 	return out.String()
 }
 
-// add appends text, and merges it with the last span if that has the same style.
+// add returns t with s appended. It extends the last span if that span has the same style.
 func (t Text) add(s string, style Style) Text {
 	if last := len(t) - 1; last >= 0 && t[last].Style == style {
 		t[last].Text += s
@@ -49,14 +49,14 @@ func (t Text) add(s string, style Style) Text {
 // BlockKind is the type of a Block. Its value is the name of the HTML element.
 type BlockKind string
 
-// The kinds of blocks.
+// The Markdown block elements that are supported.
 const (
 	Paragraph    BlockKind = "p"
 	BulletList   BlockKind = "ul"
 	NumberedList BlockKind = "ol"
 )
 
-// Block is a paragraph, which has one item, or a list.
+// Block is a Markdown paragraph or list. Items holds the list's items, or the paragraph's text as its only element.
 type Block struct {
 	Kind  BlockKind `json:"kind"`
 	Items []Text    `json:"items"`
@@ -69,20 +69,22 @@ type Section struct {
 
 	// line is the line number of the heading.
 	line int
-	// comment holds the lines of the section's HTML comments, except for the first and last line of each.
+	// comment holds the inner lines of the section's HTML comments, without the lines with <!-- and -->.
 	comment []string
 }
 
+// unsupported is the error message for Markdown syntax that the playground can't render.
 const unsupported = "only paragraphs, lists, links, bold words and `code` are supported"
 
 // converter translates goldmark's syntax tree of a source file, and keeps the first error.
 type converter struct {
 	source []byte
-	// line is where the current top-level block begins.
+	// line is the line number of the top-level block being converted, for error messages.
 	line int
 	err  error
 }
 
+// fail records reason as the error at the current line, unless there already is an error.
 func (c *converter) fail(reason string) {
 	if c.err == nil {
 		c.err = fmt.Errorf("%d: %s", c.line, reason)

@@ -23,17 +23,18 @@ import (
 //	3. …
 type Narrative struct {
 	Title string
-	// Violation is the first sentence of the introduction, and Impact is the rest.
+	// Violation says in one sentence what the bug violates, and Impact why that matters to users.
 	Violation, Impact string
-	// Events are fragments of the trace lines that mark steps 1 and 2. Step 3 is the violation itself.
+	// Events holds substrings of trace lines, which locate Steps[0] and Steps[1] in the bug's example run. The last
+	// step needs none, because it is the violation itself.
 	Events [2]string
 	Steps  [3]Step
 }
 
-// Step is one step of a Narrative. Its title has no final period.
+// Step is one of the three stages in which a Narrative explains a bug. Title has no final period.
 type Step struct{ Title, Text string }
 
-// ParseNarrative parses the narrative of a bug.
+// ParseNarrative parses the Markdown explanation of a known bug. The documentation of Narrative shows the format.
 func ParseNarrative(source []byte) (*Narrative, error) {
 	sections, err := parseSections(source)
 	if err != nil {

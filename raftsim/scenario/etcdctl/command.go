@@ -21,13 +21,13 @@ type Command struct {
 	// Then is an optional follow-up request: the compaction after a successful transaction, or the disarming of the
 	// listed alarms.
 	Then kv.Request
-	// Watch is nil for other commands.
+	// Watch holds the arguments of a watch command. It is nil for all other commands.
 	Watch *action.Watch
-	// Ranged is set if a range that equals a prefix was written as two keys, so that it is printed that way again.
+	// Ranged is set if the user wrote a prefix range as a start and an end key. Formatting preserves that spelling.
 	Ranged bool
 	// JSON is set by -w json, which prints the full response.
 	JSON bool
-	// ShortForm is the canonical text of a transaction that was written in the short form, and otherwise empty.
+	// ShortForm is the canonical text of a transaction written with --key or --action, and otherwise empty.
 	ShortForm string
 }
 
@@ -119,6 +119,7 @@ func (c *Command) writeOutOption() syntax.Option {
 	}}
 }
 
+// parsePut reads the arguments of `put`. output is the --write-out option, which it accepts besides its own.
 func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
 	var put kv.PutRequest
 	args, err := (&syntax.OptionSet{Options: []syntax.Option{
@@ -141,6 +142,8 @@ func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
 	return put, nil
 }
 
+// parseDel reads the arguments of `del`. output is the --write-out option. ranged is set if a prefix range was written
+// as a start and an end key.
 func parseDel(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
 	var del kv.DeleteRangeRequest
 	var span spanOptions
@@ -186,6 +189,7 @@ func intSetter[N ~int64](n *N) func(string) error {
 	}
 }
 
+// formatWordCount returns len(args) as "1 word" or "N words", for error messages.
 func formatWordCount(args []string) string {
 	if len(args) == 1 {
 		return "1 word"
@@ -193,17 +197,17 @@ func formatWordCount(args []string) string {
 	return strconv.Itoa(len(args)) + " words"
 }
 
-// isRanged reports whether a range was written with two keys, although a prefix would mean
-// the same.
+// isRanged reports whether args spell span as a start and an end key, although --prefix would select the same keys.
 func isRanged(span kv.Span, args []string) bool {
 	return len(args) == 2 && span == kv.Prefix(args[0])
 }
 
-// spanOptions are the options of commands that select keys.
+// spanOptions holds the --prefix and --from-key flags, which widen a key argument to a key range.
 type spanOptions struct {
 	prefix, fromKey bool
 }
 
+// options returns the definitions of --prefix and --from-key, bound to o, followed by more.
 func (o *spanOptions) options(more ...syntax.Option) []syntax.Option {
 	return append([]syntax.Option{
 		{Name: "prefix", Flag: &o.prefix},
@@ -211,8 +215,7 @@ func (o *spanOptions) options(more ...syntax.Option) []syntax.Option {
 	}, more...)
 }
 
-// span returns the keys that the arguments select: one key, a range, a prefix, or all keys
-// from one on.
+// span returns the key range that the positional arguments args select, given the flags in o.
 func (o *spanOptions) span(args []string) (kv.Span, error) {
 	switch {
 	case len(args) > 2:

@@ -42,6 +42,7 @@ func parseCompare(text string) (kv.Compare, error) {
 	return compare, nil
 }
 
+// cutCompare implements parseCompare, which adds text to the error message.
 func cutCompare(text string) (c kv.Compare, err error) {
 	name, rest, ok := strings.Cut(text, "(")
 	if !ok {
@@ -66,8 +67,7 @@ func cutCompare(text string) (c kv.Compare, err error) {
 	return c, setOperand(&c, value)
 }
 
-// setOperand sets the value that the comparison expects: a text, a number, or the ID of a
-// lease.
+// setOperand parses text as the right-hand side of c: a value, a lease ID or a number, depending on c.Target.
 func setOperand(c *kv.Compare, text string) (err error) {
 	switch c.Target {
 	case kv.TargetValue:
@@ -82,8 +82,8 @@ func setOperand(c *kv.Compare, text string) (err error) {
 	return err
 }
 
-// cutKeys reads the keys in parentheses: one key, a range, or --prefix or --from-key with a
-// key.
+// cutKeys parses a comparison's key range into c. s starts just after the "(", and rest is the text after the ")". The
+// range is one key, two keys, or --prefix or --from-key with a key.
 func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 	var span spanOptions
 	rest = strings.TrimSpace(s)
@@ -123,6 +123,7 @@ func parseCompareTarget(name string) (kv.Target, error) {
 	return 0, syntax.UnknownWord("target", name, valid)
 }
 
+// cutOperator parses the comparison operator at the start of s, and returns it with the rest of s.
 func cutOperator(s string) (kv.Operator, string, error) {
 	for _, o := range compareOperators {
 		if rest, ok := strings.CutPrefix(s, o.sign); ok {
@@ -132,8 +133,8 @@ func cutOperator(s string) (kv.Operator, string, error) {
 	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", syntax.Quote(s))
 }
 
-// cutOperand reads an operand, with or without quotes, and the blanks around it. Without
-// quotes, it ends at one of the stops or at the end.
+// cutOperand splits a possibly quoted operand off the start of s. An unquoted operand ends at the first character in
+// stops, or at the end of s.
 func cutOperand(s, stops string) (operand, rest string, err error) {
 	s = strings.TrimSpace(s)
 	if s != "" && (s[0] == '"' || s[0] == '\'') {

@@ -23,6 +23,7 @@ func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
 	return request, nil
 }
 
+// parseLeaseArguments reads the arguments of the `lease` subcommand called name, such as "grant".
 func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	switch name {
 	case "grant":
@@ -59,8 +60,7 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	}
 }
 
-// parseGrant reads a time to live in seconds, as in etcdctl, and optionally an ID, which
-// etcdctl leaves to the server.
+// parseGrant reads the arguments of `lease grant`: a TTL in seconds, and an optional --id, which etcdctl lacks.
 func parseGrant(r *syntax.Reader) (kv.Request, error) {
 	var grant kv.LeaseGrantRequest
 	set := syntax.OptionSet{Dashes: true, Options: []syntax.Option{{Name: "id", Set: leaseIDSetter(&grant.ID)}}}

@@ -17,6 +17,8 @@ var (
 	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
 )
 
+// parseGet reads the arguments of `get`. output is the --write-out option. ranged is set if a prefix range was written
+// as a start and an end key.
 func parseGet(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
 	var get kv.RangeRequest
 	var span spanOptions
@@ -46,18 +48,19 @@ func parseGet(r *syntax.Reader, output syntax.Option) (request kv.Request, range
 	return get, isRanged(get.Span, args), err
 }
 
-// enumSetter returns an option setter that stores the element of all with the given name in field, ignoring case.
+// enumSetter returns an option setter that looks up its argument among the names of values, ignoring case, and stores
+// the match in field. kind is what errors call the argument.
 func enumSetter[T interface {
 	comparable
 	String() string
-}](kind string, all []T, field *T) func(string) error {
+}](kind string, values []T, field *T) func(string) error {
 	return func(text string) error {
-		names := syntax.Names(all)
+		names := syntax.Names(values)
 		i := slices.Index(names, strings.ToUpper(text))
 		if i < 0 {
 			return syntax.UnknownWord(kind, text, names)
 		}
-		*field = all[i]
+		*field = values[i]
 		return nil
 	}
 }

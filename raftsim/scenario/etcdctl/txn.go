@@ -14,11 +14,12 @@ type txnBuilder struct {
 	kv.TxnRequest
 	// depth is the number of enclosing transactions.
 	depth int
-	// key is the value of the last --key option, to which short-form comparisons refer.
+	// key is the value of the last --key option. Comparisons such as --compare=value=5 apply to it.
 	key string
-	// then is the compaction that follows the transaction.
+	// then is the compaction to send after the transaction succeeds (--action=compaction), or nil.
 	then kv.Request
-	// canonical contains the options read so far, in canonical form. short is set if any of them uses the short form.
+	// canonical contains the options read so far, in canonical form. short is set once the short syntax (--key,
+	// --action) has been used.
 	canonical strings.Builder
 	short     bool
 }
@@ -69,7 +70,7 @@ func (t *txnBuilder) branchSetter(ops *[]kv.Request, name string) func(string) e
 	}
 }
 
-// recordShortOption appends a short-form option to the canonical text.
+// recordShortOption appends name=text to t.canonical, and notes that the short syntax (--key, --action) is in use.
 func (t *txnBuilder) recordShortOption(name, text string) {
 	t.short = true
 	t.canonical.WriteString(" " + name + "=")
@@ -78,7 +79,7 @@ func (t *txnBuilder) recordShortOption(name, text string) {
 	}
 }
 
-// parseTxnOp reads a command inside a transaction.
+// parseTxnOp parses text as an operation of a transaction branch. depth is the number of enclosing transactions.
 func parseTxnOp(text string, depth int) (kv.Request, error) {
 	words, _, err := syntax.Split(text)
 	if err != nil {
@@ -101,6 +102,7 @@ func parseTxnOp(text string, depth int) (kv.Request, error) {
 	return c.Request, syntax.WithoutOffset(err)
 }
 
+// setKey handles --key, which names the key for later comparisons such as --compare=value=5.
 func (t *txnBuilder) setKey(text string) error {
 	t.key = text
 	if text == "" {
@@ -110,7 +112,7 @@ func (t *txnBuilder) setKey(text string) error {
 	return nil
 }
 
-// addCompare reads a comparison in either form.
+// addCompare handles --compare. text is either `value("k") = "5"`, as in etcdctl, or the short form `value=5`.
 func (t *txnBuilder) addCompare(text string) error {
 	name := text
 	if i := strings.IndexAny(text, "=!<>("); i >= 0 {
@@ -133,8 +135,8 @@ func (t *txnBuilder) addCompare(text string) error {
 	return nil
 }
 
-// shortCompare returns a comparison of the key that was named before it. An empty value
-// means that the key does not exist.
+// shortCompare parses a comparison on the last --key. For `value=5`, name is "value" and rest is "=5". `value=` tests
+// that the key does not exist.
 func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	c := kv.Compare{Key: t.key}
 	if t.key == "" {
@@ -157,11 +159,10 @@ func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	return c, setOperand(&c, rest)
 }
 
-// compactionAction is an action that is executed separately, after the transaction.
+// compactionAction is the --action value that requests a compaction, which is sent after the transaction.
 const compactionAction = "compaction"
 
-// addAction reads an action in the short form: KEY,put,VALUE or KEY,delete or KEY,create,VALUE
-// or compaction or compaction,REVISION.
+// addAction handles --action. text is `KEY,put,VALUE`, `KEY,create,VALUE`, `KEY,delete` or `compaction[,REVISION]`.
 func (t *txnBuilder) addAction(text string) error {
 	t.recordShortOption("--action", text)
 	parts := strings.SplitN(text, ",", 3)
@@ -191,6 +192,7 @@ func (t *txnBuilder) addAction(text string) error {
 	return nil
 }
 
+// setCompaction handles --action=compaction[,REVISION]. rest holds the revision, if one was given.
 func (t *txnBuilder) setCompaction(rest []string) error {
 	if t.then != nil {
 		return fmt.Errorf("there is already a compaction")

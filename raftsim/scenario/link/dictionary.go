@@ -1,7 +1,7 @@
 package link
 
-// dictionary contains frequent phrases of scenarios, the most frequent last. It belongs to
-// version 1 of the format and must never change.
+// dictionary is the preset DEFLATE dictionary: common scenario phrases, the most frequent last. It must never change,
+// or existing links would no longer decompress.
 const dictionary = `expect invariant members add-learner promote remove reconfigure disk lose-sync fail-sync unreadable snapshot flip log wipe mend full
 bridge ring flap link latency normal duplicate reorder bandwidth drop pareto exponential clock jump rate +200ppm offset drift
 lease grant revoke keep-alive timetolive watch --rev= --limit= compact --prefix --from-key --consistency=s serializable

@@ -9,36 +9,36 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Limits of a link.
+// Size limits of a share link.
 const (
-	// MaxText is the maximum length of a link in bytes, including the address before it.
+	// MaxText is the maximum length in bytes of a link's whole URL.
 	MaxText = 200_000
-	// MaxMarks is the maximum number of marks, and MaxEngine the maximum length of a
-	// version.
+	// MaxMarks is the maximum number of run hashes in a link. MaxEngine is the maximum length of Link.Engine in
+	// bytes.
 	MaxMarks  = 64
 	MaxEngine = 100
-	// evenMarks is the number of evenly spaced marks that every link has.
+	// evenMarks is the number of evenly spaced times at which every link records the run's hash.
 	evenMarks = 8
 )
 
 // Link is a scenario together with hashes of its run, which let a recipient verify the replay.
 type Link struct {
 	Scenario *scenario.Scenario
-	// Engine is the version that made the link. It may be empty.
+	// Engine is the version of Castaway that created the link. It may be empty.
 	Engine string
-	// Marks in order of time.
+	// Marks holds the run's hash at several virtual times, in ascending order of time.
 	Marks []Mark
 }
 
-// Mark is the hash of a run after all events up to a time.
+// Mark is the hash of a run's events up to virtual time At. A replay compares it to detect divergence.
 type Mark struct {
 	At unit.Time
-	// Hash is the lower half of World.Hash, which is enough to detect a difference.
+	// Hash is the low 32 bits of World.Hash, which are enough to detect a diverging replay.
 	Hash uint32
 }
 
-// Make runs a scenario to its end and returns a link to the run. It returns an error of
-// raftsim.New, or one if the engine's version is too long.
+// Make runs s to its end and returns a link to that run. engine is the Castaway version to record, at most MaxEngine
+// bytes long.
 func Make(s *scenario.Scenario, engine string) (*Link, error) {
 	if len(engine) > MaxEngine {
 		return nil, fmt.Errorf("link: a version of %d bytes is longer than %d", len(engine), MaxEngine)
@@ -55,11 +55,11 @@ func Make(s *scenario.Scenario, engine string) (*Link, error) {
 	return &Link{Scenario: s, Engine: engine, Marks: m.Marks}, nil
 }
 
-// Marker records the marks of a run in progress.
+// Marker records the hashes (marks) of a run in progress, for inclusion in a Link.
 type Marker struct {
-	// Marks so far.
+	// Marks holds the hashes recorded so far, in order of time.
 	Marks []Mark
-	// times contains the times of the marks that are not recorded yet.
+	// times lists the remaining virtual times at which to record the run's hash.
 	times []unit.Time
 }
 
@@ -83,8 +83,8 @@ func MarkTimes(s *scenario.Scenario) []unit.Time {
 	return slices.Compact(times)
 }
 
-// Observe records the marks whose time has been reached. Call it after every step, for example as
-// scenario.Options.AfterStep.
+// Observe records w's hash for each of the MarkTimes that w has now completed. Call it after every simulation step,
+// for example as scenario.Options.AfterStep.
 func (m *Marker) Observe(w *raftsim.World) {
 	next, more := w.NextStepTime()
 	for len(m.times) > 0 && (!more || next > m.times[0]) {

@@ -8,20 +8,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Replay compares a run in progress with the marks of a link.
+// Replay checks that a run in progress reproduces the hashes stored in a Link.
 type Replay struct {
 	link *Link
-	// Passed is the number of marks that agreed so far.
+	// Passed counts the link's hashes that the replay has matched so far.
 	Passed int
-	// Differs reports whether the mark with the index Passed does not agree.
+	// Differs is set once the replay has diverged. Passed is then the index of the first mismatching hash.
 	Differs bool
 }
 
-// NewReplay returns a Replay for a run that has not started yet.
+// NewReplay returns a Replay that checks a run against l. It must observe the run from its first step.
 func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 
-// Observe compares the marks whose time has been reached. Call it after every step, for example as
-// scenario.Options.AfterStep.
+// Observe compares w's hash with each hash in the link whose time w has now completed. Call it after every simulation
+// step, for example as scenario.Options.AfterStep.
 func (r *Replay) Observe(w *raftsim.World) {
 	next, more := w.NextStepTime()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
@@ -37,7 +37,7 @@ func (r *Replay) Observe(w *raftsim.World) {
 	}
 }
 
-// Describe describes the result of the comparison. engine is the version of this engine.
+// Describe tells the user whether the replay matched the shared run. engine is the running Castaway version.
 func (r *Replay) Describe(engine string) string {
 	switch {
 	case len(r.link.Marks) == 0:
@@ -57,7 +57,7 @@ func formatSeconds(t unit.Time) string {
 	return fmt.Sprintf("%d.%09d s", t/unit.Second, t%unit.Second)
 }
 
-// printable returns a version without control characters, which a terminal would interpret.
+// printable escapes the control characters in s, which a terminal would otherwise interpret.
 func printable(s string) string {
 	quoted := strconv.QuoteToGraphic(s)
 	return quoted[1 : len(quoted)-1]

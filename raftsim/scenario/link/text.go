@@ -19,11 +19,12 @@ import (
 const (
 	prefix  = "#s="
 	version = "2."
-	// oldVersion has the same payload, but its hashes covered the wording of actions and errors.
+	// oldVersion marks links of format 1. Their scenario is still readable, but their run hashes were computed
+	// differently and are ignored.
 	oldVersion = "1."
 )
 
-// maxPayload limits the size of an unpacked payload.
+// maxPayload is the maximum size in bytes of a link's decompressed contents.
 const maxPayload = scenario.MaxBytes + MaxEngine + 16*MaxMarks + 16
 
 // Errors of Parse, for errors.Is. Errors in the scenario are *scenario.Error.
@@ -55,6 +56,7 @@ func (l *Link) String() string {
 	return prefix + version + base64.RawURLEncoding.EncodeToString(sum)
 }
 
+// payload returns the binary encoding of l before compression; the package comment has the layout.
 func (l *Link) payload() []byte {
 	b := binary.AppendUvarint(nil, uint64(len(l.Engine)))
 	b = append(b, l.Engine...)
@@ -68,8 +70,8 @@ func (l *Link) payload() []byte {
 	return append(b, l.Scenario.String()...)
 }
 
-// Parse reads a link. It can be a complete URL, or begin with the number sign or with the
-// version. A link of format 1 is returned without marks. The error is one of those above, or a *scenario.Error.
+// Parse decodes a link from a complete URL, from its "#s=…" fragment, or from the fragment's value. A link of format 1
+// is returned without Marks. The error matches one of this package's Err variables, or is a *scenario.Error.
 func Parse(text string) (*Link, error) {
 	if len(text) > MaxText {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, len(text), MaxText)
@@ -78,7 +80,7 @@ func Parse(text string) (*Link, error) {
 	if i := strings.Index(text, prefix); i >= 0 {
 		text = text[i+len(prefix):]
 	}
-	text, _, _ = strings.Cut(text, "&") // other parameters
+	text, _, _ = strings.Cut(text, "&") // drop any further URL parameters
 	number, data, ok := strings.Cut(text, ".")
 	switch {
 	case !ok || number == "" || strings.Trim(number, "0123456789") != "":
@@ -97,7 +99,7 @@ func Parse(text string) (*Link, error) {
 	return l, err
 }
 
-// unpack decompresses a payload, up to the size limit.
+// unpack base64-decodes and decompresses data, up to maxPayload bytes, and verifies its checksum.
 func unpack(data string) ([]byte, error) {
 	packed, err := base64.RawURLEncoding.Strict().DecodeString(data)
 	if err != nil || len(packed) < crc32.Size {
@@ -115,7 +117,7 @@ func unpack(data string) ([]byte, error) {
 	return payload, nil
 }
 
-// decodePayload decodes a payload.
+// decodePayload parses the decompressed contents of a link. It is the inverse of Link.payload.
 func decodePayload(payload []byte) (*Link, error) {
 	r := bytes.NewReader(payload)
 	engine := make([]byte, readUvarint(r, MaxEngine))

@@ -34,7 +34,7 @@ func Entry(e *raft.Entry) (label, detail string) {
 	return requestLabel(request), Clip(fmt.Sprint(request))
 }
 
-// Proposal describes the request that is encoded in a proposal or log entry.
+// Proposal describes the client request encoded in data, the payload of a Raft proposal or log entry.
 func Proposal(data string) string {
 	_, request, err := replica.DecodeEntry(data)
 	if err != nil {
@@ -43,8 +43,8 @@ func Proposal(data string) string {
 	return Clip(fmt.Sprint(request))
 }
 
-// Request describes a request. A transaction has a line for each condition and each step, which
-// begins with if, and, then or else.
+// Request formats r for display. A transaction gets one line per comparison and operation, each starting with "if",
+// "and", "then" or "else".
 func Request(r kv.Request) string {
 	txn, ok := r.(kv.TxnRequest)
 	if !ok {
@@ -68,7 +68,8 @@ func Request(r kv.Request) string {
 	return Truncate(out.String(), 3*MaxText)
 }
 
-// ExpandTxn replaces the transaction r in a text about it by the description that Request gives, on one line.
+// ExpandTxn finds the short form of transaction r in text, and replaces it with a one-line "if … then … else …"
+// description. If r is not a transaction, it returns text unchanged.
 func ExpandTxn(text string, r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); !ok {
 		return text
@@ -95,6 +96,7 @@ func formatTxnBranch(list []kv.Request) []string {
 	return formatEach(list)
 }
 
+// formatEach formats each element of list with fmt.Sprint, truncated to MaxText characters.
 func formatEach[T any](list []T) (out []string) {
 	for _, x := range list {
 		out = append(out, Clip(fmt.Sprint(x)))
@@ -102,7 +104,7 @@ func formatEach[T any](list []T) (out []string) {
 	return out
 }
 
-// requestLabel describes the first change of a request in a few characters.
+// requestLabel abbreviates r to a few characters, such as "x=4". A transaction is labeled by its first write.
 func requestLabel(r kv.Request) string {
 	switch r := r.(type) {
 	case kv.PutRequest:
@@ -123,8 +125,8 @@ func requestLabel(r kv.Request) string {
 	return name
 }
 
-// abbreviateKey shortens a key to at most three characters. If it is too long, they are the start of
-// the last part of its path.
+// abbreviateKey returns key if it has at most three characters, and otherwise the first character of its last path
+// segment: "a" for "users/anna".
 func abbreviateKey(key string) string {
 	if utf8.RuneCountInString(key) <= 3 {
 		return Truncate(key, 3)
@@ -146,7 +148,7 @@ func OpResult(op *record.Op) (protocol.OpOutcome, string) {
 	return EventResult(&e)
 }
 
-// EventResult is like OpResult, but takes the event that completed the operation.
+// EventResult returns the outcome of the client operation that e ends, and a description of its response.
 func EventResult(e *trace.Event) (protocol.OpOutcome, string) {
 	switch e.Kind {
 	case trace.OpCompleted:

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Sentence capitalizes and punctuates a text, and replaces the numbers of clients by their names.
+// Sentence capitalizes and punctuates text, and replaces each "client N" by the name of that client in w.
 func Sentence(w *raftsim.World, text string) string {
 	text = strings.TrimSpace(text)
 	clients := w.Config().Clients
@@ -55,7 +55,8 @@ func Truncate(text string, n int) string {
 	return text[:end] + "…"
 }
 
-// ClusterSummary states the most important fact about the cluster's current state.
+// ClusterSummary returns a one-line status of the cluster, such as "S1 leads term 3". Problems such as a violation or
+// a lost quorum take precedence.
 func ClusterSummary(w *raftsim.World) string {
 	if v := w.Violation(); v != nil {
 		return v.Error()
@@ -92,6 +93,8 @@ func ClusterSummary(w *raftsim.World) string {
 	return leaderSummary(w, leader)
 }
 
+// leaderSummary returns a status line that names leader and its term, and mentions lagging followers or an uncommitted
+// entry.
 func leaderSummary(w *raftsim.World, leader raft.ID) string {
 	m := w.Member(leader)
 	behind := 0

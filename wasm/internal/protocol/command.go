@@ -1,93 +1,89 @@
 package protocol
 
-// Command is a request from the UI to the engine. The comment of each field names, in parentheses, the kinds of
-// commands that use it.
+// Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply.
 type Command struct {
 	Kind CommandKind `json:"kind"`
-	// Text is a scenario (open, edit), a link (openLink), an action as written after "at 1s" in
-	// a scenario, such as "crash S2" or "client you@S1 put x 1" (act), the beginning of a
-	// client's command (complete), the name of a bug (plant, searchBug), Frame.Saved (restore), or a
-	// part of a live run (follow, extend).
+	// Text depends on Kind. It is a scenario (open, edit), a share link (openLink), an action such as "crash S2"
+	// (act), a partly typed console command (complete), a bug name (plant, searchBug), Frame.Saved (restore), or a
+	// scenario with a running cluster's latest inputs (follow, extend).
 	Text string `json:"text,omitempty"`
-	// Time is a duration (advance) or a time of the run (seek, restore), in simulated
-	// nanoseconds.
+	// Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
 	Time int64 `json:"time,omitempty"`
-	// Events is the number of events to step (step) or marks to skip (find), negative for backwards; the maximum
-	// number of runs (searchBug); or Frame.Events (restore).
+	// Events is a count whose meaning depends on Kind: the events to move by for CmdStep and CmdFind (negative for
+	// backwards), the maximum number of runs for CmdSearchBug, or the saved Frame.Events for CmdRestore.
 	Events int `json:"events,omitempty"`
-	// Heads and Counts are the Head and Events values of Frame.Branches (restore). Without Counts, each branch
-	// includes all events at the time of its head.
+	// Heads and Counts tell CmdRestore how far to replay each branch: up to time Heads[i] and event count Counts[i],
+	// as saved from Frame.Branches. Without Counts, all events at time Heads[i] are replayed.
 	Heads  []int64 `json:"heads,omitempty"`
 	Counts []int64 `json:"counts,omitempty"`
-	// StopAtActivity stops the playhead early when a significant message is sent or a member changes its role
-	// (advance).
+	// StopAtActivity makes CmdAdvance stop early when a member changes its role, or when a message other than a
+	// routine heartbeat is sent (see Message.Significant).
 	StopAtActivity bool `json:"stopAtActivity,omitempty"`
-	// Mark is the kind of mark to find (find).
+	// Mark is the kind of event that CmdFind jumps to, such as an election or a fault.
 	Mark MarkKind `json:"mark,omitempty"`
-	// View selects what frames show from now on (setView).
+	// View holds the new display options for CmdSetView. They apply to all later frames.
 	View *ViewOptions `json:"view,omitempty"`
-	// Branch is the branch to go to, to delete, or to compare with the current one (switch,
-	// drop, compare).
+	// Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on.
 	Branch int `json:"branch,omitempty"`
-	// Hash is the live cluster's hash of all events up to the end of Text, or "" if it is unknown (follow, extend).
+	// Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from the mirrored cluster. It
+	// is that cluster's event hash at the end of the scenario in Text, or "" to skip the check.
 	Hash string `json:"hash,omitempty"`
-	// SeekToEnd moves the playhead to the live cluster's current time (follow, extend).
+	// SeekToEnd makes CmdFollow and CmdExtend move the playhead to the mirrored cluster's current time.
 	SeekToEnd bool `json:"seekToEnd,omitempty"`
 }
 
-// CommandKind names the kind of a Command.
+// CommandKind selects what a Command does, such as opening a scenario or seeking.
 type CommandKind string
 
-// The kinds of commands.
+// The commands that the UI can send to the engine.
 const (
 	// CmdOpen starts a scenario from its beginning.
 	CmdOpen CommandKind = "open"
-	// CmdOpenLink starts the scenario in a link. Frame.Notice says whether the run is the same as
-	// in the engine that made the link.
+	// CmdOpenLink starts the scenario in the share link in Text. Frame.Notice later reports whether the replay
+	// matches the run that was shared.
 	CmdOpenLink CommandKind = "openLink"
 	// CmdRestore replays a saved run with all its branches, and returns to the saved playhead. While Frame.Restoring is
 	// set, the UI must send it again without Text. The previous run stays open until the replay is complete.
 	CmdRestore CommandKind = "restore"
-	// CmdFollow starts mirroring a live cluster. Text is the first part of its run: a scenario with all requests and
-	// faults up to now.
+	// CmdFollow starts mirroring a cluster that runs outside the browser. Text is a scenario with all of that
+	// cluster's requests and faults so far.
 	CmdFollow CommandKind = "follow"
-	// CmdExtend adds the next part of a live run: a scenario with all clients, and the actions since the previous part.
-	// While Frame.Seeking is set, the UI sends it again without Text to simulate the rest.
+	// CmdExtend continues mirroring a cluster after CmdFollow. Text is a scenario with all clients, and the actions
+	// since the previous update. While Frame.Seeking is set, the UI resends the command without Text.
 	CmdExtend CommandKind = "extend"
 	// CmdDetach stops mirroring a live cluster, and turns its run so far into an ordinary, editable one.
 	CmdDetach CommandKind = "detach"
-	// CmdEdit replaces the text of the scenario and keeps the playhead. If only later parts
-	// differ, it starts a branch. Otherwise the run starts again and continues to the playhead.
+	// CmdEdit replaces the scenario with Text, and keeps the playhead's time. If only actions after the playhead
+	// differ, the run continues or forks from there. Otherwise it is replayed from the start.
 	CmdEdit CommandKind = "edit"
 	// CmdPlantBug restarts the run with the bug named in Text, or without a bug if Text is empty.
 	CmdPlantBug CommandKind = "plant"
-	// CmdAdvance moves the playhead forward by Time and simulates what is new. It may stop early,
-	// after a limited number of events, so that a call never takes long. Frame.Time is the time
-	// that it reached.
+	// CmdAdvance moves the playhead forward by Time, simulating as needed. To keep the UI responsive, it stops early
+	// after a limited number of events. Frame.Time is the time actually reached.
 	CmdAdvance CommandKind = "advance"
 	// CmdSeek moves the playhead to Time, forwards or backwards.
 	CmdSeek CommandKind = "seek"
-	// CmdStep moves the playhead by single events.
+	// CmdStep moves the playhead by Command.Events simulation events, backwards if that is negative.
 	CmdStep CommandKind = "step"
-	// CmdFind moves the playhead to the next or previous mark.
+	// CmdFind moves the playhead to the next or previous event of kind Command.Mark, such as an election.
 	CmdFind CommandKind = "find"
-	// CmdAct performs an action at the playhead. In the past, it starts a branch, and the old
-	// branch keeps its future.
+	// CmdAct performs the action in Text, such as "crash S2", at the playhead. If the user has rewound, it forks a
+	// new branch, so that the events already simulated are kept.
 	CmdAct CommandKind = "act"
 	// CmdUndo removes the last user action of the current branch and seeks to its time.
 	CmdUndo CommandKind = "undo"
 	// CmdRedo repeats the action that was undone last.
 	CmdRedo CommandKind = "redo"
-	// CmdSwitchBranch moves the playhead to another branch, at the same time.
+	// CmdSwitchBranch moves the playhead to the same simulated time in Command.Branch.
 	CmdSwitchBranch CommandKind = "switch"
-	// CmdDropBranch deletes a branch.
+	// CmdDropBranch deletes Command.Branch from the timeline.
 	CmdDropBranch CommandKind = "drop"
 	// CmdCompare shows another branch next to the current one, in Frame.Comparison. Branch -1 ends
 	// the comparison.
 	CmdCompare CommandKind = "compare"
 	// CmdShowViolation moves the playhead to the first violation.
 	CmdShowViolation CommandKind = "showViolation"
-	// CmdSetView changes what frames show.
+	// CmdSetView replaces the display options with Command.View.
 	CmdSetView CommandKind = "setView"
 	// CmdComplete returns completions of a console command in Frame.Completions.
 	CmdComplete CommandKind = "complete"
@@ -97,13 +93,12 @@ const (
 	CmdShare CommandKind = "share"
 	// CmdExport returns the history so far in Frame.History, as JSON lines for castaway check.
 	CmdExport CommandKind = "export"
-	// CmdSearchBug searches for a run that violates a property with a planted bug, and makes at most
-	// Events runs. A new Text starts a new search. Frame.Search shows the progress. It needs no
-	// open scenario.
+	// CmdSearchBug fuzzes a cluster with the bug named in Text injected, for at most Events runs per command. A
+	// different Text starts a new search. Frame.Search shows the progress. No scenario needs to be open.
 	CmdSearchBug CommandKind = "searchBug"
 )
 
-// ViewOptions selects the optional parts of frames.
+// ViewOptions holds the UI's display settings, which determine the optional data that each Frame includes.
 type ViewOptions struct {
 	// Member is the member whose store is shown, 0 for the leader.
 	Member int `json:"member"`
@@ -114,21 +109,21 @@ type ViewOptions struct {
 	// Window is how much of the past the space-time diagram shows, in simulated nanoseconds, 0
 	// for no diagram.
 	Window int64 `json:"window"`
-	// Until is the end of the timeline's tracks, 0 for all that was simulated.
+	// Until is the simulated time at which the timeline panel ends, or 0 to show everything simulated so far.
 	Until int64 `json:"until"`
-	// Key is the key whose value each member shows, "" for none.
+	// Key is a store key whose local value is displayed on every member, or "" for none.
 	Key string `json:"key,omitempty"`
 }
 
-// MarkKind is a kind of event that the find command can seek to.
+// MarkKind is a kind of event, such as an election or a fault, to which CmdFind can move the playhead.
 type MarkKind string
 
-// The marks.
+// The kinds of events that CmdFind can jump to.
 const (
 	MarkElection MarkKind = "election"
 	MarkCommit   MarkKind = "commit"
 	MarkResponse MarkKind = "response"
 	MarkFault    MarkKind = "fault"
-	// MarkCaption is a caption or a mark of the scenario.
+	// MarkCaption is the time of a `say` (caption) or `mark` (bookmark) line in the scenario.
 	MarkCaption MarkKind = "caption"
 )

@@ -3,31 +3,31 @@ package protocol
 // Frame is everything that the playground shows at one point of a run. Times are simulated nanoseconds since the
 // start of the run. Members are numbered from 1.
 type Frame struct {
-	// Time is the position of the playhead.
+	// Time is the simulated time that this frame shows (the playhead), in nanoseconds.
 	Time int64 `json:"time"`
 	// Head is the latest time simulated so far: the right end of the timeline.
 	Head int64 `json:"head"`
 	// Next is the time of the next event, or 0 if there is none. It lets the UI skip idle periods.
 	Next int64 `json:"next"`
-	// Events counts the events up to the playhead.
+	// Events is the number of simulation events executed up to the playhead.
 	Events int64 `json:"events"`
-	// Hash covers all events up to the playhead, as 16 hex digits.
+	// Hash is the run's fingerprint: a hash of all events up to the playhead, as 16 hex digits.
 	Hash string `json:"hash"`
-	// Rules is "paper" or "etcd".
+	// Rules names the preset of Raft options in use: "paper" or "etcd".
 	Rules string `json:"rules"`
 	// Seed is a string in JSON, because JavaScript's numbers are exact only up to 2^53.
 	Seed uint64 `json:"seed,string"`
-	// Bug is the planted bug, "" for none.
+	// Bug is the name of the injected bug, or "" for none.
 	Bug string `json:"bug"`
-	// Start and End bound the interesting part of the run, which begins shortly before the scenario's first action.
-	// They are set only in the first frame of a run.
+	// Start and End are the simulated times between which to play: from shortly before the scenario's first action to
+	// the scenario's end. They are set only in the first frame of a run.
 	Start int64 `json:"start,omitempty"`
 	End   int64 `json:"end,omitempty"`
 	// Summary describes the state of the cluster in one sentence.
 	Summary string `json:"summary"`
-	// Caption is the scenario's current caption, "" for none.
+	// Caption is the narration from the scenario's latest `say` line, or "" for none.
 	Caption string `json:"caption,omitempty"`
-	// Lesson is set if the scenario has goals.
+	// Lesson holds the quiz question and the progress of the goals. It is nil if the scenario has no goals.
 	Lesson *Lesson `json:"lesson,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string   `json:"notice,omitempty"`
@@ -50,7 +50,7 @@ type Frame struct {
 	// Console lists the operations that the user sent as client "you", oldest first.
 	Console []Op    `json:"console"`
 	Verdict Verdict `json:"verdict"`
-	// Branches lists all branches of the run. Branch is the current one.
+	// Branches lists the alternative versions of the run that the user has forked. Branch is the ID of the one shown.
 	Branches []Branch `json:"branches"`
 	Branch   int      `json:"branch"`
 	// CanUndo and CanRedo report whether there is a user action to undo or redo.
@@ -58,26 +58,27 @@ type Frame struct {
 	CanRedo bool `json:"canRedo"`
 	// Inspection shows the member selected by ViewOptions.Inspect.
 	Inspection *Inspection `json:"inspection,omitempty"`
-	// SpaceTime is the diagram of the period ViewOptions.Window before the playhead.
+	// SpaceTime is the message sequence diagram for the last ViewOptions.Window nanoseconds, or nil if it is hidden.
 	SpaceTime *SpaceTime `json:"spaceTime,omitempty"`
-	// Comparison is set while branches are compared.
+	// Comparison is the state of a second timeline branch, shown side by side, or nil.
 	Comparison *Comparison `json:"comparison,omitempty"`
-	// Completions is the result of the complete command.
+	// Completions lists the console's autocomplete suggestions, in response to CmdComplete.
 	Completions []Completion `json:"completions,omitempty"`
-	// TxnPreview is the transaction being typed, formatted like Op.Request. It is set by the complete command if its
-	// text is a valid transaction.
+	// TxnPreview is the transaction being typed in the console, formatted like Op.Request. CmdComplete sets it if
+	// Command.Text is a valid transaction.
 	TxnPreview string `json:"txnPreview,omitempty"`
 	// Link, History and Search are the results of the share, export and searchBug commands.
 	Link    string       `json:"link,omitempty"`
 	History string       `json:"history,omitempty"`
 	Search  *SearchState `json:"search,omitempty"`
-	// Tracks is absent if it has not changed, or if TracksPatch contains the changes.
+	// Tracks is the content of the timeline panel. It is absent if it has not changed since the previous frame, or if
+	// TracksPatch contains the changes.
 	Tracks      *Tracks      `json:"tracks,omitempty"`
 	TracksPatch *TracksPatch `json:"tracksPatch,omitempty"`
 	// Scenario is the run as text, including the user's actions. It is absent if it has not changed.
 	Scenario string `json:"scenario,omitempty"`
-	// Saved is the serialized session, which the restore command takes along with Time, Events and the heads of the
-	// branches. It is absent if it has not changed.
+	// Saved is the serialized session, which the UI stores and passes to CmdRestore after a page reload. It is absent
+	// if it has not changed since the previous frame.
 	Saved string `json:"saved,omitempty"`
 	// Restoring means that the restore command has not finished and must be sent again.
 	Restoring bool `json:"restoring,omitempty"`
@@ -90,7 +91,7 @@ type Frame struct {
 	Panicked bool `json:"panicked,omitempty"`
 }
 
-// Role is the current role of a member.
+// Role is a member's Raft role, or RoleDown if it is not running.
 type Role string
 
 // The roles. RoleDown is a crashed member.
@@ -102,7 +103,7 @@ const (
 	RoleDown         Role = "down"
 )
 
-// Member is one member of the cluster.
+// Member is the displayed state of one cluster member: its Raft state, log tail, clock and disk.
 type Member struct {
 	ID   int    `json:"id"`
 	Name string `json:"name"`
@@ -118,7 +119,8 @@ type Member struct {
 	// timer, both 0 if there is none.
 	TimerFrom  int64 `json:"timerFrom"`
 	TimerUntil int64 `json:"timerUntil"`
-	// Last, Durable, Commit and Applied are log indexes.
+	// Last, Durable, Commit and Applied are the indexes of the member's last appended, last synced, last committed
+	// and last applied log entry.
 	Last    uint64 `json:"last"`
 	Durable uint64 `json:"durable"`
 	Commit  uint64 `json:"commit"`
@@ -129,8 +131,7 @@ type Member struct {
 	Log []Entry `json:"log"`
 	// LogPatch, if set, is sent instead of Log and applies to the previous frame's Log.
 	LogPatch *LogPatch `json:"logPatch,omitempty"`
-	// DiskBytes is the size of its log file. UnsyncedBytes is the part of it that a crash can
-	// lose now.
+	// DiskBytes is the size of the member's write-ahead log. UnsyncedBytes is the part that a crash could lose.
 	DiskBytes     int64 `json:"diskBytes"`
 	UnsyncedBytes int64 `json:"unsyncedBytes"`
 	// Kind is the member's voting status in the newest configuration.
@@ -138,14 +139,13 @@ type Member struct {
 	// Paused means that the process is suspended. FatalError, if set, is why the member can never restart.
 	Paused     bool   `json:"paused"`
 	FatalError string `json:"fatalError,omitempty"`
-	// ClockOffset is how far the member's clock is ahead of simulated time. ClockRate is its drift in parts per
-	// million.
+	// ClockOffset is how far the member's clock is ahead of simulated time, in nanoseconds. ClockRate is the clock's
+	// drift in parts per million.
 	ClockOffset int64 `json:"clockOffset"`
 	ClockRate   int64 `json:"clockRate"`
-	// DiskState describes a problem of its disk in a few words: "full", "slow x20", "fails to
-	// sync". It is "" if there is none.
+	// DiskState describes the faults of the member's disk, such as "full" or "slow x20". It is "" for a healthy disk.
 	DiskState string `json:"diskState,omitempty"`
-	// SnapshotIndex is the last entry of its newest snapshot, 0 if it has none.
+	// SnapshotIndex is the last log index that the member's newest snapshot covers, or 0 if there is no snapshot.
 	SnapshotIndex uint64 `json:"snapshotIndex"`
 	// LostLog describes how far the log reached before a disk fault destroyed part of it. It is "" if nothing was
 	// lost.
@@ -157,7 +157,7 @@ type Member struct {
 // MemberKind is a member's voting status in a configuration.
 type MemberKind string
 
-// The kinds of members.
+// The voting statuses that a member can have.
 const (
 	MemberVoter MemberKind = "voter"
 	// Learners receive the log but do not vote.
@@ -169,9 +169,9 @@ const (
 	MemberOutsider MemberKind = "outsider"
 )
 
-// Membership is a configuration of the cluster.
+// Membership is a Raft configuration: the IDs of the voters and learners.
 type Membership struct {
-	// Index is the index of its log entry, 0 for the initial configuration.
+	// Index is the log index of the configuration's entry, or 0 for the initial configuration.
 	Index     uint64 `json:"index"`
 	Committed bool   `json:"committed"`
 	// Joint says that decisions need a majority of both Voters and Outgoing.
@@ -185,9 +185,9 @@ type Membership struct {
 type Entry struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// Label is a short text: "x=4", or "∅" for a leader's empty entry.
+	// Label abbreviates the entry's command, such as "x=4". It is "∅" for a new leader's no-op entry.
 	Label string `json:"label"`
-	// Detail is the complete command.
+	// Detail describes the entry's command without abbreviation.
 	Detail string `json:"detail"`
 }
 
@@ -208,14 +208,14 @@ type BlockedLink struct {
 type LinkState struct {
 	From int `json:"from"`
 	To   int `json:"to"`
-	// Text is short: "100ms..200ms", "drops 10%", "flaps every 500ms".
+	// Text summarizes the link's non-default settings, such as "drops 10%" or "flaps every 500ms".
 	Text string `json:"text"`
 }
 
-// ClientState is a client at the playhead.
+// ClientState is the displayed state of a simulated client: its pending request and its last response.
 type ClientState struct {
 	Name string `json:"name"`
-	// Member is the member that it last sent a request to, 0 for none yet.
+	// Member is the ID of the member that got the client's latest request, or 0 before the first request.
 	Member int `json:"member"`
 	// Request is the request in flight, formatted like Op.Request, or "". Since is when it was sent.
 	Request string `json:"request"`
@@ -227,14 +227,15 @@ type ClientState struct {
 	Outcome  OpOutcome `json:"outcome"`
 	Response string    `json:"response"`
 	Paused   bool      `json:"paused"`
-	// Workload describes the client's program. It is "" for a manual client.
+	// Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
+	// typed commands.
 	Workload string `json:"workload,omitempty"`
 }
 
 // ReadKind is the consistency level of a read-only operation.
 type ReadKind string
 
-// The kinds of reads; everything else is "".
+// The consistency levels of reads. Operations that write have the empty ReadKind.
 const (
 	ReadLinearizable ReadKind = "linearizable"
 	// Serializable reads may return stale data.
@@ -244,7 +245,7 @@ const (
 // MessageKind is the type of a message, which determines how it is drawn.
 type MessageKind string
 
-// The kinds of messages.
+// The types of Raft and client messages that the UI draws differently.
 const (
 	MsgVoteRequest    MessageKind = "vote-request"
 	MsgVoteReply      MessageKind = "vote-reply"
@@ -274,7 +275,7 @@ type Message struct {
 	// ID is unique within the run.
 	ID   int64       `json:"id"`
 	Kind MessageKind `json:"kind"`
-	// From and To are members; 0 stands for the client named Client.
+	// From and To are the member IDs of the sender and the receiver. 0 stands for the client named by Client.
 	From   int    `json:"from"`
 	To     int    `json:"to"`
 	Client string `json:"client,omitempty"`
@@ -282,21 +283,21 @@ type Message struct {
 	// Sent and Arrives are the times of departure and delivery.
 	Sent    int64 `json:"sent"`
 	Arrives int64 `json:"arrives"`
-	// Count is the number of entries it carries.
+	// Count is the number of log entries or watch events in the message.
 	Count int `json:"count"`
-	// Positive means that a reply grants or accepts something.
+	// Positive is set for a successful reply, such as a granted vote or an accepted append.
 	Positive bool `json:"positive"`
 	// Lost means that a partition currently blocks the message.
 	Lost bool `json:"lost"`
-	// Significant means that a vote, new entries or a client's request depend on the message, unlike a heartbeat.
+	// Significant is set if the message advances an election, replication or a client's request, unlike a heartbeat.
 	Significant bool `json:"significant,omitempty"`
-	// Read is set for the request and response of a read-only operation.
+	// Read is the consistency level, if the message is the request or response of a read-only operation.
 	Read ReadKind `json:"read,omitempty"`
 	// Label describes the message in a few words.
 	Label string `json:"label"`
 	// Name identifies the message in scenario actions, such as "S1>S2 AppendEntries 3.7". It may be "".
 	Name string `json:"name,omitempty"`
-	// Fields describes its contents.
+	// Fields lists the message's fields, such as term and prevLogIndex, formatted for display.
 	Fields []Field `json:"fields"`
 }
 
@@ -304,19 +305,19 @@ type Message struct {
 type Field struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	// Changed means that the last event changed the value.
+	// Changed is set if the member's most recent event changed the value, so that the UI can highlight it.
 	Changed bool `json:"changed,omitempty"`
 }
 
-// Store is the store of one member at the playhead.
+// Store is the displayed content of one member's key-value store: keys, leases and watchers.
 type Store struct {
 	Member   int   `json:"member"`
 	Revision int64 `json:"revision"`
 	// Keys lists the first 200 keys in order.
 	Keys []Key `json:"keys"`
-	// Count is the number of all keys.
+	// Count is the total number of keys at the revision shown, including those omitted from Keys.
 	Count int64 `json:"count"`
-	// At is the revision shown. Compacted is the highest revision that can't be shown any more.
+	// At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0.
 	At        int64 `json:"at"`
 	Compacted int64 `json:"compacted"`
 	// Leases and Watchers are always current, whatever revision is shown.
@@ -324,7 +325,7 @@ type Store struct {
 	Watchers []Watcher `json:"watchers"`
 }
 
-// Lease is a lease of a store.
+// Lease is an etcd lease as the UI shows it, with its remaining time and attached keys.
 type Lease struct {
 	// ID is in hexadecimal, as etcdctl prints it.
 	ID string `json:"id"`
@@ -335,14 +336,14 @@ type Lease struct {
 	Keys      []string `json:"keys"`
 }
 
-// Watcher is a watch of a client.
+// Watcher is a client's open watch, and how far event delivery has progressed.
 type Watcher struct {
 	Client string `json:"client"`
 	// Member is the member that serves the watch.
 	Member int `json:"member"`
-	// Span describes the keys that it watches.
+	// Span is the watched key or key range, formatted for display.
 	Span string `json:"span"`
-	// Next is the next revision to send. Lagging means that the store has already reached it.
+	// Next is the next revision to send to the watcher. Lagging is set if that revision is already committed.
 	Next    int64 `json:"next"`
 	Lagging bool  `json:"lagging"`
 	// Received counts the events that the client has received. Changes describes the last few of
@@ -351,7 +352,7 @@ type Watcher struct {
 	Changes  []string `json:"changes"`
 }
 
-// Key is one key of a store.
+// Key is a key-value pair with its MVCC metadata, like etcd's KeyValue.
 type Key struct {
 	Key            string `json:"key"`
 	Value          string `json:"value"`
@@ -369,7 +370,7 @@ type TraceLine struct {
 	Text string   `json:"text"`
 }
 
-// TracePatch turns the previous frame's trace into this one's, like LogPatch.
+// TracePatch updates the previous frame's Trace: delete the lines at the indexes in Removed, then append Lines.
 type TracePatch struct {
 	Removed []int       `json:"removed"`
 	Lines   []TraceLine `json:"lines"`
@@ -378,7 +379,7 @@ type TracePatch struct {
 // LineKind is the category of an event in the trace, which determines its style.
 type LineKind string
 
-// The kinds of lines.
+// The categories of lines in the event trace.
 const (
 	LineElection LineKind = "election"
 	LineFault    LineKind = "fault"
@@ -401,7 +402,7 @@ const (
 	OpUnknown   OpOutcome = "unknown"
 )
 
-// Op is one operation of a client.
+// Op is a client operation in the history, formatted for display: its request, response and timing.
 type Op struct {
 	// ID is the operation's index in the history.
 	ID     int    `json:"id"`
@@ -415,19 +416,20 @@ type Op struct {
 	// Request is the formatted request. A transaction has a line for each condition and each step:
 	// "txn", "if …", "and …", "then …", "else …".
 	Request string `json:"request"`
-	// Command is the console command for Request, if the two differ.
+	// Command is a transaction in etcdctl syntax, so that the user can send it again. It is "" for other requests,
+	// and for requests of workloads.
 	Command string `json:"command,omitempty"`
 	// Response describes the response and its revision, or why there was no response.
 	Response string `json:"response"`
 	// Serializable means that the response may be stale, because the member served it locally.
 	Serializable bool `json:"serializable"`
-	// Effect is when the operation was first applied by any member, or 0. Revision is the store's revision at that
-	// time.
+	// Effect is the simulated time at which a member first applied the operation, or 0 if none has. Revision is the
+	// store's revision at that time.
 	Effect   int64 `json:"effect"`
 	Revision int64 `json:"revision"`
 }
 
-// Tracks holds the contents of the timeline's tracks, for the whole run up to Frame.Head.
+// Tracks holds the rows of the timeline panel: members' roles, faults and client operations over the whole run.
 type Tracks struct {
 	Roles []RoleSpan `json:"roles"`
 	// Faults are drawn as bands over the time axis: crashes, pauses and partitions.
@@ -435,15 +437,15 @@ type Tracks struct {
 	// Ops lists up to 500 operations: the newest ones, or the last that began before ViewOptions.Until.
 	Ops     []Op     `json:"ops"`
 	Clients []string `json:"clients"`
-	// Marks lists the named moments and captions of the scenario.
+	// Marks lists the scenario's bookmarks and captions, which are drawn on the time axis.
 	Marks []Mark `json:"marks"`
 	// Violation is the time of the first violation, -1 if there is none.
 	Violation int64 `json:"violation"`
 }
 
-// TracksPatch turns the previous frame's Tracks into this one's. First, delete the first …Removed
-// elements of each list. Then put element i of the new ones at index …At[i], where it replaces
-// the old element or extends the list.
+// TracksPatch is an incremental update of the timeline panel's data (Tracks). To apply it to Roles, drop the first
+// RolesRemoved elements, then store each Roles[i] at index RolesAt[i], which may extend the list. Faults and Ops work
+// the same way.
 type TracksPatch struct {
 	RolesRemoved  int         `json:"rolesRemoved"`
 	RolesAt       []int       `json:"rolesAt"`
@@ -457,7 +459,7 @@ type TracksPatch struct {
 	Violation     int64       `json:"violation"`
 }
 
-// Mark is a moment of the scenario with a name or a caption.
+// Mark is a labeled point on the timeline, from a `mark` (bookmark) or `say` (caption) line of the scenario.
 type Mark struct {
 	Time int64  `json:"time"`
 	Text string `json:"text"`
@@ -484,7 +486,7 @@ type FaultSpan struct {
 // VerdictResult is the result of checking a history or a single property.
 type VerdictResult string
 
-// The verdicts; an empty result does not occur.
+// The possible results of a check. For properties other than linearizability, ResultLinearizable means "holds".
 const (
 	ResultLinearizable VerdictResult = "linearizable"
 	ResultViolation    VerdictResult = "violation"
@@ -502,9 +504,10 @@ type Verdict struct {
 	// ExcusedBy describes an earlier fault that no replicated system can tolerate, or is "". Violations after such a
 	// fault prove nothing.
 	ExcusedBy string `json:"excusedBy,omitempty"`
-	// Cause is set for a violation.
+	// Cause explains the violation. It is nil unless Result is ResultViolation.
 	Cause *Cause `json:"cause,omitempty"`
-	// CrossCheck is set from the end of the scenario on, if it has operations.
+	// CrossCheck is porcupine's second opinion on the history. It is nil before the scenario's end, and for an empty
+	// history.
 	CrossCheck *CrossCheck `json:"crossCheck,omitempty"`
 }
 
@@ -522,9 +525,9 @@ type Check struct {
 	Reason string        `json:"reason,omitempty"`
 }
 
-// Cause explains a violation.
+// Cause explains a violation to the user: which property failed, when, and which operations and members are involved.
 type Cause struct {
-	// Time is when the violation becomes visible.
+	// Time is the simulated time at which the violation first became observable.
 	Time int64 `json:"time"`
 	// Property is the name of the violated property. Text explains the violation in sentences.
 	Property string   `json:"property"`
@@ -542,7 +545,7 @@ type Problem struct {
 	Text   string `json:"text"`
 }
 
-// Branch is one version of the run.
+// Branch is one alternative version of the run. The user forks a branch by rewinding and then acting.
 type Branch struct {
 	ID int `json:"id"`
 	// Parent is the branch that this one forked from, or -1 for the main branch.
@@ -556,18 +559,18 @@ type Branch struct {
 	Label string `json:"label"`
 }
 
-// Comparison shows another branch next to the current one.
+// Comparison is the state of a second timeline branch, shown beside the current one, and where the two first differ.
 type Comparison struct {
 	Branch int `json:"branch"`
-	// At is the time of the first difference, -1 if there is none. Left is the event in the
-	// current branch, and Right the one in the other.
+	// At is the time at which the two branches first differ, or -1 if they don't. Left and Right describe the first
+	// differing event in the current and in the compared branch.
 	At    int64  `json:"at"`
 	Left  string `json:"left"`
 	Right string `json:"right"`
 	// Summary describes the state of the other branch's cluster at the playhead.
 	Summary string `json:"summary"`
-	// Members, Store and Tracks are those of the other branch at that time. Tracks and TracksPatch
-	// are absent in the same cases as in Frame.
+	// Members, Store and Tracks describe the compared branch at the playhead's time. As in Frame, Tracks is absent if
+	// it is unchanged or if TracksPatch is sent instead.
 	Members     []Member     `json:"members"`
 	Store       Store        `json:"store"`
 	Tracks      *Tracks      `json:"tracks,omitempty"`
@@ -575,7 +578,7 @@ type Comparison struct {
 	Verdict     Verdict      `json:"verdict"`
 }
 
-// Inspection shows the internal state of a member.
+// Inspection is the content of the inspector panel: one member's Raft variables and disk files.
 type Inspection struct {
 	Member int `json:"member"`
 	// Persistent and Volatile are the variables of Figure 2 of the Raft paper, in the same order. The leader's
@@ -583,12 +586,12 @@ type Inspection struct {
 	Persistent []Field `json:"persistent"`
 	Volatile   []Field `json:"volatile"`
 	Extra      []Field `json:"extra"`
-	// Peers lists what a leader or candidate knows about the others.
+	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
 	Peers []Peer `json:"peers"`
 	Files []File `json:"files"`
 }
 
-// Peer is what a member knows about another one.
+// Peer is a leader's replication progress for one follower, or one voter's response to a candidate.
 type Peer struct {
 	ID int `json:"id"`
 	// Next and Match are the leader's nextIndex and matchIndex.
@@ -596,7 +599,7 @@ type Peer struct {
 	Match uint64 `json:"match"`
 	// Vote is the peer's response to a candidate: "granted", "refused", or "" for none.
 	Vote string `json:"vote,omitempty"`
-	// Changed means that the last event changed one of these values.
+	// Changed is set if the inspected member's most recent event changed Next, Match or Vote.
 	Changed bool `json:"changed,omitempty"`
 }
 
@@ -609,12 +612,11 @@ type File struct {
 	// Sectors has one character for each of the last 512 sectors: "d" durable, "c" only in the
 	// page cache, "x" damaged.
 	Sectors string `json:"sectors"`
-	// Records describes the newest records of a log, newest last.
+	// Records describes the file's last records, oldest first, if it is the current write-ahead log file.
 	Records []string `json:"records"`
 }
 
-// SpaceTime is a part of the run as a diagram, with time running downwards and a track for each
-// member.
+// SpaceTime is a space-time (message sequence) diagram of the period From to Until, with one line per member.
 type SpaceTime struct {
 	From   int64   `json:"from"`
 	Until  int64   `json:"until"`
@@ -623,7 +625,7 @@ type SpaceTime struct {
 	Points []Point `json:"points"`
 }
 
-// Arrow is the path of a message.
+// Arrow is a message in the space-time diagram, drawn from its sender to its receiver.
 type Arrow struct {
 	ID     int64       `json:"id"`
 	Kind   MessageKind `json:"kind"`
@@ -639,7 +641,8 @@ type Arrow struct {
 	// LostInTransit is set if the network dropped the message. Other dropped messages are drawn up to their receiver.
 	LostInTransit bool   `json:"lostInTransit,omitempty"`
 	Label         string `json:"label"`
-	// Count, Positive and Read have the same meaning as in Message.
+	// Count is the number of entries carried, Positive marks a successful reply, and Read is a read's consistency
+	// level, all as in Message.
 	Count    int      `json:"count"`
 	Positive bool     `json:"positive"`
 	Read     ReadKind `json:"read,omitempty"`
@@ -653,20 +656,20 @@ type Point struct {
 	Text   string   `json:"text"`
 }
 
-// Completion is one possible continuation of a command.
+// Completion is an autocomplete suggestion for the etcdctl command being typed in the console.
 type Completion struct {
-	// Text is the complete command, and Word its last word.
+	// Text is the whole command line after accepting the suggestion. Word is the suggested word alone.
 	Text string `json:"text"`
 	Word string `json:"word"`
-	// Hint explains the word.
+	// Hint is a short help text that is shown next to the suggested word.
 	Hint string `json:"hint"`
 }
 
 // SearchState is the progress of the fuzzer's search for a run that exposes a bug.
 type SearchState struct {
 	Bug string `json:"bug"`
-	// Runs, Simulated and Features are the number of runs, their simulated time, and the
-	// features that they covered.
+	// Runs counts the fuzzer's runs so far, Simulated is their total simulated time in nanoseconds, and Features is
+	// the number of distinct coverage features that they reached.
 	Runs      int   `json:"runs"`
 	Simulated int64 `json:"simulated"`
 	Features  int   `json:"features"`
@@ -675,7 +678,7 @@ type SearchState struct {
 	Property       string `json:"property,omitempty"`
 	ShrinkAttempts int    `json:"shrinkAttempts"`
 	Lines          int    `json:"lines"`
-	// Scenario is the smallest scenario, once Done is set.
+	// Scenario is the text of the minimized failing scenario. It is "" until Done is set.
 	Scenario string `json:"scenario,omitempty"`
 	Done     bool   `json:"done"`
 }
@@ -683,7 +686,7 @@ type SearchState struct {
 // Lesson is the interactive part of a scenario: its quiz question and goals.
 type Lesson struct {
 	Goals []Goal `json:"goals"`
-	// Question is the scenario's first question, if it has one.
+	// Question is the scenario's first quiz question, or nil.
 	Question *Question `json:"question,omitempty"`
 }
 
@@ -694,7 +697,7 @@ type Question struct {
 	Choices []QuestionChoice `json:"choices"`
 }
 
-// QuestionChoice is a possible answer.
+// QuestionChoice is one of the answers offered for a lesson's multiple-choice Question.
 type QuestionChoice struct {
 	Text    string `json:"text"`
 	Correct bool   `json:"correct"`
@@ -706,16 +709,16 @@ type Goal struct {
 	// Reached reports whether the goal has been reached at the playhead. At is when, or 0.
 	Reached bool  `json:"reached"`
 	At      int64 `json:"at"`
-	// Hints are shown one after the other.
+	// Hints help the reader to reach the goal. The UI reveals them one at a time.
 	Hints []string `json:"hints"`
-	// Offers are actions that lead to the goal, in this order.
+	// Offers are suggested actions which, executed in order, reach the goal.
 	Offers []Offer `json:"offers"`
 }
 
-// Offer is a suggested action, shown as a button.
+// Offer is a suggested action that helps to reach a lesson's goal. The UI shows it as a button labeled Text.
 type Offer struct {
 	Text string `json:"text"`
-	// Action is the text for the act command.
+	// Action is the action in scenario syntax, such as "crash S2", to be sent with CmdAct.
 	Action string `json:"action"`
 	// Member and Client are the targets of the action, or 0 and "".
 	Member int    `json:"member"`

@@ -47,7 +47,7 @@ type DeltaEncoder struct {
 	logs  map[int][]Entry
 }
 
-// Encode replaces lists in the next frame by patches, if these are shorter.
+// Encode replaces f's trace and member logs by patches against the previously encoded frame, where that is shorter.
 func (e *DeltaEncoder) Encode(f *Frame) {
 	if len(f.Members) == 0 {
 		return // no run is open, and the UI keeps the previous frame

@@ -16,11 +16,11 @@ import (
 // maxLabelLength is the maximum length of a branch's label, in characters.
 const maxLabelLength = 40
 
-// branch is the editable state of one branch of the timeline.
+// branch holds the scenario and the undo history of one timeline branch, an alternative version of the run.
 type branch struct {
 	// scenario is the run as text, including the user's actions.
 	scenario *scenario.Scenario
-	// label describes the first action of the branch.
+	// label is the branch's name in the UI, usually the action that forked it, such as "crash S1".
 	label string
 	// actions are the user's actions in time order. The first numInherited of them precede the fork, and can't be
 	// undone in this branch.
@@ -28,7 +28,7 @@ type branch struct {
 	numInherited int
 	// forkedByAction is set if the branch was created by an action, so that undoing the action deletes the branch.
 	forkedByAction bool
-	// undone contains the undone actions, the most recent last.
+	// undone is the redo stack: the actions that the user has undone, the most recently undone last.
 	undone []userAction
 }
 
@@ -39,11 +39,10 @@ type userAction struct {
 	before *scenario.Scenario
 }
 
-// currentBranch returns the branch with the playhead.
+// currentBranch returns the scenario and undo history of the timeline branch that is being shown.
 func (s *Session) currentBranch() *branch { return s.branches[s.timeline.Branch()] }
 
-// act executes an action right after the playhead. If that starts a branch, the branch drops the user's later
-// actions, but keeps the rest of the scenario.
+// act executes the user's action text, such as "crash S2", right after the playhead, and clears the redo stack.
 func (s *Session) act(text string) error {
 	if err := s.scheduleAction(text); err != nil {
 		return err
@@ -52,6 +51,8 @@ func (s *Session) act(text string) error {
 	return nil
 }
 
+// scheduleAction adds the action text to the scenario right after the playhead, and executes it. If the user has
+// rewound, it forks a branch, which drops the user's later actions but keeps the rest of the scenario.
 func (s *Session) scheduleAction(text string) error {
 	br, at := s.currentBranch(), s.timeline.World().Now()+1
 	keep := sort.Search(len(br.actions), func(i int) bool { return br.actions[i].at > at })
@@ -87,7 +88,7 @@ func (s *Session) atHead() bool {
 	return w.Now() == s.timeline.Head() && w.Steps() == s.timeline.NumEvents()
 }
 
-// fork creates a branch at the playhead.
+// fork forks the timeline at the playhead, and switches to the new branch, which runs br's scenario.
 func (s *Session) fork(br *branch) error {
 	id, err := s.timeline.Fork(br.scenario.Config().Schedule)
 	if errors.Is(err, timeline.ErrTooManyBranches) {
@@ -117,7 +118,7 @@ func (s *Session) undo() error {
 	return nil
 }
 
-// undoFork removes a branch that was created by an action, and returns to its parent.
+// undoFork undoes last, the action that forked the current branch br: it switches to the parent and deletes br.
 func (s *Session) undoFork(br *branch, last userAction) error {
 	id := s.timeline.Branch()
 	parent := s.timelineBranch(id).Parent
@@ -147,18 +148,18 @@ func (s *Session) redo() error {
 
 func (br *branch) canUndo() bool { return len(br.actions) > br.numInherited }
 
-// switchBranch moves the playhead to another branch.
+// switchBranch moves the playhead to the same simulated time in branch id.
 func (s *Session) switchBranch(id timeline.BranchID) error {
 	if s.branches[id] == nil {
 		return fmt.Errorf("there is no branch %d", id)
 	}
 	if s.compared == id {
-		s.compared = s.timeline.Branch() // the two are swapped
+		s.compared = s.timeline.Branch() // the current and the compared branch trade places
 	}
 	return s.timeline.Switch(id, maxEvents)
 }
 
-// dropBranch removes a branch.
+// dropBranch deletes timeline branch id, which must be neither the current nor the main branch.
 func (s *Session) dropBranch(id timeline.BranchID) error {
 	switch {
 	case s.branches[id] == nil:
@@ -179,7 +180,7 @@ func (s *Session) dropBranch(id timeline.BranchID) error {
 	return nil
 }
 
-// timelineBranch returns the timeline's description of a branch, which must exist.
+// timelineBranch returns the parent, fork time and extent of branch id. It panics if there is no such branch.
 func (s *Session) timelineBranch(id timeline.BranchID) timeline.Branch {
 	for _, b := range s.timeline.Branches() {
 		if b.ID == id {
@@ -189,6 +190,7 @@ func (s *Session) timelineBranch(id timeline.BranchID) timeline.Branch {
 	panic(fmt.Sprintf("session: no branch %d", id))
 }
 
+// listBranches describes all branches of the timeline for the UI.
 func (s *Session) listBranches() []protocol.Branch {
 	var list []protocol.Branch
 	for _, b := range s.timeline.Branches() {
@@ -204,7 +206,7 @@ func (s *Session) listBranches() []protocol.Branch {
 	return list
 }
 
-// compare starts the comparison with another branch; −1 ends it.
+// compare shows branch id side by side with the current branch. A negative id ends the comparison.
 func (s *Session) compare(id timeline.BranchID) error {
 	switch {
 	case id < 0:

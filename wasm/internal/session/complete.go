@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
-// maxCompletions is the maximum number of completions.
+// maxCompletions is the maximum number of autocomplete suggestions that the console shows.
 const maxCompletions = 20
 
 // suggestion is a possible next word of a console command, with its explanation.
@@ -44,7 +44,7 @@ var (
 	}
 )
 
-// flagSuggestions contains the flags of each command. A flag that ends in = takes a value.
+// flagSuggestions maps each etcdctl command to the flags that autocomplete offers. A flag ending in = takes a value.
 var flagSuggestions = map[string][]suggestion{
 	"get": slices.Concat(keyRangeFlags, []suggestion{
 		{"--consistency=s", "serializable: read locally, perhaps stale data"},
@@ -91,7 +91,7 @@ func previewTxn(text string) string {
 	return describe.Request(c.Request)
 }
 
-// complete returns the completions of the last word of a client's command.
+// complete returns autocomplete suggestions for the last word of text, a partly typed etcdctl command.
 func (s *Session) complete(text string) []protocol.Completion {
 	if len(text) > describe.MaxText*4 {
 		return nil
@@ -134,29 +134,31 @@ func (s *Session) complete(text string) []protocol.Completion {
 	return out
 }
 
-func (s *Session) suggestFlags(name, last string, arguments []string, offer func(suggestion)) {
-	if strings.HasPrefix(last, "--lease=") {
+// suggestFlags calls emit for each flag of command that may still follow arguments. If partial, the word being typed,
+// starts with --lease=, it suggests the existing lease IDs instead.
+func (s *Session) suggestFlags(command, partial string, arguments []string, emit func(suggestion)) {
+	if strings.HasPrefix(partial, "--lease=") {
 		for _, h := range s.suggestLeases() {
-			offer(suggestion{"--lease=" + h.word, h.hint})
+			emit(suggestion{"--lease=" + h.word, h.hint})
 		}
 		return
 	}
-	for _, h := range flagSuggestions[name] {
-		if name == "txn" || !slices.Contains(arguments, h.word) {
-			offer(h)
+	for _, h := range flagSuggestions[command] {
+		if command == "txn" || !slices.Contains(arguments, h.word) {
+			emit(h)
 		}
 	}
 }
 
 // suggestArguments returns candidates for a command's first positional argument, unless it has already been typed.
-func (s *Session) suggestArguments(name string, arguments []string) []suggestion {
+func (s *Session) suggestArguments(command string, arguments []string) []suggestion {
 	n := 0
 	for _, a := range arguments {
 		if !strings.HasPrefix(a, "-") {
 			n++
 		}
 	}
-	switch name {
+	switch command {
 	case "get", "put", "del", "watch":
 		if n == 0 {
 			return s.suggestKeys()
@@ -173,7 +175,7 @@ func (s *Session) suggestArguments(name string, arguments []string) []suggestion
 	return nil
 }
 
-// suggestKeys returns the keys of the newest store, with their values.
+// suggestKeys returns the keys of the most up-to-date store as autocomplete suggestions, with their values as hints.
 func (s *Session) suggestKeys() []suggestion {
 	const limit = 1000
 	var list []suggestion
@@ -183,13 +185,14 @@ func (s *Session) suggestKeys() []suggestion {
 		}
 		word := kv.Span{Key: p.Key}.String()
 		if len(word) > describe.MaxText || strings.Contains(word, " ") {
-			continue // it needs quotes, and would not match the typed word
+			continue // such a key needs quotes, so it would not match what the user has typed
 		}
 		list = append(list, suggestion{word, "is " + describe.Truncate(p.Value, 40)})
 	}
 	return list
 }
 
+// suggestLeases returns the IDs of the existing leases as autocomplete suggestions.
 func (s *Session) suggestLeases() []suggestion {
 	var list []suggestion
 	lessor := view.Lessor(s.timeline.World())

@@ -10,9 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// edit replaces the text of the run. If only the part after the playhead differs, edit starts a
-// branch, or continues the current one if the playhead is at its head. Otherwise the run starts
-// again, and continues towards the playhead as far as one command can simulate.
+// edit replaces the scenario with text. If only actions after the playhead differ, the past is kept, and a branch is
+// forked if the user has rewound. Otherwise the run restarts and seeks back to the playhead's time.
 func (s *Session) edit(text string) error {
 	next, err := scenario.Parse(text)
 	if err != nil {
@@ -39,13 +38,14 @@ func (s *Session) edit(text string) error {
 	return nil
 }
 
-// clearUndoHistory is called after an edit, when the user's actions have become an ordinary part of the text.
+// clearUndoHistory empties the undo and redo stacks. After a text edit, the user's actions are ordinary scenario
+// lines.
 func (br *branch) clearUndoHistory() {
 	br.actions, br.undone, br.numInherited, br.forkedByAction = nil, nil, 0, false
 }
 
-// sameCluster reports whether two scenarios differ only in their schedules and texts. Their goals
-// must be the same, because the world keeps track of them.
+// sameCluster reports whether a and b have the same configuration, injected bug and goals, so that a simulation of a
+// can continue with b's schedule.
 func sameCluster(a, b *scenario.Scenario) bool {
 	words := func(s *scenario.Scenario) string {
 		c := s.Config()
@@ -59,11 +59,12 @@ func sameCluster(a, b *scenario.Scenario) bool {
 	return words(a) == words(b)
 }
 
-// sameScheduleUntil reports whether two schedules are equal up to a time.
-func sameScheduleUntil(a, b []action.Scheduled, now unit.Time) bool {
-	return slices.Equal(formatSchedule(a, now), formatSchedule(b, now))
+// sameScheduleUntil reports whether a and b schedule the same actions at or before time until.
+func sameScheduleUntil(a, b []action.Scheduled, until unit.Time) bool {
+	return slices.Equal(formatSchedule(a, until), formatSchedule(b, until))
 }
 
+// formatSchedule returns one line for each action in list at or before time until, sorted by time.
 func formatSchedule(list []action.Scheduled, until unit.Time) []string {
 	var words []string
 	list = slices.Clone(list)
@@ -76,8 +77,8 @@ func formatSchedule(list []action.Scheduled, until unit.Time) []string {
 	return words
 }
 
-// plantBug restarts the run with the named bug, or without a bug if name is empty.
-func (s *Session) plantBug(name string) error {
+// injectBug restarts the run with the named bug, or without a bug if name is empty.
+func (s *Session) injectBug(name string) error {
 	next := s.currentBranch().scenario.WithoutBug()
 	if name != "" {
 		var err error

@@ -12,20 +12,20 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
-// findResult is the result of a search for a mark.
+// findResult is the outcome of moving the playhead to the next or previous event of some kind, such as an election.
 type findResult uint8
 
 const (
-	// noMoreMarks means that there is no further mark of this kind.
+	// noMoreMarks means that there is no further event of the requested kind in that direction.
 	noMoreMarks findResult = iota
-	// markReached means that the playhead is at the mark.
+	// markReached means that the playhead has moved to an event of the requested kind.
 	markReached
-	// budgetExhausted means that the command may not simulate any more events.
+	// budgetExhausted means that the search stopped at maxEvents, the simulation limit for one UI command.
 	budgetExhausted
 )
 
-// find moves the playhead by n marks of a kind. If the event budget runs out, the playhead stops early and the
-// command can be repeated. If there are not enough marks, find returns an error.
+// find moves the playhead to the nth next event of the given kind, or backwards if n is negative. It stops early after
+// simulating maxEvents events, and returns an error if there are too few matching events.
 func (s *Session) find(kind protocol.MarkKind, n int) error {
 	n = max(-maxMarks, min(n, maxMarks))
 	step, ok := s.markStepper(kind)
@@ -46,7 +46,8 @@ func (s *Session) find(kind protocol.MarkKind, n int) error {
 	return nil
 }
 
-// markStepper returns the function that moves the playhead to the next or previous mark of a kind.
+// markStepper returns a function that moves the playhead to the next or previous event of the given kind, and
+// simulates at most budget events to get there. It returns false if kind is unknown.
 func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget int64) findResult, bool) {
 	if kind == protocol.MarkCaption {
 		return s.stepToCaption, true
@@ -68,12 +69,14 @@ func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget
 	}, ok
 }
 
-// hasMoreEvents reports whether the run has more events.
+// hasMoreEvents reports whether an event remains to be executed between the playhead and s.timeLimit.
 func (s *Session) hasMoreEvents() bool {
 	next, ok := s.timeline.World().NextStepTime()
 	return ok && next <= s.timeLimit()
 }
 
+// stepToCaption moves the playhead to the scenario's next or previous caption or bookmark. It simulates at most budget
+// new events.
 func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 	now := s.timeline.World().Now()
 	marks := view.Marks(s.currentBranch().scenario)
@@ -93,10 +96,10 @@ func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 	return noMoreMarks
 }
 
-// showViolation moves the playhead to the branch's first violation before its head.
+// showViolation moves the playhead to the first violation in the part of the current branch simulated so far.
 func (s *Session) showViolation() error {
 	at, ok := s.builder.FirstViolation()
-	if !ok { // the head may not have been checked yet
+	if !ok { // events after the playhead may not have been checked yet
 		now := s.timeline.World().Now()
 		s.timeline.Seek(s.timeline.Head(), maxEvents)
 		if at, ok = s.builder.FirstViolation(); !ok {

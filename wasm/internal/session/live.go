@@ -16,10 +16,11 @@ import (
 // liveRun is the state of mirroring a cluster that runs outside the browser (castaway cluster). Runs are
 // deterministic, so the session needs only the cluster's inputs. They arrive in parts, each a scenario.
 type liveRun struct {
-	// until is the time up to which the inputs are known, and hash is the cluster's hash of all events up to then.
+	// until is the time up to which the mirrored cluster's inputs have been received. hash is that cluster's hash of
+	// all events up to then.
 	until unit.Time
 	hash  string
-	// bug is the name of the bug planted in the cluster, or "".
+	// bug is the name of the bug injected into the mirrored cluster, or "".
 	bug string
 }
 
@@ -28,7 +29,7 @@ var (
 	errLiveReadOnly = errors.New("this run is live: open it as a scenario to change it")
 )
 
-// follow starts mirroring a live cluster, given the first part of its run.
+// follow starts mirroring a cluster that runs outside the browser. c.Text is a scenario with its inputs so far.
 func (s *Session) follow(c *protocol.Command) error {
 	part, err := scenario.Parse(c.Text)
 	if err != nil {
@@ -49,8 +50,8 @@ func (s *Session) follow(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// extend adds the next part of a live run, if the command has one, and continues simulating. A part that arrives
-// after another run was opened is ignored.
+// extend adds the mirrored cluster's latest inputs, the scenario in c.Text (if any), and continues simulating. It does
+// nothing if the session is no longer mirroring a cluster.
 func (s *Session) extend(c *protocol.Command) error {
 	if s.live == nil {
 		return nil
@@ -68,7 +69,7 @@ func (s *Session) extend(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// appendPart adds the new clients and actions in a part of a live run to the timeline.
+// appendPart adds to the timeline the new clients and actions in part, an update from the mirrored cluster.
 func (s *Session) appendPart(part *scenario.Scenario) error {
 	config, known := part.Config(), s.timeline.World().Config()
 	if config.Members != known.Members || config.Seed != known.Seed || part.Length() < s.live.until {
@@ -81,8 +82,8 @@ func (s *Session) appendPart(part *scenario.Scenario) error {
 	return s.timeline.Extend(clients, actions)
 }
 
-// catchUp simulates the known part of a live run, and moves the playhead along if seekToEnd is set. It returns an
-// error if the simulation has diverged from the cluster.
+// catchUp simulates the inputs received from the mirrored cluster, and moves the playhead along if seekToEnd is set.
+// It returns an error if the simulation's hash differs from the cluster's.
 func (s *Session) catchUp(seekToEnd bool) error {
 	until := s.live.until
 	if seekToEnd {
@@ -102,7 +103,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 	return nil
 }
 
-// detach turns the live run so far into an ordinary, editable run.
+// detach stops mirroring an external cluster, and turns its run so far into an ordinary, editable scenario.
 func (s *Session) detach() error {
 	if s.live == nil {
 		return errNotLive

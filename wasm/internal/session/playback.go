@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
-// seekAndCheck is like seek, but waits just before the target until the verdict there is ready. This spreads the work
-// of an expensive check over several commands.
+// seekAndCheck moves the playhead towards time to, but holds it just short until the history has been checked that
+// far. It then sets s.seeking, so that an expensive check is spread over repeated UI commands.
 func (s *Session) seekAndCheck(to unit.Time) {
 	to = min(to, s.timeLimit())
 	if now := s.timeline.World().Now(); to > 0 && to != now {
@@ -28,15 +28,15 @@ func (s *Session) seekAndCheck(to unit.Time) {
 	s.seek(to)
 }
 
-// seek moves the playhead towards a time, as far as the event budget of one command allows.
+// seek moves the playhead towards time to, simulating at most maxEvents events. It sets s.seeking if it falls short.
 func (s *Session) seek(to unit.Time) {
 	to = min(to, s.timeLimit())
 	s.timeline.Seek(to, maxEvents)
 	s.seeking = s.timeline.World().Now() < to && s.hasMoreEvents()
 }
 
-// advanceWhileIdle steps through the events up to a time, and reports whether the cluster stayed idle. Otherwise the
-// playhead stops at the first activity, or when the command's budget runs out.
+// advanceWhileIdle executes the events up to time to, and reports whether all were routine, such as heartbeats. It
+// stops early and returns false at the first other activity, or after maxEvents events.
 func (s *Session) advanceWhileIdle(to unit.Time) bool {
 	for range maxEvents {
 		w := s.timeline.World()
@@ -51,8 +51,8 @@ func (s *Session) advanceWhileIdle(to unit.Time) bool {
 	return false
 }
 
-// startsActivity reports whether the last step changed a role, or sent a message while a significant one is in
-// flight.
+// startsActivity reports whether w's last step is worth showing: it changed a member's role, or sent a message while
+// non-heartbeat traffic (view.IsSignificant) is in flight.
 func startsActivity(w *raftsim.World) bool {
 	events := w.Events()
 	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.RoleChanged }) {

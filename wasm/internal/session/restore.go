@@ -15,10 +15,9 @@ import (
 // restoreJob replays a saved run in a separate session, as a coroutine that advances with each restore command.
 type restoreJob struct {
 	branches []savedBranch
-	// current is the branch with the playhead. compared is the branch to compare it with, or
-	// −1.
+	// current and compared are indexes in branches: the branch that was shown, and the one shown beside it (or -1).
 	current, compared int
-	// heads are the heads of the branches. playhead is the position of the playhead.
+	// heads says how far each branch had been simulated when it was saved. playhead is the position that was shown.
 	heads    []position
 	playhead position
 
@@ -29,13 +28,14 @@ type restoreJob struct {
 	stop func()
 }
 
-// position is a position in a branch: a time, and the number of events up to it. It can be between
-// two events of the same time.
+// position identifies a point in a run by its time and the number of events executed. The count distinguishes events
+// that have the same time.
 type position struct {
 	time   unit.Time
 	events int64
 }
 
+// newPosition returns the position for time, in nanoseconds and clamped to the valid range, and an event count.
 func newPosition(time, events int64) position {
 	return position{max(0, min(unit.Time(time), unit.MaxDuration)), events}
 }
@@ -69,6 +69,7 @@ func (s *Session) restore(c *protocol.Command) error {
 	return nil
 }
 
+// stopRestoring cancels the replay of a saved session, if one is in progress.
 func (s *Session) stopRestoring() {
 	if s.restoreJob != nil {
 		s.restoreJob.stop()
@@ -77,16 +78,17 @@ func (s *Session) stopRestoring() {
 	}
 }
 
+// newRestoreJob decodes the saved session in c.Text, and returns a job that is ready to replay it.
 func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
 	in := &saveReader{rest: c.Text}
-	if len(c.Text) > maxSavedBytes || in.text() != savedFormat {
+	if len(c.Text) > maxSavedBytes || in.readString() != savedFormat {
 		return nil, errCorruptSave
 	}
 	r := &restoreJob{session: New(), playhead: newPosition(c.Time, int64(c.Events))}
-	n := in.number(1, timeline.MaxBranches)
-	r.current, r.compared = in.number(0, n-1), in.number(-1, n-1)
+	n := in.readInt(1, timeline.MaxBranches)
+	r.current, r.compared = in.readInt(0, n-1), in.readInt(-1, n-1)
 	for i := range n {
-		r.branches = append(r.branches, in.branch(i))
+		r.branches = append(r.branches, in.readBranch(i))
 		r.heads = append(r.heads, savedHead(c, i, n, r.playhead))
 	}
 	if in.failed || in.rest != "" {
@@ -101,8 +103,8 @@ func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
 // errStopped aborts a replay whose result is no longer needed.
 var errStopped = errors.New("stopped")
 
-// replay creates the branches one after the other, and moves the playhead to its position. It
-// pauses when it has simulated as much as one command may.
+// replay re-creates each saved branch and then restores the playhead. After each slice of work it calls pause, which
+// yields to the UI and returns false to cancel.
 func (r *restoreJob) replay(pause func() bool) error {
 	for i := range r.branches {
 		b := &r.branches[i]
@@ -117,7 +119,7 @@ func (r *restoreJob) replay(pause func() bool) error {
 		}
 		for more := true; more; {
 			more = r.moveTowards(r.heads[i])
-			// Effects of operations must be recorded before the playhead leaves the branch.
+			// Only this branch's world knows when its operations were applied, so index them before switching.
 			r.session.builder.IndexRun()
 			if !pause() {
 				return errStopped
@@ -139,10 +141,11 @@ func (r *restoreJob) replay(pause func() bool) error {
 	return nil
 }
 
-// maxParseBytes is the maximum length of the scenarios that one command parses, in bytes.
+// maxParseBytes is how many bytes of scenario text a restore parses before it yields to the UI.
 const maxParseBytes = 256 << 10
 
-// buildScenario builds the scenario of a branch from its base and its actions.
+// buildScenario sets b.scenario by parsing b.base and adding the user's actions. It periodically calls pause, which
+// yields to the UI and returns false to cancel.
 func (b *savedBranch) buildScenario(pause func() bool) error {
 	next, err := scenario.Parse(b.base)
 	read := len(b.base)
@@ -166,7 +169,8 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 	return nil
 }
 
-// savedHead returns the position up to which branch i of n is replayed.
+// savedHead returns how far branch i of n had been simulated, according to the restore command c. If c does not have
+// that information, it returns playhead.
 func savedHead(c *protocol.Command, i, n int, playhead position) position {
 	switch {
 	case len(c.Heads) != n: // only the current branch was saved
@@ -195,8 +199,8 @@ func (r *restoreJob) createBranch(i int) error {
 	return r.session.fork(&b.branch)
 }
 
-// switchTo moves the playhead to the start of a branch. At a later time, the switch could
-// simulate more than the saved part.
+// switchTo moves the playhead to time 0 of branch i. It rewinds first, because switching at a later time could
+// simulate that branch beyond its saved end.
 func (r *restoreJob) switchTo(i int) error {
 	t := r.session.timeline
 	t.SeekEvent(0, 0)
@@ -205,8 +209,7 @@ func (r *restoreJob) switchTo(i int) error {
 	return err
 }
 
-// moveTowards moves the playhead towards a position. It reports whether the playhead must be moved
-// further.
+// moveTowards moves the playhead a bounded distance towards to, and reports whether it must be called again.
 func (r *restoreJob) moveTowards(to position) bool {
 	t := r.session.timeline
 	if t.World().Now() < to.time-1 {

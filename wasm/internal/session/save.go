@@ -17,8 +17,8 @@ const (
 	maxSavedBytes = 2 << 20
 )
 
-// save returns the run as text, with all its branches. If that is too long, it returns only the
-// current branch, without the actions that could be undone.
+// save serializes the session with all its branches, for restoring after a page reload. If the result would exceed
+// maxSavedBytes, it keeps only the current branch, without undo history.
 func (s *Session) save() string {
 	var w saveWriter
 	branches := s.timeline.Branches()
@@ -26,36 +26,40 @@ func (s *Session) save() string {
 	for i := range branches {
 		index[branches[i].ID] = i
 	}
-	w.header(len(branches), index[s.timeline.Branch()], index[s.compared])
+	w.writeHeader(len(branches), index[s.timeline.Branch()], index[s.compared])
 	bases := map[timeline.BranchID]string{}
 	for _, b := range branches {
 		br := s.branches[b.ID]
 		bases[b.ID] = br.baseScenario()
-		w.branch(br, index[b.Parent], b.At, bases[b.Parent])
+		w.writeBranch(br, index[b.Parent], b.At, bases[b.Parent])
 	}
 	if len(w) > maxSavedBytes {
 		w = nil
-		w.header(1, 0, -1)
-		w.branch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
+		w.writeHeader(1, 0, -1)
+		w.writeBranch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
 	}
 	return string(w)
 }
 
-// saveWriter writes a saved run.
+// saveWriter is a buffer into which a session is serialized. saveReader decodes the result.
 type saveWriter []byte
 
-func (w *saveWriter) number(n int) { *w = append(strconv.AppendInt(*w, int64(n), 10), ':') }
+// writeInt appends n in decimal, followed by a colon.
+func (w *saveWriter) writeInt(n int) { *w = append(strconv.AppendInt(*w, int64(n), 10), ':') }
 
-func (w *saveWriter) text(s string) {
-	w.number(len(s))
+// writeString appends s, prefixed with its length.
+func (w *saveWriter) writeString(s string) {
+	w.writeInt(len(s))
 	*w = append(*w, s...)
 }
 
-func (w *saveWriter) header(branches, current, compared int) {
-	w.text(savedFormat)
-	w.number(branches)
-	w.number(current)
-	w.number(compared)
+// writeHeader appends the format version, the number of branches, and the indexes of the current branch and of the
+// branch compared with it (-1 for none).
+func (w *saveWriter) writeHeader(branches, current, compared int) {
+	w.writeString(savedFormat)
+	w.writeInt(branches)
+	w.writeInt(current)
+	w.writeInt(compared)
 }
 
 // baseScenario returns the scenario text without the user's actions.
@@ -66,31 +70,33 @@ func (br *branch) baseScenario() string {
 	return br.scenario.String()
 }
 
-// branch encodes a branch. Its base scenario is omitted if it equals parentBase, as it usually does.
-func (w *saveWriter) branch(br *branch, parent int, at unit.Time, parentBase string) {
-	w.number(parent)
-	w.number(int(at))
-	w.text(br.label)
+// writeBranch appends br, which forked at time at from the branch with index parent. br's scenario text (without user
+// actions) is omitted if it equals the parent's, parentBase.
+func (w *saveWriter) writeBranch(br *branch, parent int, at unit.Time, parentBase string) {
+	w.writeInt(parent)
+	w.writeInt(int(at))
+	w.writeString(br.label)
 	if base := br.baseScenario(); base != parentBase {
-		w.text(base)
+		w.writeString(base)
 	} else {
-		w.text("")
+		w.writeString("")
 	}
-	w.actions(br.actions)
-	w.actions(br.undone)
-	w.number(br.numInherited)
+	w.writeActions(br.actions)
+	w.writeActions(br.undone)
+	w.writeInt(br.numInherited)
 	if br.forkedByAction {
-		w.number(1)
+		w.writeInt(1)
 	} else {
-		w.number(0)
+		w.writeInt(0)
 	}
 }
 
-func (w *saveWriter) actions(list []userAction) {
-	w.number(len(list))
+// writeActions appends the length of list, and then the time and text of each action.
+func (w *saveWriter) writeActions(list []userAction) {
+	w.writeInt(len(list))
 	for i := range list {
-		w.number(int(list[i].at))
-		w.text(list[i].text)
+		w.writeInt(int(list[i].at))
+		w.writeString(list[i].text)
 	}
 }
 
@@ -100,8 +106,8 @@ type saveReader struct {
 	failed bool
 }
 
-// number decodes a number in the range [lo, hi].
-func (r *saveReader) number(lo, hi int) int {
+// readInt decodes a colon-terminated integer. If it is not in [lo, hi], it sets r.failed and returns lo.
+func (r *saveReader) readInt(lo, hi int) int {
 	digits, rest, ended := strings.Cut(r.rest, ":")
 	n, err := strconv.Atoi(digits)
 	if r.rest = rest; !ended || err != nil || n < lo || n > hi {
@@ -111,8 +117,9 @@ func (r *saveReader) number(lo, hi int) int {
 	return n
 }
 
-func (r *saveReader) text() string {
-	n := r.number(0, maxSavedBytes)
+// readString decodes a length-prefixed string.
+func (r *saveReader) readString() string {
+	n := r.readInt(0, maxSavedBytes)
 	if n > len(r.rest) {
 		r.failed, r.rest = true, ""
 		return ""
@@ -122,12 +129,12 @@ func (r *saveReader) text() string {
 	return s
 }
 
-func (r *saveReader) time() unit.Time { return unit.Time(r.number(0, int(unit.MaxDuration))) }
+func (r *saveReader) readTime() unit.Time { return unit.Time(r.readInt(0, int(unit.MaxDuration))) }
 
-func (r *saveReader) actions() []userAction {
+func (r *saveReader) readActions() []userAction {
 	var list []userAction
-	for range r.number(0, maxActions) {
-		list = append(list, userAction{at: r.time(), text: r.text()})
+	for range r.readInt(0, maxActions) {
+		list = append(list, userAction{at: r.readTime(), text: r.readString()})
 	}
 	return list
 }
@@ -137,15 +144,15 @@ type savedBranch struct {
 	branch
 	parent int
 	at     unit.Time
-	// base is the scenario before the actions, or "" if it is the same as the parent's.
+	// base is the scenario text without the user's actions, or "" if it equals that of the parent branch.
 	base string
 }
 
-// branch decodes branch i, whose parent comes before it.
-func (r *saveReader) branch(i int) savedBranch {
-	b := savedBranch{parent: r.number(min(i-1, 0), i-1), at: r.time()}
-	b.label = describe.Truncate(r.text(), maxLabelLength)
-	b.base, b.actions, b.undone = r.text(), r.actions(), r.actions()
-	b.numInherited, b.forkedByAction = r.number(0, len(b.actions)), r.number(0, 1) == 1
+// readBranch decodes the saved branch with index i, and checks that its parent has a lower index.
+func (r *saveReader) readBranch(i int) savedBranch {
+	b := savedBranch{parent: r.readInt(min(i-1, 0), i-1), at: r.readTime()}
+	b.label = describe.Truncate(r.readString(), maxLabelLength)
+	b.base, b.actions, b.undone = r.readString(), r.readActions(), r.readActions()
+	b.numInherited, b.forkedByAction = r.readInt(0, len(b.actions)), r.readInt(0, 1) == 1
 	return b
 }

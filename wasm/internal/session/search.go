@@ -12,10 +12,10 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxSearchRuns is the maximum number of runs in one command, including attempts to shrink a run.
+// maxSearchRuns is the maximum number of fuzzing or shrinking runs that one CmdSearchBug executes.
 const maxSearchRuns = 50
 
-// bugSearch fuzzes a cluster with a planted bug until a run violates a property, and then shrinks that run. It is
+// bugSearch fuzzes a cluster with an injected bug until a run violates a property, and then shrinks that run. It is
 // deterministic.
 type bugSearch struct {
 	bug      bugs.Bug
@@ -28,7 +28,8 @@ type bugSearch struct {
 	done     bool
 }
 
-// continueSearch executes at most c.Events more runs, for fuzzing or for shrinking.
+// continueSearch executes up to c.Events more fuzzing or shrinking runs to expose the bug named by c.Text. It starts
+// over if the name has changed.
 func (s *Session) continueSearch(c protocol.Command) error {
 	if s.search == nil || s.search.campaign.Bug != c.Text {
 		fresh, err := newBugSearch(c.Text)
@@ -85,7 +86,7 @@ func (s *bugSearch) fuzzOnce() error {
 	return nil
 }
 
-// shrink makes some attempts to shrink the run, and stores the smallest one when it is done.
+// shrink makes up to tries attempts to minimize the failing run. When done, it stores the result in s.scenario.
 func (s *bugSearch) shrink(tries int) {
 	if s.shrinker == nil || s.done {
 		return
@@ -105,6 +106,7 @@ func (s *bugSearch) cancel() {
 	}
 }
 
+// state returns the progress of the search, for display.
 func (s *bugSearch) state() *protocol.SearchState {
 	c := &s.campaign
 	state := &protocol.SearchState{

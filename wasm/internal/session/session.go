@@ -17,21 +17,21 @@ import (
 
 // Limits on the work of one command and on the size of a session.
 const (
-	// maxEvents is the maximum number of events that one command simulates.
+	// maxEvents is the maximum number of events that one UI command simulates, which keeps the UI responsive.
 	maxEvents = 4000
 	// maxActions is the maximum number of user actions in one branch.
 	maxActions = 1000
-	// maxMarks is the maximum number of marks that one find command skips.
+	// maxMarks is the maximum number of matching events (elections, faults, …) that one CmdFind moves over.
 	maxMarks = 100
-	// maxLandmarks is the maximum number of landmarks in one branch, which limits the session's
-	// memory. Each operation of a client has two or three.
+	// maxLandmarks bounds memory use by limiting the notable events (landmarks) that the timeline retains for one
+	// branch. Each client operation produces two or three.
 	maxLandmarks = 600_000
 )
 
 // Engine is the version that is recorded in shared links. The Makefile sets it to that of `castaway version`.
 var Engine = "(devel)"
 
-// Session is one run of the playground, with all its branches.
+// Session is the playground engine's state: the open run with its timeline branches, undo history and view options.
 type Session struct {
 	timeline *timeline.Timeline
 	// branches holds the scenario and undo history of each branch of the timeline.
@@ -47,16 +47,17 @@ type Session struct {
 	// live is set if the session mirrors a running cluster.
 	live    *liveRun
 	builder *view.Builder
-	// sentScenario is the scenario text that the UI has. sentSave is set while its copy of Frame.Saved is current.
+	// sentScenario is the scenario text last sent to the UI. sentSave is set while the Frame.Saved last sent is still
+	// current. Both avoid resending unchanged text.
 	sentScenario string
 	sentSave     bool
 	// result collects the output of the current command.
 	result commandResult
-	// seeking is set if the current command ran out of budget before the playhead reached its target.
+	// seeking is set if the current command hit its work limit before the playhead reached its target.
 	seeking bool
 }
 
-// commandResult holds the frame fields that are the output of one command, rather than a view of the run.
+// commandResult holds the one-time output of a UI command, such as a share link, until it is copied into the Frame.
 type commandResult struct {
 	start, end                        unit.Time
 	notice, link, history, txnPreview string
@@ -67,14 +68,14 @@ type commandResult struct {
 // New returns a session without an open scenario.
 func New() *Session { return &Session{} }
 
-// DoAndRecover is like Do, but reports a panic in the frame: see Frame.Panicked.
+// DoAndRecover is like Do, but recovers from a panic: it resets the session and returns a frame with Panicked set.
 func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 	before := s.timeline
 	defer func() {
 		if p := recover(); p != nil {
 			f = protocol.Frame{
 				Panicked: true,
-				Problem:  problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p)),
+				Problem:  toProblem(fmt.Errorf("this is a bug in Castaway (panic: %v)", p)),
 			}
 			if s.timeline != nil && (s.timeline != before || !opensRun(&c)) {
 				f.Link = (&link.Link{Scenario: s.currentBranch().scenario}).String()
@@ -101,11 +102,11 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 		f.Search = s.search.state()
 	}
 	f.Restoring = s.restoreJob != nil
-	f.Problem = problemOf(err)
+	f.Problem = toProblem(err)
 	return f
 }
 
-// frame returns the view at the playhead, together with the session's editing state.
+// frame builds the UI's state at the playhead, including the branch list, undo state and changed scenario text.
 func (s *Session) frame() protocol.Frame {
 	f := s.builder.Frame(view.Options{
 		ViewOptions: s.options,
@@ -124,8 +125,9 @@ func (s *Session) frame() protocol.Frame {
 	return f
 }
 
-// problemOf converts an error for a frame. It returns nil for nil.
-func problemOf(err error) *protocol.Problem {
+// toProblem converts err to the UI's error type, keeping the line and column of a scenario error. It returns nil for
+// nil.
+func toProblem(err error) *protocol.Problem {
 	if err == nil {
 		return nil
 	}
@@ -140,9 +142,10 @@ func problemOf(err error) *protocol.Problem {
 	return &protocol.Problem{Text: describe.Truncate(err.Error(), maxProblemLength)}
 }
 
-// maxProblemLength is the maximum length of a problem's description, in characters.
+// maxProblemLength is the maximum length of an error message sent to the UI, in characters.
 const maxProblemLength = 400
 
+// dispatch executes c. It handles the commands that need no open run, and passes the rest to dispatchPlayback.
 func (s *Session) dispatch(c protocol.Command) error {
 	switch c.Kind {
 	case protocol.CmdOpen:
@@ -168,7 +171,7 @@ func (s *Session) dispatch(c protocol.Command) error {
 	}
 }
 
-// dispatchPlayback executes the commands that move the playhead or change the view, and passes on the others.
+// dispatchPlayback executes c if it moves the playhead or changes the view, and otherwise calls dispatchEditing.
 func (s *Session) dispatchPlayback(c protocol.Command) error {
 	if s.isFull() && movesForward(&c, s.timeline.World().Now()) {
 		return fmt.Errorf("this run is too large to continue: it has %d important events. "+
@@ -225,7 +228,8 @@ func movesForward(c *protocol.Command, now unit.Time) bool {
 	}
 }
 
-// dispatchEditing executes the commands that change the run or produce output of their own.
+// dispatchEditing executes the commands that edit the run or its branches, and those that share, export or
+// autocomplete.
 func (s *Session) dispatchEditing(c protocol.Command) error {
 	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
 		return errLiveReadOnly
@@ -243,7 +247,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 	case protocol.CmdEdit:
 		return s.edit(c.Text)
 	case protocol.CmdPlantBug:
-		return s.plantBug(c.Text)
+		return s.injectBug(c.Text)
 	case protocol.CmdSwitchBranch:
 		return s.switchBranch(timeline.BranchID(c.Branch))
 	case protocol.CmdDropBranch:
@@ -303,6 +307,7 @@ func (s *Session) close() {
 	s.stopRestoring()
 }
 
+// setView validates options, and makes them the display options for all later frames.
 func (s *Session) setView(options *protocol.ViewOptions) error {
 	if options == nil {
 		return errors.New("setView: the command has no view options")

@@ -12,15 +12,15 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
-// linkVerifier compares the run of a shared link with the hashes in the link. It advances a little with each command,
-// and has its own world, because the user can change the session's run meanwhile.
+// linkVerifier checks that replaying a share link reproduces the hashes stored in it. It advances a little with each
+// UI command, in a separate simulation, because the user may change the session's run meanwhile.
 type linkVerifier struct {
 	world *raftsim.World
 	marks *link.Replay
 	until unit.Time
 }
 
-// openLink opens the scenario of a link.
+// openLink opens the scenario in the share link text, and starts verifying the replay against the link's hashes.
 func (s *Session) openLink(text string) error {
 	l, err := link.Parse(text)
 	if err != nil {
@@ -40,7 +40,8 @@ func (s *Session) openLink(text string) error {
 	return nil
 }
 
-// continueLinkVerification advances the linkVerifier, if there is one, and sets a notice when it has finished.
+// continueLinkVerification replays a little more of an opened share link, if any. When it finishes, it tells the user
+// whether the replay matched the link's hashes.
 func (s *Session) continueLinkVerification() {
 	r := s.linkVerifier
 	if r == nil {
@@ -48,7 +49,7 @@ func (s *Session) continueLinkVerification() {
 	}
 	limit := maxEvents / 4
 	if r.world.Steps() == 0 {
-		limit = 3 * maxEvents // opening a link has nothing else to do
+		limit = 3 * maxEvents // the command that opens a link simulates little else, so it can verify more
 	}
 	for range limit {
 		next, more := r.world.NextStepTime()
@@ -64,7 +65,7 @@ func (s *Session) continueLinkVerification() {
 	}
 }
 
-// share creates a link to the run. It contains hashes of the part that was simulated.
+// share stores a share link for the current branch in s.result, with hashes of the part simulated so far.
 func (s *Session) share() error {
 	p := s.currentBranch()
 	l := &link.Link{Scenario: p.scenario, Engine: Engine}
@@ -89,7 +90,7 @@ func (s *Session) share() error {
 // maxExportBytes is the maximum length of an exported history, in bytes.
 const maxExportBytes = 32 << 20
 
-// export writes the history up to the head as JSON lines.
+// export stores the client history simulated so far in s.result, as JSON lines.
 func (s *Session) export() error {
 	w, err := s.timeline.WorldOf(s.timeline.Branch(), s.timeline.Head(), maxEvents)
 	if err != nil {

@@ -15,18 +15,19 @@ import (
 // Checker computes the verdicts for one branch of a run, at any position of the playhead. Every world passed to its
 // methods must belong to that branch.
 type Checker struct {
-	// end is the end of the scenario. endLogicalTime is the last logical time up to it, or 0 if it is not known yet.
+	// end is the simulated time at which the scenario ends. endLogicalTime is the logical time of the last client
+	// call or return before then, or 0 if it is not known yet.
 	end            unit.Time
 	endLogicalTime int64
 	incremental    *check.Incremental
 	coverage       coverage
-	// passedUntil is the latest logical time up to which a full check has passed.
+	// passedUntil is the logical time up to which the full (non-incremental) checker has found the history correct.
 	passedUntil int64
 	// violation is the earliest known violation, or nil. undecided caches inconclusive full checks by logical time.
 	violation *violation
 	undecided map[int64]check.Verdict
-	// pending is the full check in progress, or nil. stepRate is the number of steps per unit of logical time that
-	// the previous one took.
+	// pending is the full history check in progress, or nil. stepRate predicts its cost: it is the number of
+	// coroutine steps per unit of logical time that the previous check took.
 	pending  *pendingCheck
 	stepRate float64
 	// last is the most recently returned verdict. It is reused while lastKey stays the same.
@@ -43,7 +44,7 @@ func NewChecker(end unit.Time) *Checker {
 	return c
 }
 
-// SetEnd must be called when the branch's scenario changes, with its new length.
+// SetEnd sets the simulated time at which the scenario ends. Call it after every change to the scenario.
 func (c *Checker) SetEnd(end unit.Time) {
 	if c.crossCheck != nil {
 		c.crossCheck.final = false
@@ -53,7 +54,7 @@ func (c *Checker) SetEnd(end unit.Time) {
 	}
 }
 
-// verdictKey contains everything that a verdict in a frame depends on.
+// verdictKey is the cache key for the last verdict: if the key is unchanged, so is the verdict.
 type verdictKey struct {
 	valid           bool
 	logicalTime     int64
@@ -85,7 +86,7 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	if c.violation != nil && c.violation.time <= w.Now() {
 		key.clientViolation = c.violation
 	} else if logicalTime > 0 {
-		key.logicalTime = logicalTime // the rest has not been checked yet
+		key.logicalTime = logicalTime // later operations have not been checked yet
 	}
 	if key != c.lastKey {
 		c.last, c.lastKey = c.buildVerdict(w, key.logicalTime, &v, key.clientViolation), key
@@ -93,8 +94,8 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	return c.last
 }
 
-// gridStep returns the distance between the logical times at which full checks run. It is 1 below 1,024. After that,
-// there are 32 checks each time the history doubles in length.
+// gridStep returns the interval, in logical time, between full history checks around logicalTime. It is 1 below 1,024.
+// After that, there are 32 checks each time the history doubles in length.
 func gridStep(logicalTime int64) int64 {
 	if logicalTime < 1024 {
 		return 1
@@ -102,12 +103,12 @@ func gridStep(logicalTime int64) int64 {
 	return 1 << (bits.Len64(uint64(logicalTime)) - 6)
 }
 
-// roundToGrid rounds a logical time down to one at which a full check runs.
+// roundToGrid rounds logicalTime down to a multiple of gridStep, the interval at which full history checks run.
 func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gridStep(logicalTime) }
 
-// fullCheckHorizon returns the logical time up to which the verdict for w needs a full check. It is 0 before the
-// first suspected violation, then the time of that suspicion, and later a recent grid point or the end of the
-// scenario. A short run is checked completely, and so is one that was stopped by a safety violation.
+// fullCheckHorizon returns the logical time up to which the full checker must check w's history, or 0 if the
+// incremental checker suspects no violation. In a long run, the result lags behind the present and advances in steps,
+// so that checks can be reused. A short run, or one stopped by a safety violation, is checked completely.
 func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	suspectedAt, _ := c.incremental.SuspectedViolation()
 	if suspectedAt == 0 || w.Record().LogicalTime() < suspectedAt {
@@ -117,7 +118,7 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
-	// Lagging by one grid point leaves Prefetch time to check the latest one in small steps.
+	// Stay one check interval behind, so that Prefetch can spread the newest check over several frames.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
 	if w.Now() < c.end {
 		return logicalTime
@@ -128,8 +129,8 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	return max(logicalTime, c.endLogicalTime)
 }
 
-// lastLogicalTime returns the logical time of the last call or return among the first n operations, up to a simulated
-// time. It is at least 1.
+// lastLogicalTime returns the logical time of the last call or return of w's first n operations, ignoring those after
+// simulated time until. The result is at least 1.
 func lastLogicalTime(w *raftsim.World, n int, until unit.Time) int64 {
 	last := int64(1)
 	for i := range n {
@@ -144,7 +145,7 @@ func lastLogicalTime(w *raftsim.World, n int, until unit.Time) int64 {
 	return last
 }
 
-// fullCheck returns the result of the full check up to a logical time, and runs the check if it is not cached.
+// fullCheck returns the full (non-incremental) checker's verdict on w's history up to logicalTime. It caches results.
 func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
 	if logicalTime <= c.passedUntil {
 		return check.Verdict{Result: linearize.Linearizable, Violation: w.Violation()}
@@ -173,7 +174,7 @@ func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
 	return v
 }
 
-// recordViolation records a violation unless an earlier one is known.
+// recordViolation stores the failed verdict v on the history up to logicalTime, unless an earlier violation is known.
 func (c *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
 	if b := newViolation(w, logicalTime, v); c.violation == nil || b.time < c.violation.time {
 		c.violation = b
@@ -196,15 +197,15 @@ func (c *Checker) checkInvariants(w *raftsim.World) {
 	}
 }
 
-// checkAfterDataLoss runs a full check at the point where a re-created cluster first lost data, so that the first
-// violation does not depend on the path that the playhead took.
+// checkAfterDataLoss checks the history up to the moment when disaster recovery first discarded data, if it has. This
+// makes the first reported violation independent of how the user moved the playhead.
 func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
 	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil {
 		c.fullCheck(w, lost+1)
 	}
 }
 
-// Prefetch does a share of the work for the next full check. Call it once per frame, so that no frame has to wait.
+// Prefetch advances the next full history check ahead of need. Call it once per UI frame, so that no frame stalls.
 func (c *Checker) Prefetch(w *raftsim.World) {
 	now := w.Record().LogicalTime()
 	logicalTime, step := roundToGrid(now), gridStep(now)
@@ -217,19 +218,19 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 		return
 	}
 	c.startFullCheck(w, logicalTime)
-	// Aim to finish halfway to the next grid point.
+	// Pace the check so that it finishes halfway to the logical time at which the next one is due.
 	goal := 1 + 2*(now-logicalTime)*c.estimateSteps(logicalTime)/step
 	for x := c.pending; !x.done && x.steps < goal; {
 		x.advance()
 	}
 }
 
-// estimateSteps estimates the number of steps of a full check up to a logical time.
+// estimateSteps estimates how many calls of pendingCheck.advance it takes to check the history up to logicalTime.
 func (c *Checker) estimateSteps(logicalTime int64) int64 {
 	return 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
 }
 
-// startFullCheck starts a full check up to a logical time, unless that check is already in progress.
+// startFullCheck sets c.pending to a check of w's history up to logicalTime, unless it already is that check.
 func (c *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
 	if c.pending == nil || c.pending.logicalTime != logicalTime {
 		c.Stop()
@@ -237,7 +238,7 @@ func (c *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
 	}
 }
 
-// minStepRate is the lower bound of the estimated steps per unit of logical time.
+// minStepRate is the lowest assumed cost of a full history check, in coroutine steps per unit of logical time.
 const minStepRate = 1.0 / 128
 
 const (
@@ -282,17 +283,18 @@ func (c *Checker) Stop() {
 	}
 }
 
-// pendingCheck is a full check that runs as a coroutine, one step at a time.
+// pendingCheck is a history check in progress. It runs as a coroutine, so that its work can be spread over UI frames.
 type pendingCheck struct {
 	logicalTime int64
 	done        bool
-	// steps counts the calls of advance so far.
+	// steps counts how often the check's coroutine has been resumed.
 	steps int64
 	value check.Verdict
 	step  func() (struct{}, bool)
 	stop  func()
 }
 
+// newPendingCheck returns a suspended check of w's history up to logicalTime.
 func newPendingCheck(w *raftsim.World, logicalTime int64) *pendingCheck {
 	x := &pendingCheck{logicalTime: logicalTime}
 	x.step, x.stop = iter.Pull(func(yield func(struct{}) bool) {
@@ -305,7 +307,7 @@ func newPendingCheck(w *raftsim.World, logicalTime int64) *pendingCheck {
 	return x
 }
 
-// advance runs one step, which takes about a millisecond.
+// advance resumes the check for one slice of work, about a millisecond, and sets x.done if it finishes.
 func (x *pendingCheck) advance() {
 	if !x.done {
 		_, more := x.step()
@@ -314,6 +316,7 @@ func (x *pendingCheck) advance() {
 	}
 }
 
+// finish runs the check to completion and returns its verdict.
 func (x *pendingCheck) finish() check.Verdict {
 	for !x.done {
 		x.advance()

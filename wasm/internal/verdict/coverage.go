@@ -12,7 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
-// coverage tracks how much of the run has been checked, for any logical time up to the head.
+// coverage records, for every prefix of the history, how many operations were checked and which guarantees they
+// exercised.
 type coverage struct {
 	// returnTimes lists the logical times at which the operations subject to linearizability completed, in order.
 	returnTimes []uint32
@@ -20,7 +21,7 @@ type coverage struct {
 	firstExercised map[linearize.PropertyName]int64
 }
 
-// add counts an operation. It must be called in the order in which operations end.
+// add records the completed operation op and the guarantees that it exercises. Call it in order of completion.
 func (c *coverage) add(op *record.Op) {
 	stale, succeeded := describe.IsSerializable(op.Request), op.Outcome == linearize.Answered
 	if op.Outcome != linearize.Refused && !stale {
@@ -34,6 +35,8 @@ func (c *coverage) add(op *record.Op) {
 	c.markExercised(guarantee.Durability, op.Return, succeeded && linearize.Wrote(op.Response))
 }
 
+// markExercised records logicalTime as the first time that the guarantee name was put to the test. It does nothing if
+// applies is false or a time is already recorded.
 func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, applies bool) {
 	if !applies {
 		return
@@ -46,12 +49,12 @@ func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64,
 	}
 }
 
-// numOps returns the number of checked operations that had completed by a logical time.
+// numOps returns how many operations subject to linearizability had completed by logicalTime.
 func (c *coverage) numOps(logicalTime int64) int {
 	return sort.Search(len(c.returnTimes), func(i int) bool { return int64(c.returnTimes[i]) > logicalTime })
 }
 
-// exercised reports for each guarantee whether it had anything to check by a logical time.
+// exercised reports, for each guarantee, whether w's history up to logicalTime contains anything that tests it.
 func (c *coverage) exercised(w *raftsim.World, logicalTime int64) map[linearize.PropertyName]bool {
 	list := map[linearize.PropertyName]bool{
 		guarantee.AppliedLog:      w.Record().HasApplied(logicalTime + 1),

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// cachedCrossCheck is the result of cross-checking the history up to a logical time.
+// cachedCrossCheck is porcupine's second opinion on the history up to logicalTime.
 type cachedCrossCheck struct {
 	logicalTime int64
 	result      crosscheck.Report
@@ -36,8 +36,8 @@ func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.V
 	return withCrossCheck(v, c.crossCheck.result, min(c.end, w.Now()))
 }
 
-// runCrossCheck compares porcupine with the checker whose verdict the playground shows: the incremental checker up to
-// its first suspected violation, and the full checker from then on.
+// runCrossCheck runs porcupine on w's history up to logicalTime, and compares its result with Castaway's: that of the
+// incremental checker or, once a violation is suspected, that of the full checker.
 func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.Report {
 	main := linearize.Linearizable
 	if suspectedAt, _ := c.incremental.SuspectedViolation(); suspectedAt != 0 && suspectedAt <= logicalTime {
@@ -46,8 +46,8 @@ func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.
 	return check.CrossCheck(w, logicalTime, main)
 }
 
-// withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
-// disagree, linearizability is undecided, and so is the run unless it violates another property.
+// withCrossCheck returns v with c added, porcupine's report on the history up to time until. If the checkers disagree,
+// linearizability becomes undecided, and so does the whole verdict unless another property is violated.
 func withCrossCheck(v protocol.Verdict, c crosscheck.Report, until unit.Time) protocol.Verdict {
 	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
 		return v

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// linearizability is the name of the main check.
+// linearizability is the property name under which the UI lists the linearizability result.
 const linearizability = string(linearize.PropertyLinearizability)
 
 // safetyProperties are the properties of the whole cluster, which are checked after every
@@ -25,11 +25,13 @@ var safetyProperties = []string{
 	"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "SyncedIsKept", "MonotonicTerm",
 }
 
-// buildVerdict converts the result of a full check for a frame. b, if not nil, is a violation that is already visible
-// at the playhead, but may have been found by a check with a later horizon.
-func (c *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Verdict, b *violation) protocol.Verdict {
-	if b != nil && !clientChecksFailed(v) {
-		v = &b.verdict
+// buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. known, if not nil, is a violation
+// that is already observable but may have been found in a longer prefix. It is reported if v has none.
+func (c *Checker) buildVerdict(
+	w *raftsim.World, logicalTime int64, v *check.Verdict, known *violation,
+) protocol.Verdict {
+	if known != nil && !clientChecksFailed(v) {
+		v = &known.verdict
 	}
 	names, checked := listedGuarantees, c.coverage.exercised(w, logicalTime)
 	for _, x := range c.incremental.Invariants() {
@@ -53,11 +55,12 @@ func (c *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Ver
 	return out
 }
 
-// passedOrSkipped reports whether a history passed the full check, or did not need one.
+// passedOrSkipped reports whether v is a pass, either by the full checker or because that checker did not need to run.
 func passedOrSkipped(v *check.Verdict) bool {
 	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
 
+// violationReason describes w's Raft safety violation if there is one, and otherwise the violation in v.
 func violationReason(w *raftsim.World, v *check.Verdict) string {
 	if x := w.Violation(); x != nil {
 		return x.Error()
@@ -119,6 +122,8 @@ func listChecks(
 	return list
 }
 
+// guaranteeCheck returns v's result for the guarantee name, for display. If checked is false, nothing exercised the
+// guarantee, and it is reported as undecided instead of passed.
 func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Violated {
@@ -131,7 +136,8 @@ func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool)
 	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}
 }
 
-// explainViolation explains a violation as far as possible.
+// explainViolation describes w's Raft safety violation, or else the violation in v, with the operations and members
+// involved.
 func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	if x := w.Violation(); x != nil {
 		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{describe.Sentence(w, x.Detail)}}
@@ -167,7 +173,7 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	return c
 }
 
-// formatOp describes an operation.
+// formatOp describes the request, response and timing of op, whose history index is i.
 func formatOp(op *record.Op, i int) string {
 	result := "there is no response yet"
 	if op.Ended {
@@ -178,6 +184,7 @@ func formatOp(op *record.Op, i int) string {
 		i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 
+// formatTime formats t in seconds with millisecond precision, such as "1.250 s".
 func formatTime(t unit.Time) string {
 	return fmt.Sprintf("%d.%03d s", t/unit.Second, t%unit.Second/unit.Millisecond)
 }

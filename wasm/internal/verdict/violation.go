@@ -9,15 +9,17 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// violation is a violation of a client-visible guarantee.
+// violation is a failed check of linearizability or another client-visible guarantee, and when the failure occurred.
 type violation struct {
-	// logicalTime is the horizon of the check that found the violation. time is when clients could first observe it.
+	// logicalTime is the end of the history prefix in which the violation was found. time is the simulated time at
+	// which clients could first observe it.
 	logicalTime int64
 	time        unit.Time
 	verdict     check.Verdict
 }
 
-// newViolation dates a violation: it becomes visible when the last of the conflicting operations completes.
+// newViolation wraps v, a failed verdict on w's history up to logicalTime. The violation's time is when the last of
+// the conflicting operations completed.
 func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
 	b := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
 	for _, i := range conflictingOps(v) {
@@ -35,7 +37,7 @@ func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violat
 	return b
 }
 
-// conflictingOps returns the operations that contradict each other.
+// conflictingOps returns the history indexes of the operations that demonstrate the violation in v, or nil.
 func conflictingOps(v *check.Verdict) []int {
 	switch p := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
@@ -46,7 +48,7 @@ func conflictingOps(v *check.Verdict) []int {
 	return nil
 }
 
-// approximateTime converts a logical time to simulated time, using the last call before it.
+// approximateTime converts logicalTime to simulated time, using the last client call at or before it.
 func approximateTime(w *raftsim.World, logicalTime int64) unit.Time {
 	n := sort.Search(w.NumOps(), func(i int) bool { return w.Op(i).Call > logicalTime })
 	if n == 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/verdict"
 )
 
-// Limits on the lists in a frame.
+// The maximum lengths of the lists in a protocol.Frame, which bound the data sent to the UI.
 const (
 	maxLogEntries = 12
 	maxKeys       = 200
@@ -20,36 +20,38 @@ const (
 	maxConsoleOps = 50
 )
 
-// Options selects what a frame shows.
+// Options selects what Builder.Frame includes in the state that it builds for the UI.
 type Options struct {
 	protocol.ViewOptions
 	// Compared is the branch to show next to the current one, or timeline.NoBranch.
 	Compared timeline.BranchID
-	// Live is set for the mirror of a running cluster, which has no end and whose clients come and go.
+	// Live is set if the run mirrors a cluster outside the browser. Such a run has no end, and gains clients over
+	// time.
 	Live bool
 	// Seeking is set if the playhead is still moving to its target. The verdict may then be stale.
 	Seeking bool
 }
 
-// Builder builds the frames of one timeline. It never moves the playhead.
+// Builder turns a simulation timeline into frames, the snapshots that the UI draws. It never moves the playhead.
 type Builder struct {
 	timeline    *timeline.Timeline
 	scenarioOf  func(timeline.BranchID) *scenario.Scenario
 	eventBudget int64
-	// options are those of the latest call of Frame.
+	// options are the display options that were passed to the latest call of Builder.Frame.
 	options Options
 
 	branches map[timeline.BranchID]*branchCache
-	// divergence is the latest comparison of two branches, or nil.
+	// divergence caches where the current and the compared branch first differ. It may be nil.
 	divergence *divergence
-	// recorder is nil unless the inspector or the space-time diagram is shown.
+	// recorder keeps recent events for the member inspector and the space-time diagram. It is nil if both are hidden.
 	recorder   *eventRecorder
 	entryCache entryCache
-	// sentCurrent and sentCompared are the tracks that the UI has for the current and the compared branch.
+	// sentCurrent and sentCompared record the timeline panel data last sent to the UI for the current and the
+	// compared branch, so that only changes need to be sent.
 	sentCurrent, sentCompared sentTracks
 }
 
-// branchCache holds what has been derived from the events of one branch.
+// branchCache holds the event index and the history checker of one timeline branch, which are updated incrementally.
 type branchCache struct {
 	scenario *scenario.Scenario
 	index    *runIndex
@@ -69,7 +71,8 @@ func NewBuilder(
 	}
 }
 
-// cache returns the cache of a branch, after creating it or adapting it to a changed scenario.
+// cache returns the event index and checker of branch id. It creates them on first use, and updates the checker if the
+// branch's scenario has changed.
 func (b *Builder) cache(id timeline.BranchID) *branchCache {
 	c, sc := b.branches[id], b.scenarioOf(id)
 	if c == nil {
@@ -82,8 +85,8 @@ func (b *Builder) cache(id timeline.BranchID) *branchCache {
 	return c
 }
 
-// Invalidate discards everything derived from a branch, and stops its check in progress. Call it when events of the
-// branch have been discarded, and when the branch is no longer needed.
+// Invalidate discards the cached data of branch id, and stops its history check. Call it when the branch loses events,
+// as in an undo, or is deleted.
 func (b *Builder) Invalidate(id timeline.BranchID) {
 	if c := b.branches[id]; c != nil {
 		c.checker.Stop()
@@ -92,7 +95,8 @@ func (b *Builder) Invalidate(id timeline.BranchID) {
 	b.divergence = nil
 }
 
-// Frame returns the frame at the playhead. Its tracks are relative to those of the previous frame.
+// Frame returns the state that the UI draws at the playhead. The timeline panel's data (tracks) is a delta against the
+// previous call, so every frame must reach the UI.
 func (b *Builder) Frame(options Options) protocol.Frame {
 	b.options = options
 	b.syncRecorder()
@@ -136,6 +140,7 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 	return f
 }
 
+// verdictAt returns the verdict on the history of at.world, with porcupine's cross-check once the scenario has ended.
 func (b *Builder) verdictAt(at playhead) protocol.Verdict {
 	checker := b.cache(at.branch).checker
 	v := checker.Verdict(at.world, b.options.Seeking)
@@ -150,8 +155,8 @@ func (b *Builder) PrepareVerdict() bool {
 	return b.cache(b.timeline.Branch()).checker.Prepare(b.timeline.World())
 }
 
-// IndexRun records what the tracks need from the world at the playhead. Frame does this too, so IndexRun is needed only
-// after simulating without building frames.
+// IndexRun indexes the current branch's new events for the timeline panel. Frame does this too, so IndexRun is needed
+// only after simulating without building frames.
 func (b *Builder) IndexRun() { b.updateIndex(b.playhead()) }
 
 // FirstViolation returns the time of the first known violation in the current branch. If none is known yet, it checks

@@ -8,11 +8,11 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxClients is the maximum number of clients in a frame.
+// maxClients is the maximum number of clients that the UI shows at once.
 const maxClients = 12
 
-// listClients returns the clients to show, and the total number. These are the first clients, or in a live run the
-// most recently active ones. The user's own client is always included.
+// listClients returns the clients to display, and the total number of clients. It picks the first ones or, if live is
+// set (a mirrored cluster), the most recently active ones. The console's client is always included.
 func listClients(w *raftsim.World, live bool) ([]protocol.ClientState, int) {
 	config := w.Config()
 	n := len(config.Clients)
@@ -29,7 +29,8 @@ func listClients(w *raftsim.World, live bool) ([]protocol.ClientState, int) {
 	return list, n
 }
 
-// recentlyActive returns a predicate for the clients, out of n, that have an open watch or sent the latest requests.
+// recentlyActive returns a predicate that reports whether client i is among the most recently active of w's n clients.
+// A client with an open watch counts as active now.
 func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 	lastOp := make([]int, n)
 	for i := range lastOp {
@@ -42,6 +43,7 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 	return func(i int) bool { return lastOp[i] >= threshold }
 }
 
+// clientState returns the pending request and last response of w's client with index i, for display.
 func clientState(w *raftsim.World, i int) protocol.ClientState {
 	v := w.Client(i)
 	c := protocol.ClientState{

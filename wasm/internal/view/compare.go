@@ -13,14 +13,15 @@ import (
 type divergence struct {
 	current, other timeline.BranchID
 	searchedUntil  unit.Time
-	// at is the time of the difference, or −1 if there was none. left and right describe the two events.
+	// at is when the branches first differ, or -1 if they don't. left and right describe the first differing event in
+	// current and in other.
 	at          unit.Time
 	left, right string
 	// final is set if simulating more of the branches can't change the result.
 	final bool
 }
 
-// comparison returns the state of the compared branch at the time of the playhead, or nil if there is no such branch.
+// comparison returns the side-by-side view of branch Options.Compared at the playhead's time, or nil if there is none.
 func (b *Builder) comparison() *protocol.Comparison {
 	other, ok := b.comparedPlayhead()
 	if !ok {
@@ -42,6 +43,7 @@ func (b *Builder) comparison() *protocol.Comparison {
 	return out
 }
 
+// comparedPlayhead returns the state of branch Options.Compared at the playhead's time, or false if there is none.
 func (b *Builder) comparedPlayhead() (playhead, bool) {
 	id := b.options.Compared
 	if id == timeline.NoBranch {
@@ -51,8 +53,8 @@ func (b *Builder) comparedPlayhead() (playhead, bool) {
 	return playhead{id, w}, err == nil
 }
 
-// findDivergence finds the first difference between two branches, up to the earlier of their heads. A search replays
-// both branches, so an inconclusive one is repeated only after the part since the fork has grown by an eighth.
+// findDivergence finds the first event in which the branches current and other differ, as far as both are simulated.
+// That replays both, so an inconclusive result is reused until the time since the fork has grown by an eighth.
 func (b *Builder) findDivergence(current, other timeline.BranchID) *divergence {
 	forkedAt, until := unit.Time(0), unit.Time(math.MaxInt64)
 	for _, br := range b.timeline.Branches() {
@@ -77,6 +79,7 @@ func (b *Builder) findDivergence(current, other timeline.BranchID) *divergence {
 	return d
 }
 
+// formatSide describes x, one branch's event at the point where two branches diverge.
 func formatSide(x *timeline.Side) string {
 	if x.Ended {
 		return "nothing else happens"

@@ -5,7 +5,7 @@
 // stepping back. Members, messages and the store are read directly from the world at the playhead. Other parts depend
 // on the past, which is too long to scan 60 times per second, so a [Builder] maintains them incrementally:
 //
-//   - An index of each branch's landmarks provides the tracks, the trace and the console. It extends to the head of
+//   - An index of each branch's notable events feeds the timeline panel, trace and console. It extends to the end of
 //     the branch, and is filtered by event number: after seeking back before its response, an operation is pending
 //     again.
 //   - A recorder keeps the last few thousand events for the inspector and the space-time diagram. After a jump, it

@@ -18,75 +18,79 @@ import (
 // consoleClient is the name of the client that sends the user's requests.
 const consoleClient = "you"
 
-// Bounds of the lists in tracks. The newest elements are sent.
+// The maximum numbers of role periods, fault periods and operations in the timeline panel. The newest are kept.
 const (
 	maxRoleSpans  = 1000
 	maxFaultSpans = 300
 	maxTrackOps   = 500
 )
 
-// runIndex organizes the landmarks of a branch, up to its head, into spans of roles and faults, operations, and trace
-// lines. It grows as more of the branch is simulated.
+// runIndex organizes the notable events (landmarks) of one timeline branch for display: periods of roles and faults,
+// client operations, and trace lines. It grows as more of the branch is simulated.
 type runIndex struct {
-	// numLandmarks is the number of processed landmarks.
+	// numLandmarks is how many of the branch's notable events (timeline.Landmark) have been indexed.
 	numLandmarks int
 	roles        []protocol.RoleSpan
 	faults       []protocol.FaultSpan
 	ops          cow.Vector[indexedOp]
-	// lines are the landmarks that the trace can show: responses to clients in lines[0], all others in lines[1].
+	// lines holds the indexes of the notable events (landmarks) that the trace panel can show: responses to clients
+	// in lines[0], and all other events in lines[1].
 	lines [2]cow.Vector[int32]
-	// lineCache holds formatted trace lines by landmark.
+	// lineCache maps the index of a notable event (landmark) to its formatted trace line.
 	lineCache map[int32]protocol.TraceLine
 	// console contains the indexes in ops of the user's own operations.
 	console []int
 	// clients are the names of all clients. manualClients are those without a workload.
 	clients, manualClients []string
-	// watchDeliveries lists, for each client, the landmarks at which it received watch events.
+	// watchDeliveries maps a client's name to the indexes of the events (landmarks) that delivered its watch events.
 	watchDeliveries map[string][]int32
-	// For each member, roleSpan is the 1-based index of its open span in roles, and downSpan and pauseSpan are those
-	// in faults. 0 means that no span is open.
+	// These slices are indexed by member ID. roleSpan is the 1-based index in roles of the member's current role.
+	// downSpan and pauseSpan are the 1-based indexes in faults of its ongoing crash and pause. 0 means none.
 	roleSpan, downSpan, pauseSpan []int
-	// partitions are the partitions in effect. flapSpans maps each flap action to its open span, like downSpan.
+	// partitions lists the network partitions in effect. flapSpans maps the text of each `flap` action to the 1-based
+	// index in faults of its ongoing outage, or to 0 while its links are up.
 	partitions []activePartition
 	flapSpans  map[string]int
-	// numEffects is the number of processed effects of operations.
+	// numEffects is how many applied operations have had their apply time and revision copied into ops.
 	numEffects int
-	// cachedOps holds formatted operations by index, in their state at the head.
+	// cachedOps maps history indexes to formatted operations, in their latest simulated state.
 	cachedOps map[int]protocol.Op
 	// safetyViolationAt is the time at which a safety property of the cluster was violated, or −1.
 	safetyViolationAt unit.Time
 }
 
-// indexedOp locates an operation: called and ended are the 1-based indexes of its landmarks, and effect and revision
-// say when it was applied. Zero means "not yet".
+// indexedOp is the compact record of a client operation. called and ended are the 1-based indexes of its call and
+// return among the timeline's notable events (landmarks). effect and revision are the time and the store revision at
+// which it was applied. Zero means "not yet".
 type indexedOp struct {
 	called, ended int32
 	effect        int64
 	revision      int64
-	// effectEvent is the number of the event in which the operation took effect.
+	// effectEvent is the sequence number of the simulation event that applied the operation.
 	effectEvent int64
 }
 
-// activePartition is a partition that has not healed completely. fault is the index of its span.
+// activePartition is a network partition that has not healed completely. fault is its index in runIndex.faults, and
+// pairs lists the members that it separates.
 type activePartition struct {
 	fault int
 	pairs []memberPair
 }
 
-// memberPair is a pair of separated members, the lower one first.
+// memberPair is two members that a partition separates, with a < b.
 type memberPair struct{ a, b action.Target }
 
-// playhead pairs a world with the branch that it belongs to. Operations have the same indexes in all branches but
-// different effects, so a world must never update another branch's runIndex.
+// playhead is a position in the timeline: a simulator state, and the branch that it belongs to. They are passed
+// together because a world must never update another branch's runIndex, where the same operations have other effects.
 type playhead struct {
 	branch timeline.BranchID
 	world  *raftsim.World
 }
 
-// playhead returns the playhead of the timeline.
+// playhead returns the timeline's current branch and the simulator state being shown.
 func (b *Builder) playhead() playhead { return playhead{b.timeline.Branch(), b.timeline.World()} }
 
-// updateIndex brings the runIndex of a playhead's branch up to date, and returns it.
+// updateIndex adds the newly simulated events of at.branch to that branch's index, and returns the index.
 func (b *Builder) updateIndex(at playhead) *runIndex {
 	c := b.cache(at.branch)
 	marks := b.timeline.NumLandmarksOf(at.branch)
@@ -127,7 +131,7 @@ func (idx *runIndex) addClients(w *raftsim.World) {
 	}
 }
 
-// addEffects records the operations that have been applied since the last call.
+// addEffects records the apply time and revision of each operation that w has applied since the last call.
 func (idx *runIndex) addEffects(w *raftsim.World) {
 	for ; idx.numEffects < w.Record().NumEffects(); idx.numEffects++ {
 		i := w.Record().OpOfEffect(idx.numEffects)
@@ -138,14 +142,15 @@ func (idx *runIndex) addEffects(w *raftsim.World) {
 	}
 }
 
-// afterAllEvents is greater than the number of any event.
+// afterAllEvents is an event count beyond the end of any run. Passed to Builder.opAt, it selects the latest state.
 const afterAllEvents = 1 << 62
 
-// opAt returns operation i in its state after the given number of events.
-func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, count int64) protocol.Op {
+// opAt formats operation i of branch id as it stood after numEvents events, when it may still have been pending. idx
+// is that branch's index.
+func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int64) protocol.Op {
 	x := idx.ops.At(i)
 	o, ok := idx.cachedOps[i]
-	if ok && count == afterAllEvents {
+	if ok && numEvents == afterAllEvents {
 		return o
 	}
 	called := b.timeline.LandmarkOf(id, int(x.called-1))
@@ -172,16 +177,16 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, count int64) 
 		idx.cachedOps[i] = o
 		idx.evictCachedOps(i)
 	}
-	if x.effectEvent > count {
+	if x.effectEvent > numEvents {
 		o.Effect, o.Revision = 0, 0
 	}
-	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended-1)).Count > count {
+	if x.ended > 0 && b.timeline.LandmarkOf(id, int(x.ended-1)).Count > numEvents {
 		o.Member, o.Return, o.Outcome, o.Response = int(called.Member), 0, protocol.OpPending, ""
 	}
 	return o
 }
 
-// evictCachedOps limits the number of operations in cachedOps, so that they do not grow with the run.
+// evictCachedOps bounds the size of idx.cachedOps. It first evicts the operations far before history index newest.
 func (idx *runIndex) evictCachedOps(newest int) {
 	if len(idx.cachedOps) <= 4*maxTrackOps {
 		return
@@ -196,6 +201,8 @@ func (idx *runIndex) evictCachedOps(newest int) {
 	}
 }
 
+// addLandmark indexes m, the branch's next notable event, as a trace line and as the start or end of a role, fault or
+// operation.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	switch m.Kind {
 	case trace.OpInvoked:
@@ -217,7 +224,7 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 		idx.addRole(m, protocol.RoleFollower)
 		idx.closeFault(&idx.downSpan[m.Member], m)
 	case trace.RoleChanged:
-		idx.addRole(m, roleOf(m.Role))
+		idx.addRole(m, toProtocolRole(m.Role))
 	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
 		idx.addRole(m, protocol.RoleDown)
 		idx.closeFault(&idx.pauseSpan[m.Member], m)
@@ -239,11 +246,12 @@ func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 		idx.ops.Set(m.Op, x)
 		delete(idx.cachedOps, m.Op)
 	default:
-		// Other events neither open nor close a span.
+		// Other events don't start or end a role, a fault or an operation.
 	}
 }
 
-// openFault opens a fault span and stores its 1-based index in *span, unless that span is already open.
+// openFault appends to idx.faults a fault of members that starts at event m, and stores its 1-based index in *span. It
+// does nothing if *span is nonzero, which means that the fault is already ongoing.
 func (idx *runIndex) openFault(span *int, m *timeline.Landmark, label string, members ...int) {
 	if *span == 0 {
 		idx.faults = append(idx.faults, protocol.FaultSpan{
@@ -255,7 +263,8 @@ func (idx *runIndex) openFault(span *int, m *timeline.Landmark, label string, me
 	}
 }
 
-// closeFault closes the fault span that *span refers to, if it is open.
+// closeFault ends the fault idx.faults[*span-1] at the time of event m, and zeroes *span. It does nothing if *span is
+// 0.
 func (idx *runIndex) closeFault(span *int, m *timeline.Landmark) {
 	if *span > 0 {
 		idx.faults[*span-1].Until = int64(m.Time)
@@ -263,7 +272,7 @@ func (idx *runIndex) closeFault(span *int, m *timeline.Landmark) {
 	}
 }
 
-// addRole closes a member's current role span and opens the next one.
+// addRole records that m.Member takes role r at the time of event m, which ends its previous role.
 func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
 	if k := idx.roleSpan[m.Member]; k > 0 {
 		idx.roles[k-1].Until = int64(m.Time)
@@ -277,7 +286,7 @@ func (idx *runIndex) addRole(m *timeline.Landmark, r protocol.Role) {
 	idx.roleSpan[m.Member] = len(idx.roles)
 }
 
-// addAction opens a span for an injected fault, or closes the spans of the faults that the action ends.
+// addAction records the start or end of the faults that m.Action, such as a partition or a heal, injects or removes.
 func (idx *runIndex) addAction(m *timeline.Landmark) {
 	targets := affectedMembers(m.Action)
 	if len(targets) == 1 {
@@ -302,12 +311,12 @@ func (idx *runIndex) addAction(m *timeline.Landmark) {
 	}
 }
 
-// affectedMembers returns the members that an action affects. If it has two sides, it returns the
-// smaller one.
+// affectedMembers returns the members that a targets. For a network fault between two groups, it returns the smaller
+// group.
 func affectedMembers(a action.Action) []action.Target {
 	switch a := a.(type) {
 	case action.Invoke, action.StartWatch:
-		return nil // it affects only a client
+		return nil // client requests are not faults of the member that they name
 	case action.Partition:
 		return smallerSide(a.A, a.B)
 	case action.Heal:
@@ -323,6 +332,7 @@ func affectedMembers(a action.Action) []action.Target {
 	return list
 }
 
+// smallerSide returns the smaller of the two member groups of a partition, or a if their sizes are equal.
 func smallerSide(a, b []action.Target) []action.Target {
 	if len(b) < len(a) {
 		return b
@@ -330,16 +340,18 @@ func smallerSide(a, b []action.Target) []action.Target {
 	return a
 }
 
-func (idx *runIndex) addPartition(m *timeline.Landmark, side []action.Target, apart []memberPair, label string) {
+// addPartition records a network partition that starts at event m. side lists the members on which it is drawn, and
+// separated the pairs that must be reconnected to end it.
+func (idx *runIndex) addPartition(m *timeline.Landmark, side []action.Target, separated []memberPair, label string) {
 	span := protocol.FaultSpan{From: int64(m.Time), Label: describe.Clip(label)}
 	for _, t := range side {
 		span.Members = append(span.Members, int(t))
 	}
-	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), apart})
+	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), separated})
 	idx.faults = append(idx.faults, span)
 }
 
-// addFlap opens or closes a span of a flapping partition.
+// addFlap records that a flapping partition has cut (m.N == 1) or restored its links at event m.
 func (idx *runIndex) addFlap(m *timeline.Landmark) {
 	label := fmt.Sprint(m.Action)
 	span := idx.flapSpans[label]
@@ -351,7 +363,7 @@ func (idx *runIndex) addFlap(m *timeline.Landmark) {
 	idx.flapSpans[label] = span
 }
 
-// heal closes the spans of the partitions whose links have all been healed.
+// heal ends, at the time of event m, each recorded partition whose links are all restored by a.
 func (idx *runIndex) heal(m *timeline.Landmark, a action.Heal) {
 	if slices.Equal(a.A, a.B) {
 		idx.healAll(m)
@@ -369,6 +381,7 @@ func (idx *runIndex) heal(m *timeline.Landmark, a action.Heal) {
 	})
 }
 
+// healAll ends all recorded partitions, including flapping ones, at the time of event m.
 func (idx *runIndex) healAll(m *timeline.Landmark) {
 	for _, c := range idx.partitions {
 		idx.faults[c.fault].Until = int64(m.Time)
@@ -380,6 +393,7 @@ func (idx *runIndex) healAll(m *timeline.Landmark) {
 	}
 }
 
+// pairsBetween returns every pair of one member from a and one from b.
 func pairsBetween(a, b []action.Target) []memberPair {
 	var list []memberPair
 	for _, x := range a {

@@ -19,7 +19,7 @@ const (
 	maxTailBytes = 16 << 10
 )
 
-// inspection returns the internal state of the selected member.
+// inspection returns the Raft variables and disk files of the member in ViewOptions.Inspect, or nil if there is none.
 func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 	id := existingMember(w, b.options.Inspect)
 	if id == 0 {
@@ -40,8 +40,8 @@ func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 	}
 }
 
-// fieldsWithChanges lists the fields of a member's current state, and marks those that differ from the previous
-// state.
+// fieldsWithChanges returns fields(now), with Changed set where a value differs from fields(previous). previous may be
+// nil.
 func fieldsWithChanges(fields func(*raftsim.MemberView) fieldList, now, previous *raftsim.MemberView) []protocol.Field {
 	list := fields(now)
 	if previous == nil {
@@ -58,7 +58,7 @@ func fieldsWithChanges(fields func(*raftsim.MemberView) fieldList, now, previous
 	return list
 }
 
-// persistentFields returns the persistent state of Figure 2.
+// persistentFields formats the persistent state from Figure 2 of the Raft paper: currentTerm, votedFor and the log.
 func persistentFields(v *raftsim.MemberView) fieldList {
 	var f fieldList
 	f.add("currentTerm", v.Term)
@@ -67,6 +67,7 @@ func persistentFields(v *raftsim.MemberView) fieldList {
 	return f
 }
 
+// formatLogRange describes which indexes v's log holds, such as "entries 3 to 9, the last of term 2".
 func formatLogRange(v *raftsim.MemberView) string {
 	if v.Last.Index < v.First || v.Last.Index == 0 {
 		return fmt.Sprintf("no entries after index %d", v.Snapshot)
@@ -74,6 +75,7 @@ func formatLogRange(v *raftsim.MemberView) string {
 	return fmt.Sprintf("entries %d to %d, the last of term %d", v.First, v.Last.Index, v.Last.Term)
 }
 
+// memberOrNone returns the name of member id, such as "S1", or "none" if id is 0.
 func memberOrNone(id raft.ID) string {
 	if id == 0 {
 		return "none"
@@ -81,7 +83,7 @@ func memberOrNone(id raft.ID) string {
 	return raft.Name(id)
 }
 
-// volatileFields returns the volatile state of Figure 2. The additional state of leaders is in peers.
+// volatileFields formats the volatile state from Figure 2 of the Raft paper: commitIndex and lastApplied.
 func volatileFields(v *raftsim.MemberView) fieldList {
 	var f fieldList
 	f.add("commitIndex", v.Commit)
@@ -89,7 +91,7 @@ func volatileFields(v *raftsim.MemberView) fieldList {
 	return f
 }
 
-// extraFields returns the state that Figure 2 does not have.
+// extraFields formats the member state that Figure 2 of the Raft paper omits, such as the snapshot and configuration.
 func extraFields(v *raftsim.MemberView) fieldList {
 	var f fieldList
 	if v.Up {
@@ -116,6 +118,7 @@ func extraFields(v *raftsim.MemberView) fieldList {
 	return f
 }
 
+// formatSnapshot describes a snapshot whose last included index is i, or returns "none" if i is 0.
 func formatSnapshot(i raft.Index) string {
 	if i == 0 {
 		return "none"
@@ -123,7 +126,8 @@ func formatSnapshot(i raft.Index) string {
 	return fmt.Sprintf("up to index %d", i)
 }
 
-// peersWithChanges returns what a leader or candidate knows about the other members.
+// peersWithChanges returns the follower progress or received votes in now, with Changed set where they differ from
+// previous, which may be nil.
 func peersWithChanges(now, previous *raftsim.MemberView) []protocol.Peer {
 	list := peersOf(now)
 	if previous == nil {
@@ -139,6 +143,7 @@ func peersWithChanges(now, previous *raftsim.MemberView) []protocol.Peer {
 	return list
 }
 
+// peersOf returns each follower's replication progress if v is a leader, or the votes received if v is a candidate.
 func peersOf(v *raftsim.MemberView) []protocol.Peer {
 	var list []protocol.Peer
 	if !v.Up {
@@ -182,6 +187,8 @@ func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 	return list
 }
 
+// formatSectors encodes the last maxSectors disk sectors as one letter each: d (durable), c (cached only) or x
+// (damaged).
 func formatSectors(states []raftsim.SectorState) string {
 	var text strings.Builder
 	for _, state := range states[max(0, len(states)-maxSectors):] {

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// members returns all current and former members.
+// members returns the displayed state of all current and former members of w, including their log tails.
 func (b *Builder) members(w *raftsim.World) []protocol.Member {
 	ids := w.MemberIDs()
 	first := raft.Index(1)
@@ -47,6 +47,7 @@ func (b *Builder) selectedValue(w *raftsim.World, id raft.ID) string {
 	return describe.Clip(r.KVs[0].Value)
 }
 
+// memberState converts v to the UI's representation. The caller fills in Kind, Log and Value.
 func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 	m := protocol.Member{
 		ID: int(v.ID), Name: raft.Name(v.ID), Role: protocol.RoleDown,
@@ -61,13 +62,13 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		m.FatalError = describe.Clip(fmt.Sprint(v.DeadReason))
 	}
 	if v.Up {
-		m.Role, m.Leader = roleOf(v.Role), int(v.Leader)
+		m.Role, m.Leader = toProtocolRole(v.Role), int(v.Leader)
 		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
 	}
 	return m
 }
 
-func roleOf(r raft.Role) protocol.Role {
+func toProtocolRole(r raft.Role) protocol.Role {
 	switch r {
 	case raft.Follower:
 		return protocol.RoleFollower
@@ -81,12 +82,13 @@ func roleOf(r raft.Role) protocol.Role {
 	panic(fmt.Sprintf("view: unknown role %d", r))
 }
 
+// logEntries formats the log entries of member id from index first to last inclusive, skipping compacted ones.
 func (b *Builder) logEntries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
 	list := make([]protocol.Entry, 0, maxLogEntries)
 	for i := first; i <= last; i++ {
 		e, ok := w.Entry(id, i)
 		if !ok {
-			continue // the snapshot contains it
+			continue // the entry has been compacted into a snapshot
 		}
 		label, detail := b.entryCache.describe(&e)
 		list = append(list, protocol.Entry{Index: uint64(i), Term: uint64(e.Term), Label: label, Detail: detail})
@@ -94,7 +96,7 @@ func (b *Builder) logEntries(w *raftsim.World, id raft.ID, first, last raft.Inde
 	return list
 }
 
-// formatDiskFaults describes the fault of a disk, or returns "".
+// formatDiskFaults lists the active faults of d, such as "full, slow x20". It returns "" for a healthy disk.
 func formatDiskFaults(d *raftsim.DiskView) string {
 	var parts []string
 	note := func(is bool, format string, args ...any) {
@@ -119,6 +121,7 @@ func plural(n int, one, many string) string {
 	return many
 }
 
+// formatLostLog says that a disk fault destroyed part of a log that had reached p. It returns "" if p is zero.
 func formatLostLog(p raft.Position) string {
 	if p == (raft.Position{}) {
 		return ""
@@ -135,27 +138,30 @@ func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
 	var newest raftsim.MemberView
 	for _, id := range w.MemberIDs() {
 		v := w.Member(id)
-		if newest.ID == 0 || len(v.Members.Voters) > 0 && isLater(v.Last, newest.Last) {
+		if newest.ID == 0 || len(v.Members.Voters) > 0 && isMoreUpToDate(v.Last, newest.Last) {
 			newest = v
 		}
 	}
 	return newest
 }
 
-func isLater(a, b raft.Position) bool {
+// isMoreUpToDate reports whether a log that ends at a is more up-to-date than one that ends at b, by term and then
+// index.
+func isMoreUpToDate(a, b raft.Position) bool {
 	return a.Term > b.Term || a.Term == b.Term && a.Index > b.Index
 }
 
+// membership returns the cluster's newest Raft configuration, committed or not, for display.
 func membership(w *raftsim.World) protocol.Membership {
 	v := memberWithNewestConfig(w)
 	c := &v.Members
 	return protocol.Membership{
 		Index: uint64(v.MembersAt), Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
-		Voters: memberNumbers(c.Voters), Outgoing: memberNumbers(c.Outgoing), Learners: memberNumbers(c.Learners),
+		Voters: idsToInts(c.Voters), Outgoing: idsToInts(c.Outgoing), Learners: idsToInts(c.Learners),
 	}
 }
 
-func memberNumbers(ids []raft.ID) []int {
+func idsToInts(ids []raft.ID) []int {
 	list := make([]int, len(ids))
 	for i, id := range ids {
 		list[i] = int(id)
@@ -189,14 +195,14 @@ func existingMember(w *raftsim.World, id int) raft.ID {
 	return 0
 }
 
-// entryCache contains descriptions of entries, because every frame shows the same few entries
-// for each member.
+// entryCache maps a log entry's data to its short label and full description. It avoids decoding the same entries for
+// every member in every UI frame.
 type entryCache map[string][2]string
 
 // maxCachedEntries is the maximum number of entries in an entryCache.
 const maxCachedEntries = 500
 
-// describe is a cached describe.Entry.
+// describe returns a short label and the full description of e, from the cache if possible.
 func (c *entryCache) describe(e *raft.Entry) (label, detail string) {
 	if e.Kind != raft.Normal {
 		return describe.Entry(e)

@@ -13,19 +13,20 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxMessages is the maximum number of messages in a frame. The oldest ones are omitted.
+// maxMessages is the maximum number of in-flight messages that the UI draws. The oldest ones are omitted.
 const maxMessages = 400
 
 func messagesInFlight(w *raftsim.World) []protocol.Message {
 	flights := w.InFlight()
 	list := make([]protocol.Message, 0, len(flights))
 	for i := range flights {
-		list = append(list, messageOf(w, &flights[i]))
+		list = append(list, toProtocolMessage(w, &flights[i]))
 	}
 	return newestMessages(list)
 }
 
-func messageOf(w *raftsim.World, x *raftsim.MessageView) protocol.Message {
+// toProtocolMessage converts the in-flight Raft, client or watch message x to the UI's representation.
+func toProtocolMessage(w *raftsim.World, x *raftsim.MessageView) protocol.Message {
 	m := protocol.Message{
 		ID:          x.ID,
 		From:        int(x.From),
@@ -49,7 +50,7 @@ func messageOf(w *raftsim.World, x *raftsim.MessageView) protocol.Message {
 	return m
 }
 
-// newestMessages returns the newest messages of a list that is ordered by ID.
+// newestMessages returns the maxMessages most recently sent messages of list, in their original order.
 func newestMessages(list []protocol.Message) []protocol.Message {
 	if len(list) <= maxMessages {
 		return list
@@ -125,24 +126,25 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	}
 }
 
-func formatVote(yes bool, what string) string {
-	if yes {
-		return "grants " + what
+// formatVote returns "grants " or "refuses ", followed by subject, such as "the pre-vote".
+func formatVote(granted bool, subject string) string {
+	if granted {
+		return "grants " + subject
 	}
-	return "refuses " + what
+	return "refuses " + subject
 }
 
-// fieldList is a list of names and values.
+// fieldList accumulates the name-value rows that the UI shows for a message or a member.
 type fieldList []protocol.Field
 
 func (f *fieldList) add(name string, value any) {
 	*f = append(*f, protocol.Field{Name: name, Value: fmt.Sprint(value)})
 }
 
-// addPosition adds the index and term of a log position, with the names from the paper.
-func (f *fieldList) addPosition(name string, p raft.Position) {
-	f.add(name+"LogIndex", p.Index)
-	f.add(name+"LogTerm", p.Term)
+// addPosition adds p as two fields that are named as in the Raft paper: prefix+"LogIndex" and prefix+"LogTerm".
+func (f *fieldList) addPosition(prefix string, p raft.Position) {
+	f.add(prefix+"LogIndex", p.Index)
+	f.add(prefix+"LogTerm", p.Term)
 }
 
 // raftMessageFields returns the contents of a message between members, with the names from the paper's
@@ -183,7 +185,7 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 	case *raft.InstallSnapshotReply:
 		f.add("offset", m.Offset)
 		f.add("matchIndex", m.Match)
-		f.addEcho(m.ReplyHeader)
+		f.addReplyHeader(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raft.Name(m.Leader))
 		f.add("request", describe.Proposal(m.Data))
@@ -205,10 +207,11 @@ func (f *fieldList) addAppendReply(m *raft.AppendEntriesReply) {
 		f.add("conflictIndex", m.Conflict.Index)
 		f.add("conflictTerm", m.Conflict.Term)
 	}
-	f.addEcho(m.ReplyHeader)
+	f.addReplyHeader(m.ReplyHeader)
 }
 
-func (f *fieldList) addEcho(e raft.ReplyHeader) {
+// addReplyHeader adds the fields that all replies to a leader have in common.
+func (f *fieldList) addReplyHeader(e raft.ReplyHeader) {
 	f.add("round", e.Round)
 	f.add("incarnation", e.Incarnation)
 	if e.Lost {
@@ -220,7 +223,7 @@ func formatRequestID(id raft.RequestID) string {
 	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
 
-// formatEntries describes the first entries of a list.
+// formatEntries lists the positions and short labels of the first few entries, and counts the rest.
 func formatEntries(entries []raft.Entry) string {
 	const limit = 6
 	if len(entries) == 0 {
@@ -238,7 +241,7 @@ func formatEntries(entries []raft.Entry) string {
 	return text
 }
 
-// describeClientMessage sets the description of a message between a client and a member.
+// describeClientMessage fills in m's kind, label and fields from x, the request or the response of operation op.
 func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.MessageView) {
 	request := describe.Clip(fmt.Sprint(op.Request))
 	f := fieldList{}
@@ -260,7 +263,7 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 	m.Fields = f
 }
 
-// describeWatchMessage sets the description of a watch message.
+// describeWatchMessage fills in m's kind, label and fields from x, a message on a watch stream.
 func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	f := fieldList{}
 	f.add("stream", x.Stream)
@@ -306,7 +309,8 @@ func formatWatchEvents(events []kv.Event) string {
 	return text
 }
 
-// IsSignificant reports whether a vote, new entries or a client's request depend on a message.
+// IsSignificant reports whether x advances an election, replication or a client's request. Heartbeats, redundant
+// acknowledgments and lost messages don't, so playback can skip over them.
 func IsSignificant(w *raftsim.World, x *raftsim.MessageView) bool {
 	if x.Lost {
 		return false
@@ -329,7 +333,7 @@ func nthLargest(list []int64, n int) int64 {
 	return list[len(list)-n]
 }
 
-// readKind returns the kind of a read-only request, or "".
+// readKind returns the consistency level of r, or "" if r is not read-only.
 func readKind(r kv.Request) protocol.ReadKind {
 	switch {
 	case r == nil || !kv.ReadOnly(r):

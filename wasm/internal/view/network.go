@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
+// blockedLinks returns the directed links between members that a partition currently blocks.
 func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
 	var list []protocol.BlockedLink
 	ids := w.MemberIDs()
@@ -22,6 +23,7 @@ func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
 	return list
 }
 
+// linkStates describes the network links whose latency, loss or other settings differ from the default.
 func linkStates(w *raftsim.World) []protocol.LinkState {
 	views := w.Links()
 	var list []protocol.LinkState
@@ -52,6 +54,7 @@ func formatLink(defaults *action.Link, v *raftsim.LinkView) string {
 	return strings.Join(parts, ", ")
 }
 
+// formatBandwidth formats a rate in bytes per second. 0 means unlimited.
 func formatBandwidth(bytes int64) string {
 	if bytes == 0 {
 		return action.Unlimited

@@ -11,23 +11,23 @@ import (
 // eventRecorder records the events just before the playhead, for the inspector and the space-time diagram. The result
 // does not depend on how the playhead got there: after a jump, the missed events are replayed.
 type eventRecorder struct {
-	// count is the number of the last recorded event, or outOfSync.
+	// count is the sequence number of the last recorded simulation event, or outOfSync if events were missed.
 	count int64
-	// member is the observed member, or 0.
+	// member is the member shown in the inspector, or 0 for none.
 	member raft.ID
 	// beforeStep is the member's state before the current step. beforeChange is its state before the last event that
 	// affected it, and changedAt is the number of that event. Both states can be nil.
 	beforeStep, beforeChange *raftsim.MemberView
 	changedAt                int64
-	// diagram is recorded only if window is not 0.
+	// window is the duration that the space-time diagram covers. If it is 0, nothing is recorded in diagram.
 	window  unit.Time
 	diagram diagramBuffer
 }
 
 const (
-	// maxRecentEvents is the number of past events that can be shown.
+	// maxRecentEvents is how many events before the playhead the inspector and the space-time diagram can look back.
 	maxRecentEvents = 4000
-	// outOfSync is the count of an eventRecorder that has missed events.
+	// outOfSync is the value of eventRecorder.count after missed events, which must be replayed.
 	outOfSync = -1
 )
 
@@ -49,7 +49,7 @@ func (b *Builder) syncRecorder() {
 	b.recorder.catchUp(b.timeline, w)
 }
 
-// Before records the state before a step.
+// Before is called before each simulation step. It saves the inspected member's state, to highlight changes later.
 func (x *eventRecorder) Before(w *raftsim.World) {
 	x.beforeStep = nil // the member may not exist yet
 	if id := existingMember(w, int(x.member)); id != 0 {
@@ -58,7 +58,7 @@ func (x *eventRecorder) Before(w *raftsim.World) {
 	}
 }
 
-// After records the events of a step.
+// After is called after each simulation step. It records the step's events, unless earlier steps were missed.
 func (x *eventRecorder) After(w *raftsim.World) {
 	count := w.Steps()
 	if x.count != count-1 {
@@ -66,13 +66,15 @@ func (x *eventRecorder) After(w *raftsim.World) {
 		x.diagram = diagramBuffer{}
 		x.beforeChange = nil
 	}
-	if x.count == outOfSync && count != 1 { // only at the first event has nothing been missed
+	if x.count == outOfSync && count != 1 { // events were missed, unless this is the run's first one
 		return
 	}
 	x.count = count
 	x.recordStep(w)
 }
 
+// recordStep adds w's latest step to the space-time diagram. If the step affected the inspected member, it also keeps
+// that member's previous state.
 func (x *eventRecorder) recordStep(w *raftsim.World) {
 	events := w.Events()
 	if x.member != 0 && affectsMember(events, x.member) {
@@ -83,7 +85,7 @@ func (x *eventRecorder) recordStep(w *raftsim.World) {
 	}
 }
 
-// affectsMember reports whether events affected a member.
+// affectsMember reports whether any of events happened at member id or delivered a message to it.
 func affectsMember(events []trace.Event, id raft.ID) bool {
 	for i := range events {
 		e := &events[i]
@@ -95,7 +97,7 @@ func affectsMember(events []trace.Event, id raft.ID) bool {
 	return false
 }
 
-// catchUp replays the missed events, if there are any.
+// catchUp brings x up to date with w after the playhead has jumped, by replaying the last maxRecentEvents events of t.
 func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	if x.count == w.Steps() {
 		return

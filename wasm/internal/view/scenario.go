@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// lessonState returns the first question and the goals of a scenario, or nil if it has no goals.
+// lessonState returns sc's first quiz question and its goals with their progress in w, or nil if sc has no goals.
 func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	goals := sc.Goals()
 	if len(goals) == 0 {
@@ -47,7 +47,7 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	return l
 }
 
-// targetMember returns the first member that an action names, or 0.
+// targetMember returns the ID of the first member that a names, resolving `leader` in w, or 0 if there is none.
 func targetMember(w *raftsim.World, a action.Action) int {
 	first := action.Target(0)
 	action.Retarget(action.Innermost(a), func(t action.Target) action.Target {
@@ -83,7 +83,7 @@ func targetClient(a action.Action) string {
 	return ""
 }
 
-// Marks returns the captions and marks of a scenario, ordered by time.
+// Marks returns the captions (`say` lines) and bookmarks (`mark` lines) of sc, ordered by time.
 func Marks(sc *scenario.Scenario) []protocol.Mark {
 	var list []protocol.Mark
 	for _, m := range sc.Marks() {
@@ -99,7 +99,7 @@ func Marks(sc *scenario.Scenario) []protocol.Mark {
 // maxCaptionLength is the maximum length of a caption, in characters.
 const maxCaptionLength = 600
 
-// captionAt returns the last caption of the scenario up to a time.
+// captionAt returns the text of sc's last caption at or before now, or "" if there is none.
 func captionAt(sc *scenario.Scenario, now unit.Time) string {
 	text := ""
 	for _, c := range sc.Captions() {

@@ -13,19 +13,20 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// Limits of the space-time diagram. It shows the newest arrows and points.
+// Limits of the space-time diagram. Only the newest messages (arrows) and member events (points) are drawn.
 const (
 	maxArrows = 1500
 	maxPoints = 500
-	// maxWindow is the maximum length of the diagram.
+	// maxWindow is the longest period of simulated time that the space-time diagram covers.
 	maxWindow = 60 * unit.Second
 )
 
-// diagramBuffer holds the arrows and points of at least the last maxRecentEvents events, in order.
+// diagramBuffer holds the messages (arrows) and member events (points) for the space-time diagram, in order. It covers
+// at least the last maxRecentEvents simulation events.
 type diagramBuffer struct {
 	arrows []numbered[protocol.Arrow]
 	points []numbered[protocol.Point]
-	// eventTimes contains the time of each event.
+	// eventTimes holds the simulated time of each buffered event, to find how far back the diagram is complete.
 	eventTimes []numbered[unit.Time]
 	commit     raft.Index
 }
@@ -36,15 +37,16 @@ type numbered[T any] struct {
 	value T
 }
 
+// add records events, those of w's latest step, and any advance of the commit index. It also drops old data.
 func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 	count := w.Steps()
 	r.eventTimes = trimOld(append(r.eventTimes, numbered[unit.Time]{count, w.Now()}), count)
 	for i := range events {
 		e := &events[i]
-		if a, ok := arrowOf(w, e); ok {
+		if a, ok := diagramArrow(w, e); ok {
 			r.arrows = append(r.arrows, numbered[protocol.Arrow]{count, a})
 		}
-		for _, p := range pointsOf(e) {
+		for _, p := range diagramPoints(e) {
 			r.points = append(r.points, numbered[protocol.Point]{count, p})
 		}
 	}
@@ -59,22 +61,22 @@ func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 	r.arrows, r.points = trimOld(r.arrows, count), trimOld(r.points, count)
 }
 
-// trimOld removes values older than the last maxRecentEvents events. To amortize the copying, it does so only
-// occasionally.
-func trimOld[T any](list []numbered[T], count int64) []numbered[T] {
-	if len(list) == 0 || list[0].count > count-3*maxRecentEvents {
+// trimOld drops the elements of list that are more than maxRecentEvents events older than event number latest. To
+// amortize the copying, it does so only occasionally.
+func trimOld[T any](list []numbered[T], latest int64) []numbered[T] {
+	if len(list) == 0 || list[0].count > latest-3*maxRecentEvents {
 		return list
 	}
-	k := sort.Search(len(list), func(i int) bool { return list[i].count > count-maxRecentEvents })
+	k := sort.Search(len(list), func(i int) bool { return list[i].count > latest-maxRecentEvents })
 	return append(list[:0], list[k:]...)
 }
 
-// afterEvent returns the values produced after the event with the given number.
-func afterEvent[T any](list []numbered[T], count int64) []numbered[T] {
-	return list[sort.Search(len(list), func(i int) bool { return list[i].count > count }):]
+// afterEvent returns the suffix of list that was produced after the simulation event with the number eventNumber.
+func afterEvent[T any](list []numbered[T], eventNumber int64) []numbered[T] {
+	return list[sort.Search(len(list), func(i int) bool { return list[i].count > eventNumber }):]
 }
 
-// spaceTime returns the diagram of the window before the playhead.
+// spaceTime returns the space-time (message sequence) diagram that ends at the playhead, or nil if it is hidden.
 func (b *Builder) spaceTime() *protocol.SpaceTime {
 	if b.recorder == nil || b.recorder.window == 0 {
 		return nil
@@ -105,7 +107,7 @@ func (b *Builder) spaceTime() *protocol.SpaceTime {
 	return out
 }
 
-// inFlightArrow returns the arrow of a message in flight.
+// inFlightArrow converts m, a message that has not arrived yet, to an arrow in the space-time diagram.
 func inFlightArrow(m *protocol.Message) protocol.Arrow {
 	return protocol.Arrow{
 		ID:       m.ID,
@@ -124,9 +126,9 @@ func inFlightArrow(m *protocol.Message) protocol.Arrow {
 	}
 }
 
-// arrowOf returns the arrow of a message that has arrived or was dropped, or false for other
+// diagramArrow returns the space-time diagram's arrow for the message that e delivers or drops, or false for other
 // events.
-func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
+func diagramArrow(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	var m protocol.Message
 	switch e.Kind {
 	case trace.MessageDelivered, trace.MessageDropped:
@@ -159,7 +161,7 @@ func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	return a, true
 }
 
-// clientMessage returns the message for an arrived request or response.
+// clientMessage reconstructs, for display, the client request or response whose arrival e records.
 func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 	op := w.Op(e.Op)
 	x := raftsim.MessageView{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
@@ -173,8 +175,9 @@ func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 	return m
 }
 
-// pointsOf returns the points for an event, if it has any.
-func pointsOf(e *trace.Event) (points []protocol.Point) {
+// diagramPoints returns the markers that the space-time diagram draws for e, one per affected member. Client events
+// have none.
+func diagramPoints(e *trace.Event) (points []protocol.Point) {
 	if isClientEvent(e.Kind) {
 		return nil
 	}
@@ -199,7 +202,7 @@ func pointsOf(e *trace.Event) (points []protocol.Point) {
 	return points
 }
 
-// isClientEvent reports whether an event belongs to a client and not to the member.
+// isClientEvent reports whether events of kind k happen at a client rather than at a member.
 func isClientEvent(k trace.Kind) bool {
 	switch k {
 	case trace.OpRetried, trace.OpCompleted, trace.OpRefused, trace.OpUnknown,

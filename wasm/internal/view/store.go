@@ -26,8 +26,8 @@ const (
 	maxWatchChanges = 3
 )
 
-// store returns the store of the selected member. Without a selection, it is the leader's, or
-// the newest one.
+// store returns the keys, leases and watchers to display for ViewOptions.Member. That defaults to the leader, and
+// falls back to the most up-to-date store.
 func (b *Builder) store(at playhead) protocol.Store {
 	w := at.world
 	id := existingMember(w, b.options.Member)
@@ -48,33 +48,33 @@ func (b *Builder) store(at playhead) protocol.Store {
 	return out
 }
 
-// keysAt returns the keys of a store at a revision. If the revision is 0 or not available, it
-// returns the newest keys.
-func keysAt(from *mvcc.Store, at int64) (revision int64, keys []protocol.Key, count int64) {
-	revision, all := int64(from.Revision()), from.All()
+// keysAt reads store at revision at, or at its current revision if at is 0 or unavailable. It returns the revision
+// that it read, the first maxKeys keys, and the total number of keys.
+func keysAt(store *mvcc.Store, at int64) (revision int64, keys []protocol.Key, count int64) {
+	revision, all := int64(store.Revision()), store.All()
 	if at > 0 && at < revision {
-		r, err := from.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(at), Limit: maxKeys})
+		r, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(at), Limit: maxKeys})
 		if err == nil {
-			return at, keysOf(slices.Values(r.KVs)), r.Count
+			return at, toProtocolKeys(slices.Values(r.KVs)), r.Count
 		}
 	}
 	for p := range all {
 		if count++; count <= maxKeys {
-			keys = append(keys, keyOf(&p))
+			keys = append(keys, toProtocolKey(&p))
 		}
 	}
 	return revision, keys, count
 }
 
-func keysOf(all iter.Seq[kv.KeyValue]) []protocol.Key {
+func toProtocolKeys(all iter.Seq[kv.KeyValue]) []protocol.Key {
 	var keys []protocol.Key
 	for p := range all {
-		keys = append(keys, keyOf(&p))
+		keys = append(keys, toProtocolKey(&p))
 	}
 	return keys
 }
 
-func keyOf(p *kv.KeyValue) protocol.Key {
+func toProtocolKey(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{
 		Key: describe.Clip(p.Key), Value: describe.Clip(p.Value),
 		CreateRevision: int64(p.CreateRevision), ModRevision: int64(p.ModRevision), Version: p.Version,
@@ -98,8 +98,8 @@ func Lessor(w *raftsim.World) *lease.Lessor {
 	return nil
 }
 
-// listLeases returns the leases of a member. Their remaining time is measured by the leader's
-// clock.
+// listLeases returns up to maxLeases leases of member id, or of Lessor(w) if id is 0. Their remaining time is measured
+// by the leader's clock.
 func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 	var list []protocol.Lease
 	lessor := Lessor(w)
@@ -125,7 +125,7 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 	return list
 }
 
-// watchers returns the watching clients.
+// watchers describes up to maxWatchers watches in at.world, each with the events that it received last.
 func (b *Builder) watchers(at playhead) []protocol.Watcher {
 	var list []protocol.Watcher
 	marks := b.updateIndex(at).watchDeliveries
@@ -147,11 +147,11 @@ func (b *Builder) watchers(at playhead) []protocol.Watcher {
 	return list
 }
 
-// recentChanges describes the last changes that a client's watch has received. marks are the landmarks of all
-// deliveries to that client.
-func (b *Builder) recentChanges(at playhead, marks []int32) []string {
-	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(at.branch, int(marks[i])) }
-	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Steps() })
+// recentChanges formats the last few watch events that a client had received in at.world, oldest first. deliveries
+// holds the timeline indexes (see Timeline.LandmarkOf) of all watch responses to that client.
+func (b *Builder) recentChanges(at playhead, deliveries []int32) []string {
+	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(at.branch, int(deliveries[i])) }
+	n := sort.Search(len(deliveries), func(i int) bool { return mark(i).Count > at.world.Steps() })
 	var list []string
 	for ; n > 0 && len(list) < maxWatchChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
+// traceLines returns the latest notable events up to the playhead, formatted for the trace panel, oldest first.
 func (b *Builder) traceLines() []protocol.TraceLine {
 	var all []int32
 	idx := b.updateIndex(b.playhead())
@@ -31,7 +32,8 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 	return list
 }
 
-// traceLine describes a landmark of the current branch. The text is empty if the trace omits the landmark.
+// traceLine formats the current branch's notable event (landmark) with index number, and caches the line in idx. Its
+// Text is empty if the trace omits that event.
 func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
 	line, ok := idx.lineCache[number]
 	if !ok {
@@ -51,6 +53,7 @@ func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
 	return line
 }
 
+// lineKind returns the category that determines how the UI styles a trace event of kind k.
 func lineKind(k trace.Kind) protocol.LineKind {
 	switch k {
 	case trace.RoleChanged:
@@ -69,7 +72,7 @@ func lineKind(k trace.Kind) protocol.LineKind {
 	}
 }
 
-// consoleOps returns the user's own operations, in their state at the playhead.
+// consoleOps returns the latest operations of the console's client, as they stood at the playhead.
 func (b *Builder) consoleOps() []protocol.Op {
 	var list []protocol.Op
 	count := b.timeline.World().Steps()

@@ -8,30 +8,33 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// sentTracks remembers which tracks the UI has, so that only differences are sent. The zero value means none.
+// sentTracks records the timeline panel data (protocol.Tracks) last sent to the UI, so that only changes need to be
+// sent. The zero value means that nothing was sent.
 type sentTracks struct {
 	branch   timeline.BranchID
 	index    *runIndex
 	scenario string
-	// These counters and the time of the first violation reveal cheaply whether the tracks have changed.
+	// These counts and the time of the first violation are as of the last update. If they are all unchanged, the
+	// timeline panel needs no new data.
 	numLandmarks, numEffects int
 	numClients               int
 	violation                int64
-	// until is the end of the tracks, 0 for the head.
+	// until is the simulated time at which the sent data was cut off (ViewOptions.Until), or 0 for no limit.
 	until int64
-	// roles, faults and ops hold the mutable part of each element that was sent.
+	// roles, faults and ops hold the part of each sent element that can still change: the end time of a role or
+	// fault, and the progress of an operation.
 	roles, faults sentList[int64]
 	ops           sentList[indexedOp]
 }
 
-// sentList is the suffix of a list that the UI has, starting at index first.
+// sentList mirrors the part of a growing list that was last sent to the UI: the elements from index first on.
 type sentList[T comparable] struct {
 	first int
 	items []T
 }
 
-// diff moves x to the last limit elements of a list of length n. It returns how many elements to remove from the
-// front, and which positions then have new values. current returns the mutable part of element i.
+// diff updates x to mirror the last limit elements of a list of length n, whose element i is current(i). It returns
+// how many elements the UI must drop from the front, and the indexes that are then new or changed.
 func (x *sentList[T]) diff(n, limit int, current func(i int) T) (removed int, at []int) {
 	first := max(0, n-limit)
 	removed = min(first-x.first, len(x.items))
@@ -47,49 +50,52 @@ func (x *sentList[T]) diff(n, limit int, current func(i int) T) (removed int, at
 	return removed, at
 }
 
-// tracksUpdate returns the complete tracks of a branch, or a patch for those that the UI has, or neither if nothing
-// has changed.
-func (b *Builder) tracksUpdate(x *sentTracks, at playhead) (*protocol.Tracks, *protocol.TracksPatch) {
+// tracksUpdate returns the timeline panel's data for at.branch: in full, as a patch against sent, or neither if
+// nothing has changed. It updates sent accordingly.
+func (b *Builder) tracksUpdate(sent *sentTracks, at playhead) (*protocol.Tracks, *protocol.TracksPatch) {
 	id, idx, c := at.branch, b.updateIndex(at), b.cache(at.branch)
 	text, violation := c.scenario.String(), int64(c.firstViolation())
-	resend := x.index != idx || x.branch != id || x.scenario != text || x.until != b.options.Until ||
-		x.numClients != len(idx.clients)
-	if !resend && x.numLandmarks == idx.numLandmarks && x.numEffects == idx.numEffects && x.violation == violation {
+	resend := sent.index != idx || sent.branch != id || sent.scenario != text || sent.until != b.options.Until ||
+		sent.numClients != len(idx.clients)
+	if !resend && sent.numLandmarks == idx.numLandmarks && sent.numEffects == idx.numEffects &&
+		sent.violation == violation {
 		return nil, nil
 	}
 	if resend {
-		*x = sentTracks{}
+		*sent = sentTracks{}
 	}
-	x.branch, x.index, x.scenario, x.until, x.numClients = id, idx, text, b.options.Until, len(idx.clients)
-	x.numLandmarks, x.numEffects, x.violation = idx.numLandmarks, idx.numEffects, violation
-	patch := b.patchTracks(x, id, idx)
+	sent.branch, sent.index, sent.scenario, sent.until, sent.numClients =
+		id, idx, text, b.options.Until, len(idx.clients)
+	sent.numLandmarks, sent.numEffects, sent.violation = idx.numLandmarks, idx.numEffects, violation
+	patch := b.patchTracks(sent, id, idx)
 	if resend {
 		return b.Tracks(id), nil
 	}
 	return nil, patch
 }
 
-// patchTracks returns the patch that updates the UI's tracks, and records them as sent.
-func (b *Builder) patchTracks(x *sentTracks, id timeline.BranchID, idx *runIndex) *protocol.TracksPatch {
-	p := &protocol.TracksPatch{Violation: x.violation}
-	roles, faults, ops := b.countUntil(id, idx, x.until)
-	p.RolesRemoved, p.RolesAt = x.roles.diff(roles, maxRoleSpans, func(i int) int64 { return idx.roles[i].Until })
+// patchTracks returns the changes to the timeline panel's data for branch id since sent, and updates sent.
+func (b *Builder) patchTracks(sent *sentTracks, id timeline.BranchID, idx *runIndex) *protocol.TracksPatch {
+	p := &protocol.TracksPatch{Violation: sent.violation}
+	roles, faults, ops := b.countUntil(id, idx, sent.until)
+	p.RolesRemoved, p.RolesAt = sent.roles.diff(roles, maxRoleSpans, func(i int) int64 { return idx.roles[i].Until })
 	for _, i := range p.RolesAt {
-		p.Roles = append(p.Roles, idx.roles[x.roles.first+i])
+		p.Roles = append(p.Roles, idx.roles[sent.roles.first+i])
 	}
-	p.FaultsRemoved, p.FaultsAt = x.faults.diff(faults, maxFaultSpans, func(i int) int64 { return idx.faults[i].Until })
+	p.FaultsRemoved, p.FaultsAt = sent.faults.diff(faults, maxFaultSpans,
+		func(i int) int64 { return idx.faults[i].Until })
 	for _, i := range p.FaultsAt {
-		p.Faults = append(p.Faults, idx.faults[x.faults.first+i])
+		p.Faults = append(p.Faults, idx.faults[sent.faults.first+i])
 	}
-	p.OpsRemoved, p.OpsAt = x.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return idx.ops.At(i) })
+	p.OpsRemoved, p.OpsAt = sent.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return idx.ops.At(i) })
 	for _, i := range p.OpsAt {
-		p.Ops = append(p.Ops, b.opAt(id, idx, x.ops.first+i, afterAllEvents))
+		p.Ops = append(p.Ops, b.opAt(id, idx, sent.ops.first+i, afterAllEvents))
 	}
 	return p
 }
 
-// countUntil returns the numbers of roles, faults and operations that had started at a time; 0
-// means the head.
+// countUntil returns how many role periods, faults and operations of branch id had started by time at, in nanoseconds.
+// If at is 0, it counts all that idx holds.
 func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, at int64) (roles, faults, ops int) {
 	if at == 0 {
 		return len(idx.roles), len(idx.faults), idx.ops.Len()
@@ -101,7 +107,7 @@ func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, at int64) (rol
 		})
 }
 
-// Tracks returns the complete tracks of a branch, as far as it has been indexed.
+// Tracks returns the timeline panel's data for branch id (roles, faults and operations), as far as it is indexed.
 func (b *Builder) Tracks(id timeline.BranchID) *protocol.Tracks {
 	c := b.cache(id)
 	idx := c.index
