@@ -37,6 +37,7 @@ func (c *Case) Annotated() string {
 	return text.String()
 }
 
+// formatComment joins notes into a trailing "# …" comment for a scenario line, eliding the middle of a long list.
 func formatComment(notes []string) string {
 	const limit = 4
 	if len(notes) > limit {
@@ -48,20 +49,21 @@ func formatComment(notes []string) string {
 	return " # " + strings.Join(notes, "; ")
 }
 
-// annotations holds the comments about a run: before its first action, after each action, and
-// at its end.
+// annotations holds the notes that Case.Annotated adds to a scenario: what happened before the first action, after
+// each action, and at the end of the run.
 type annotations struct {
 	atStart  []string
 	byAction [][]string
 	atEnd    []string
 }
 
+// annotate replays the case and collects notes on what happened after each scheduled action.
 func (c *Case) annotate() (s annotations) {
 	schedule := c.WithBugApplied().Config.Schedule
 	SortByTime(schedule)
 	s.byAction = make([][]string, len(schedule))
 	c.Replay(func(w *raftsim.World) {
-		done := 0 // actions so far: each takes one step, before the other events of its time
+		done := 0 // actions executed so far; each takes one step, before other events with the same time
 		for next, ok := w.NextStepTime(); ok && next <= c.Length; next, ok = w.NextStepTime() {
 			if done < len(schedule) && schedule[done].At == next {
 				s.add(done, describeTarget(w, schedule[done].Action))
@@ -80,7 +82,7 @@ func (c *Case) annotate() (s annotations) {
 	return s
 }
 
-// observe records the note for an event. last is the index of the most recently executed action.
+// observe adds a note for e, if e is noteworthy. last is the index in schedule of the most recently executed action.
 func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, last int) {
 	switch e.Kind {
 	case trace.PropertyViolated:
@@ -106,7 +108,7 @@ func invokingAction(schedule []action.Scheduled, e *trace.Event) int {
 	return -1
 }
 
-// describeOutcome describes how a request ended.
+// describeOutcome returns a note on the client request that e ends: the response, a refusal, or no response.
 func describeOutcome(e *trace.Event) string {
 	switch e.Kind {
 	case trace.OpCompleted:
@@ -118,21 +120,21 @@ func describeOutcome(e *trace.Event) string {
 	}
 }
 
-// add appends notes to the action with the given index. A negative index means before the first action.
-func (s *annotations) add(act int, sentences ...string) {
+// add appends the non-empty sentences to the notes of action actionIndex, or to atStart if the index is negative.
+func (s *annotations) add(actionIndex int, sentences ...string) {
 	for _, text := range sentences {
 		switch {
 		case text == "":
-		case act < 0:
+		case actionIndex < 0:
 			s.atStart = append(s.atStart, text)
 		default:
-			s.byAction[act] = append(s.byAction[act], text)
+			s.byAction[actionIndex] = append(s.byAction[actionIndex], text)
 		}
 	}
 }
 
-// describeTarget describes what an action refers to just before it is done: who the leader is, or what
-// a message contains.
+// describeTarget returns a note on what a will affect in w: which member is the leader, or what the targeted message
+// contains. It returns "" if neither is relevant, and must be called before a executes.
 func describeTarget(w *raftsim.World, a action.Action) string {
 	switch a := a.(type) {
 	case action.MessageFault:
@@ -152,7 +154,8 @@ func describeTarget(w *raftsim.World, a action.Action) string {
 	return ""
 }
 
-// describeMessage describes the relevant part of a message.
+// describeMessage summarizes m for a scenario comment, such as "entry 5, commit 4". It returns "" for messages other
+// than appends, vote requests and their replies.
 func describeMessage(m raft.Message) string {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
@@ -177,14 +180,14 @@ func describeMessage(m raft.Message) string {
 	return ""
 }
 
-// annotatedKinds lists the event kinds that get a note, in addition to leader changes and responses to scheduled
-// requests.
+// annotatedKinds lists the event kinds that Case.Annotated mentions, in addition to leader changes and responses to
+// scheduled requests.
 var annotatedKinds = []trace.Kind{
 	trace.StartFailed, trace.DataLossDetected, trace.DataLossUndetected, trace.DiskFailed, trace.SnapshotInstalled,
 	trace.MembersChanged, trace.MemberRemoved, trace.Settled, trace.BeyondModel, trace.FaultSkipped, trace.QuorumLost,
 }
 
-// eventNote returns the comment for an event, "" for none.
+// eventNote returns the scenario comment that describes e, or "" if e is not noteworthy.
 func eventNote(e *trace.Event) string {
 	switch e.Kind {
 	case trace.RoleChanged:

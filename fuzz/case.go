@@ -19,15 +19,15 @@ import (
 // Case is a test case: all inputs that determine a simulated run.
 type Case struct {
 	Config raftsim.Config
-	// Length is the simulated time of the run. After a Settle, the run ends earlier if the
-	// cluster has settled.
+	// Length is the maximum simulated duration of the run. If the schedule has an action.Settle, the run ends as soon
+	// as the cluster has recovered from its faults.
 	Length unit.Time
-	// Bug is the name of the bug that is planted in the run, "" for none.
+	// Bug is the name of the bug that is injected into the run, "" for none.
 	Bug string
-	// Check optionally replaces the default checks. It returns the violated property, "" for none, and a
-	// description. It must be a pure function of the world.
+	// Check, if set, replaces the default checks at the end of the run. It returns the name of the violated property
+	// ("" for none) and a description, and must depend only on its argument.
 	Check func(*raftsim.World) (property, detail string)
-	// CrossCheck also passes the history to porcupine: see CheckersAgree.
+	// CrossCheck also checks the history with porcupine. A conflicting verdict violates CheckersAgree.
 	CrossCheck bool
 }
 
@@ -43,17 +43,17 @@ func (c *Case) Text() (string, error) {
 // String is like Text, but never fails: it prints Go type names for the parts that a scenario can't express.
 func (c *Case) String() string { return scenario.Describe(&c.Config, c.Length, c.Bug) }
 
-// digestLength is the number of hex digits in a digest.
+// digestLength is the number of hex digits in a result of Case.Digest.
 const digestLength = 16
 
-// Digest returns a hexadecimal hash of String.
+// Digest returns a hexadecimal hash of the case's scenario text, which identifies the case.
 func (c *Case) Digest() string {
 	var h mix.Hash
 	h.String(c.String())
 	return fmt.Sprintf("%0*x", digestLength, h.Sum())
 }
 
-// Parse returns the case that a scenario describes.
+// Parse parses text in the scenario format (see package scenario) into a test case.
 func Parse(text string) (Case, error) {
 	s, err := scenario.Parse(text)
 	if err != nil {
@@ -62,7 +62,7 @@ func Parse(text string) (Case, error) {
 	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug()}, nil
 }
 
-// WithBugApplied returns a copy of the case with its bug applied to the configuration.
+// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any.
 func (c *Case) WithBugApplied() Case {
 	p := *c
 	p.Config = c.Clone().Config
@@ -91,9 +91,8 @@ func (c *Case) Clone() Case {
 	return x
 }
 
-// IsFair reports whether a correct cluster must survive the case. Without leader stickiness no
-// member may be removed: one that does not know of its removal disturbs the others forever
-// (§6).
+// IsFair reports whether a correct cluster can be expected to pass the case. A case is unfair if it removes a member
+// without leader stickiness, because the removed member may disrupt the cluster forever (Raft paper, §6).
 func (c *Case) IsFair() bool {
 	return c.Config.Options.Stickiness || !slices.ContainsFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		r, ok := x.Action.(action.Reconfigure)
@@ -111,17 +110,18 @@ func IsDigest(s string) bool {
 	return len(s) == digestLength && strings.Trim(s, "0123456789abcdef") == ""
 }
 
-// Core replaces our consensus core in a campaign's runs. A nil Core means our own.
+// Core describes another Raft implementation, such as etcd's, to fuzz in place of package raft. A nil *Core selects
+// package raft.
 type Core struct {
 	Restore replica.RestoreFunc
-	// Restrict turns off the options that the core does not offer.
+	// Restrict turns off the options that this Raft implementation does not support.
 	Restrict func(*raftsim.Config)
-	// Tolerates reports whether the core must stay correct under that action.
+	// Tolerates reports whether an action is within the fault model of this Raft implementation.
 	Tolerates func(action.Action) bool
 }
 
-// Apply makes the members of a case run this core, and removes the actions that it does not
-// tolerate.
+// Apply makes the members of x run this Raft implementation, and removes the options and actions that the
+// implementation does not support. It does nothing if k is nil.
 func (k *Core) Apply(x *Case) {
 	if k == nil {
 		return
@@ -133,5 +133,5 @@ func (k *Core) Apply(x *Case) {
 	})
 }
 
-// Allows reports whether an adversary may schedule the action.
+// Allows reports whether a is within the fault model of this Raft implementation. A nil Core allows every action.
 func (k *Core) Allows(a action.Action) bool { return k == nil || k.Tolerates(a) }

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// coverageBits is the size of the feature bitmap. Few runs reach more than 5,000 features.
+// coverageBits is the size of the coverage bitmap. Few runs set more than 5,000 bits.
 const coverageBits = 1 << 16
 
 // Coverage is a set of features that runs have reached. A feature is a tuple of event kind, cause, message
@@ -20,15 +20,15 @@ const coverageBits = 1 << 16
 type Coverage struct {
 	bits [coverageBits / 64]uint64
 	size int
-	// roles and last hold the current role of each member, and the last feature seen there.
+	// roles and lastFeature hold each member's current role and most recent coverage feature, indexed by member ID.
 	roles       [action.MaxIDs + 1]raft.Role
 	lastFeature [action.MaxIDs + 1]uint64
 }
 
-// Size returns the number of features.
+// Size returns the number of bits that are set in the coverage bitmap.
 func (c *Coverage) Size() int { return c.size }
 
-// Add adds all features of other and returns how many of them are new.
+// Add merges other into c and returns the number of newly set bits.
 func (c *Coverage) Add(other *Coverage) int {
 	before := c.size
 	for i, word := range other.bits {
@@ -40,7 +40,7 @@ func (c *Coverage) Add(other *Coverage) int {
 	return c.size - before
 }
 
-// observe adds the features of an event.
+// observe records coverage for e by itself and, unless e is a send, paired with the previous event at the same member.
 func (c *Coverage) observe(e *trace.Event) {
 	m := int(e.Member)
 	if m > action.MaxIDs {
@@ -60,7 +60,7 @@ func (c *Coverage) observe(e *trace.Event) {
 	}
 }
 
-// set adds one feature.
+// set hashes feature to a bit of the coverage bitmap and sets that bit.
 func (c *Coverage) set(feature uint64) {
 	bit := mix.Bits(feature) % coverageBits
 	if word := &c.bits[bit/64]; *word&(1<<(bit%64)) == 0 {
@@ -78,7 +78,7 @@ func (c *Coverage) EncodeBitmap() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// DecodeBitmap replaces the set by a result of EncodeBitmap.
+// DecodeBitmap replaces the contents of c with text, which must come from EncodeBitmap.
 func (c *Coverage) DecodeBitmap(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(b) != coverageBits/8 {
@@ -94,7 +94,8 @@ func (c *Coverage) DecodeBitmap(text string) error {
 
 var errInvalidFeatureList = errors.New("fuzz: invalid feature list")
 
-// EncodeSparse encodes a small set compactly: the gaps between the feature numbers as varints, in base64.
+// EncodeSparse encodes the positions of the set bits as varint deltas, in base64. For the coverage of a single run
+// this is shorter than EncodeBitmap.
 func (c *Coverage) EncodeSparse() string {
 	var b []byte
 	last := 0
@@ -107,7 +108,7 @@ func (c *Coverage) EncodeSparse() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
-// DecodeSparse reads a result of EncodeSparse into an empty set.
+// DecodeSparse decodes text, which must come from EncodeSparse, into c, which must be empty.
 func (c *Coverage) DecodeSparse(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {

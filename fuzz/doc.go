@@ -1,6 +1,6 @@
 // Package fuzz defines the test cases of the fuzzer, and runs and checks them.
 //
-// A [Case] holds all inputs of a simulated run: the cluster, its clients, a fault schedule and optionally a planted
+// A [Case] holds all inputs of a simulated run: the cluster, its clients, a fault schedule and optionally an injected
 // bug. [Run] simulates it and returns an [Outcome], which names the first violated property. Runs are
 // deterministic, and a case converts to and from a scenario, so every finding can be reproduced from a short text
 // file.

@@ -16,20 +16,19 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Names of client guarantees, in addition to check.Properties and the invariants of workloads.
+// Values of Outcome.Property, in addition to check.Properties and the names of workload invariants.
 const (
-	// Linearizability: clients see the store as if a single copy processed one request at a
-	// time.
+	// Linearizability requires that the store behaves like a single copy that processes one request at a time.
 	Linearizability = string(linearize.PropertyLinearizability)
-	// Stability: a working leader is not deposed again and again. It is checked only if the
-	// planted bug violates it, because the paper's rules do not guarantee it.
+	// Stability requires that healthy leaders are not deposed repeatedly. The Raft paper does not guarantee this, so
+	// it is checked only if the injected bug is known to violate it.
 	Stability = "Stability"
-	// NoPanic: neither the simulated code nor the simulator nor a checker panics. No fault
-	// excuses a panic.
+	// NoPanic requires that the simulated code, the simulator and the checkers never panic, even after a fault
+	// outside the fault model.
 	NoPanic = "NoPanic"
 )
 
-// Outcome is the result of a run.
+// Outcome is the result of simulating and checking a Case: the violated property, if any, and statistics.
 type Outcome struct {
 	// Property is the first violated property, "" if there is none, and Detail describes the violation. Excuse
 	// names an earlier fault outside the fault model, if there was one.
@@ -39,27 +38,26 @@ type Outcome struct {
 	// Events counts the events of the run, and Hash is the hash of all of them.
 	Events int64
 	Hash   uint64
-	// Leaders counts the won elections, and Operations the clients' requests.
+	// Leaders is the number of elections won, and Operations is the number of client requests.
 	Leaders, Operations int
-	// Settled reports whether the cluster settled after its faults.
+	// Settled reports whether the cluster recovered after all faults had been repaired.
 	Settled bool
-	// QuorumLost reports that the cluster could not settle because too many members had lost
-	// data: see trace.QuorumLost.
+	// QuorumLost is set if the cluster could not recover because too many members had lost data.
 	QuorumLost bool
-	// Undecided reports that the checker gave up on the history. Detail says why.
+	// Undecided is set if the linearizability checker gave up on the history. Detail says why.
 	Undecided bool
-	// Agreement is the result of Case.CrossCheck.
+	// Agreement records whether porcupine and the main checker agreed. It is set only with Case.CrossCheck.
 	Agreement crosscheck.Agreement
 }
 
-// IsCastawayBug reports whether the outcome is a bug in Castaway even if the run has a planted bug.
+// IsCastawayBug reports whether the run panicked or the two checkers disagreed. An injected bug explains neither.
 func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
 
 // Run simulates a case and checks its properties. If cover is not nil, the run's coverage is added to it. Run
 // returns an error only if the configuration is invalid.
 func Run(c *Case, cover *Coverage) (Outcome, error) { return RunWith(c, Options{Coverage: cover}) }
 
-// Observer follows a run event by event, and may react by scheduling actions in its world.
+// Observer receives each event of a run, and may react by scheduling further actions in the simulation.
 type Observer interface {
 	// Attach is called once, before the first event.
 	Attach(*raftsim.World)
@@ -69,10 +67,10 @@ type Observer interface {
 
 // Options are the optional arguments of RunWith.
 type Options struct {
-	// Coverage accumulates the features that the run reaches.
+	// Coverage, if not nil, accumulates the run's coverage.
 	Coverage *Coverage
-	// Observer follows the run. The actions that it schedules are added to the case, which then reproduces the run
-	// without the observer.
+	// Observer, if not nil, receives every event. The actions that it schedules are added to the case, which then
+	// reproduces the run without the observer.
 	Observer Observer
 	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
 	Stop func() bool
@@ -81,17 +79,16 @@ type Options struct {
 // ErrStopped is returned when Options.Stop aborts a run.
 var ErrStopped = errors.New("fuzz: the run was stopped")
 
-// stopPollInterval is the number of events between two calls of a stop function, about a millisecond
-// of work.
+// stopPollInterval is the number of simulator steps between calls of Options.Stop, about a millisecond of CPU time.
 const stopPollInterval = 1000
 
-// RunWith is like Run, with more options.
+// RunWith simulates c and checks its properties, like Run, but also supports an observer and cancellation.
 func RunWith(c *Case, options Options) (o Outcome, err error) {
 	cover, observer, stop := options.Coverage, options.Observer, options.Stop
 	var w *raftsim.World
 	defer func() {
 		if c.Check != nil {
-			return // in a Go test, a panic may be the user's own, and needs its stack trace
+			return // do not recover: the panic may come from the user's test code, and needs its stack trace
 		}
 		if p := recover(); p != nil {
 			o = Outcome{Property: NoPanic, Detail: strings.ReplaceAll(fmt.Sprint("panic: ", p), "\n", " ")}
@@ -148,8 +145,8 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	return o, nil
 }
 
-// recordEnd records the final time and counters of a run, and copies the actions that the observer scheduled
-// into the case.
+// recordEnd copies the final time, hash and counters of w into o. If observer is not nil, it also updates the schedule
+// of c to include the observer's actions.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
 	if observer != nil {
@@ -157,8 +154,8 @@ func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	}
 }
 
-// Replay creates the world of the case, passes it to drive, and returns it. It returns nil if the case is
-// invalid. It recovers from panics, because Run reports them.
+// Replay creates a simulation of c, calls drive to advance it, and returns it, or nil if c is invalid. Panics are
+// ignored, because Run reports them.
 func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 	defer func() { _ = recover() }()
 	w, err := raftsim.New(c.WithBugApplied().Config)
@@ -171,8 +168,8 @@ func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 // maxStableElections is the number of elections above which a run violates Stability.
 const maxStableElections = 2
 
-// checkProperties records the first violated property. It returns the verdict on the history, or nil if an earlier
-// violation made that check unnecessary.
+// checkProperties checks the finished run w and records the first violated property in o. It returns the verdict on
+// the client history, or nil if a violated invariant made that check unnecessary.
 func (o *Outcome) checkProperties(w *raftsim.World) *check.Verdict {
 	if v := w.Violation(); v != nil {
 		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
@@ -187,13 +184,13 @@ func (o *Outcome) checkProperties(w *raftsim.World) *check.Verdict {
 	return v
 }
 
-// checkHistory runs the main checker on the whole history.
+// checkHistory checks the client history of w for linearizability and other guarantees, within maxCheckerSteps.
 func checkHistory(w *raftsim.World) *check.Verdict {
 	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{Steps: maxCheckerSteps})
 	return &v
 }
 
-// setVerdict records the checker's verdict on a run that violated no cluster invariant.
+// setVerdict sets Property, Detail and Undecided from v, the verdict on the run's client history.
 func (o *Outcome) setVerdict(v *check.Verdict) {
 	switch violated := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
@@ -207,15 +204,15 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 	}
 }
 
-// maxCheckerSteps bounds the checker's work on one history.
+// maxCheckerSteps bounds the linearizability checker's search on one history. Beyond it, the result is undecided.
 const maxCheckerSteps = 100_000
 
-// CheckersAgree is the property that the main checker and porcupine never have opposite results.
-// A violation is a bug in Castaway, which no fault and no planted bug excuses.
+// CheckersAgree is the property that our linearizability checker and porcupine never reach opposite verdicts. A
+// violation is always a bug in Castaway, regardless of the run's faults or injected bug.
 const CheckersAgree = "CheckersAgree"
 
-// crossCheck compares porcupine with the main checker, whose verdict it computes if the argument is nil. A
-// disagreement takes precedence over any other violation.
+// crossCheck checks the history of w with porcupine and compares the result with verdict, which is computed if nil. A
+// disagreement replaces any other violation in o.
 func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	if verdict == nil {
 		verdict = checkHistory(w)
@@ -227,7 +224,7 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	}
 }
 
-// PassesWithoutBug reports whether the case violates no property once its planted bug is removed.
+// PassesWithoutBug reports whether the case violates no property once its injected bug is removed.
 func PassesWithoutBug(c *Case) bool {
 	correct := *c
 	correct.Bug = ""

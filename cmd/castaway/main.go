@@ -17,9 +17,9 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/serve"
 )
 
-func main() { cli.Main(newRoot()) }
+func main() { cli.Main(newRootCommand()) }
 
-func newRoot() *cobra.Command {
+func newRootCommand() *cobra.Command {
 	firstStep := "castaway play."
 	if !play.HasPlayground() {
 		firstStep = "castaway cluster. This binary was built without the playground."
@@ -44,7 +44,7 @@ Exit status, unless the command says otherwise:
 	}
 	commands := slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())
 	root.AddCommand(commands...)
-	root.AddCommand(newVersion())
+	root.AddCommand(newVersionCommand())
 	for _, group := range helpGroups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
 		for _, cmd := range root.Commands() {
@@ -66,7 +66,7 @@ var helpGroups = []struct {
 	{"Serve", []string{"serve", "verify", "repair", "restore"}},
 }
 
-func newVersion() *cobra.Command {
+func newVersionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version",

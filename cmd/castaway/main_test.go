@@ -141,7 +141,7 @@ func TestPlayWithoutPlayground(t *testing.T) {
 		t.Skip("the playground is built in")
 	}
 	var stderr bytes.Buffer
-	status := cli.Execute(context.Background(), newRoot(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)
+	status := cli.Execute(context.Background(), newRootCommand(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)
 	const want = "this binary was built without the playground: " +
 		"run `make install` in a clone of the repository to get one that has it\n"
 	if status != cli.StatusFailed || stderr.String() != want {
@@ -153,14 +153,14 @@ func TestPlayWithoutPlayground(t *testing.T) {
 func TestHelpOffersPlayground(t *testing.T) {
 	offer := regexp.MustCompile(`\bplay\b|--page`)
 	commands := []string{"--help", "plai"}
-	for _, cmd := range newRoot().Commands() {
+	for _, cmd := range newRootCommand().Commands() {
 		if cmd.Name() != "play" {
 			commands = append(commands, cmd.Name()+" --help")
 		}
 	}
 	var out bytes.Buffer
 	for _, command := range commands {
-		cli.Execute(t.Context(), newRoot(), strings.Fields(command), strings.NewReader(""), &out, &out)
+		cli.Execute(t.Context(), newRootCommand(), strings.Fields(command), strings.NewReader(""), &out, &out)
 	}
 	if _, built := web.Page(); offer.Match(out.Bytes()) != built {
 		t.Errorf("playground built in: %v, but help offers %q", built, offer.FindAll(out.Bytes(), -1))
@@ -174,7 +174,7 @@ func TestRunWithClosedOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	var stderr bytes.Buffer
-	status := cli.Execute(context.Background(), newRoot(), []string{"run", "-"}, strings.NewReader("castaway 1\nrun 1s\n"), writer, &stderr)
+	status := cli.Execute(context.Background(), newRootCommand(), []string{"run", "-"}, strings.NewReader("castaway 1\nrun 1s\n"), writer, &stderr)
 	if status != cli.StatusFailed || !strings.Contains(stderr.String(), "closed pipe") {
 		t.Errorf("status %d, %q", status, stderr.String())
 	}
@@ -188,7 +188,7 @@ func TestShrinkInterrupted(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "shrunk.scenario")
 	var out bytes.Buffer
 	args := []string{"fuzz", "shrink", "../../examples/bugs/commit-old-term.scenario", "--out", name}
-	if status := cli.Execute(ctx, newRoot(), args, nil, &out, t.Output()); status != cli.StatusOK {
+	if status := cli.Execute(ctx, newRootCommand(), args, nil, &out, t.Output()); status != cli.StatusOK {
 		t.Fatalf("exit status %d", status)
 	}
 	if !cli.SetGracefulShutdown(false) {

@@ -24,8 +24,8 @@ type Finding struct {
 	Run int
 }
 
-// IsCausedBy reports whether the finding is due to the planted bug b, which means that the case passes without it.
-// The run must exceed the fault model if and only if the bug requires that.
+// IsCausedBy reports whether the injected bug b caused the violation: the case passes without b, and the run has a
+// fault outside the fault model if and only if b needs one.
 func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
 	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && fuzz.PassesWithoutBug(&f.Case)
 }
@@ -34,23 +34,24 @@ func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
 // new coverage. A Campaign is not safe for concurrent use; run one per Shard.
 type Campaign struct {
 	Profile *generate.Profile
-	// Bug is the name of the bug that is planted in every run, "" for none.
+	// Bug is the name of the bug that is injected into every run, "" for none.
 	Bug   string
 	Shard Shard
-	// Core is the consensus core of all members, nil for our own.
+	// Core is the Raft implementation that all members run, or nil for package raft.
 	Core *fuzz.Core
 	// Seed determines the sequence of runs, together with Shard.
 	Seed uint64
 	// Stop, if set, is polled during a run. The run is abandoned when it returns true.
 	Stop func() bool
-	// OnUndecided, if set, receives each run that the checker could not decide. Step returns its error.
+	// OnUndecided, if set, is called for each run on which the linearizability checker gave up. Step returns the
+	// callback's error.
 	OnUndecided func(*Finding) error
 	// CrossCheckEvery is the interval, in runs, at which porcupine also checks the history. Zero disables the
 	// cross-check.
 	CrossCheckEvery int
 
-	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
-	// Undecided counts those that the checker could not decide.
+	// Runs counts the finished runs, and Simulated is their total simulated time. Undecided counts the runs on which
+	// the linearizability checker gave up.
 	Runs      int
 	Simulated unit.Time
 	Undecided int
@@ -59,18 +60,18 @@ type Campaign struct {
 	// Coverage is the union of the coverage of all runs.
 	Coverage fuzz.Coverage
 	Corpus   []CorpusEntry
-	// Violations counts the findings by property. Reported counts those shown to the user; the caller maintains it,
-	// and the campaign only saves it.
+	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
+	// the user; the caller updates Reported, and the campaign only persists it.
 	Violations, Reported map[string]int
 
 	runCoverage fuzz.Coverage
 }
 
-// CorpusEntry is a run that reached new coverage.
+// CorpusEntry is a test case that is kept for mutation because its run reached new coverage.
 type CorpusEntry struct {
 	Case     fuzz.Case
 	Coverage fuzz.Coverage
-	// Saved is the entry for this run in the result of Campaign.Save.
+	// Saved is the serialized form of this entry, cached for Campaign.Save.
 	Saved SavedEntry
 }
 
@@ -111,11 +112,12 @@ func (c *Campaign) Step() (*Finding, error) {
 	return &Finding{x, o, c.Runs}, err
 }
 
-// isBurstRun reports whether the run with that number, from 1, is a burst without faults. These
-// runs stay out of the corpus, where their many clients would slow down every mutation.
+// isBurstRun reports whether the given run, numbered from 1, is a fault-free burst of concurrent requests. Such runs
+// stay out of the corpus, where their many clients would slow down every mutation.
 func isBurstRun(run int) bool { return run%64 == 0 }
 
-// nextCase returns the case of the next run and its adversary, nil if it has none.
+// nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
+// during that run (see generate.Adversary), or nil.
 func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
@@ -137,8 +139,8 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	return x, generate.Adversary(c.Profile, c.Core, rng, &x)
 }
 
-// addToCorpus adds a run to the corpus as it is after a round trip through text, so that a
-// campaign that is resumed from files makes the same runs.
+// addToCorpus adds x, the case that has just run, to the corpus. x is first formatted and parsed again, so that a
+// campaign that is resumed from files has an identical corpus.
 func (c *Campaign) addToCorpus(x fuzz.Case) {
 	text, err := x.Text()
 	if err != nil {
@@ -177,7 +179,7 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 	return list
 }
 
-// Load runs a case and adds it to the corpus if it reaches new coverage.
+// Load runs x and adds it to the corpus if it passes and reaches new coverage.
 func (c *Campaign) Load(x fuzz.Case) error {
 	x.Bug = c.Bug
 	c.Core.Apply(&x)
@@ -189,11 +191,11 @@ func (c *Campaign) Load(x fuzz.Case) error {
 	return err
 }
 
-// DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput. It is
-// odd, so that the sample includes fault-free runs: see isBurstRun.
+// DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput. It is odd, so that the
+// sample includes some of the fault-free runs, which occur every 64 runs.
 const DefaultCrossCheckEvery = 5
 
-// CrossChecks counts the runs whose history was also passed to porcupine, by crosscheck.Agreement.
+// CrossChecks counts the runs that porcupine also checked, by how its verdict compared with the main checker's.
 type CrossChecks struct {
 	Agreed      int `json:"agreed"`
 	Disagreed   int `json:"disagreed"`
@@ -201,6 +203,7 @@ type CrossChecks struct {
 	NotCompared int `json:"not_compared"`
 }
 
+// count increments the counter that corresponds to a.
 func (c *CrossChecks) count(a crosscheck.Agreement) {
 	switch a {
 	case crosscheck.Agreed:

@@ -25,21 +25,21 @@ type State struct {
 	Features   int            `json:"features"`
 	// CrossChecks counts the runs that porcupine checked.
 	CrossChecks CrossChecks `json:"cross_checks"`
-	// Corpus lists the runs of the corpus in order, because the next runs are derived from
-	// them.
+	// Corpus lists the corpus entries. Their order must be preserved, because later runs pick the cases to mutate by
+	// index.
 	Corpus []SavedEntry `json:"corpus"`
-	// Coverage is the bitmap of features, in base64.
+	// Coverage is the union of all runs' coverage, as encoded by fuzz.Coverage.EncodeBitmap.
 	Coverage string `json:"coverage"`
 }
 
-// SavedEntry identifies a run of the corpus.
+// SavedEntry is the serialized form of a CorpusEntry. The case itself is stored separately, under its digest.
 type SavedEntry struct {
 	Digest string `json:"digest"`
-	// Coverage holds the run's features in the format of fuzz.Coverage.EncodeSparse.
+	// Coverage is the run's coverage, as encoded by fuzz.Coverage.EncodeSparse.
 	Coverage string `json:"shown"`
 }
 
-// Save returns the state of the campaign.
+// Save returns a serializable copy of the campaign's progress, from which Restore can resume.
 func (c *Campaign) Save() State {
 	s := State{
 		Profile:     c.Profile.Name,
@@ -69,7 +69,7 @@ func (s *State) Matches(c *Campaign) bool {
 		s.Shard == c.Shard.I && s.Shards == c.Shard.N
 }
 
-// Validate returns an error if s is not a valid state of a campaign.
+// Validate returns an error if s has an invalid run count, shard number, digest or coverage encoding.
 func (s *State) Validate() error {
 	if s.Runs < 0 || s.Shard < 0 || s.Shard >= s.Shards {
 		return fmt.Errorf("fuzz: %d runs of shard %d of %d", s.Runs, s.Shard, s.Shards)
@@ -115,7 +115,7 @@ func (c *Campaign) Restore(s *State, read func(digest string) (*fuzz.Case, error
 	return nil
 }
 
-// Total is the sum of several campaigns.
+// Total aggregates the counters and coverage of several campaigns or shards.
 type Total struct {
 	Campaigns  int            `json:"campaigns"`
 	Runs       int            `json:"runs"`
@@ -129,7 +129,7 @@ type Total struct {
 	coverage fuzz.Coverage
 }
 
-// Add adds a campaign.
+// Add merges the counters and coverage of s into t. It returns an error if the coverage can't be decoded.
 func (t *Total) Add(s *State) error {
 	var seen fuzz.Coverage
 	if err := seen.DecodeBitmap(s.Coverage); err != nil {

@@ -17,16 +17,17 @@ import (
 type adversary struct {
 	rng Source
 	w   *raftsim.World
-	// core is the members' consensus core, nil for our own.
+	// core is the Raft implementation under test, or nil for package raft.
 	core *fuzz.Core
-	// until is when all faults end. The adversary does nothing from then on.
-	until     unit.Time
+	// faultsEnd is the end of the run's fault phase. The adversary schedules no actions at or after this time.
+	faultsEnd unit.Time
 	sequences []sequence
-	// waiters counts, for each event kind, the sequences that are waiting for such an event.
+	// waiters counts the fault sequences that are waiting for each trace.Kind, so that other events are skipped
+	// cheaply.
 	waiters [256]int
 	// terms holds the highest term that was observed at each member.
 	terms [action.MaxIDs + 1]raft.Term
-	// lastExpiryCheck is when expired sequences were last restarted.
+	// lastExpiryCheck is when the adversary last looked for fault sequences that have timed out.
 	lastExpiryCheck unit.Time
 	// newest is the member that was added last.
 	newest raft.ID
@@ -34,20 +35,21 @@ type adversary struct {
 	initialMembers raft.ID
 	// writeCount counts the adversary's writes, so that each has a unique value.
 	writeCount int
-	// canRemove reports whether members may be removed.
+	// canRemove is set if the adversary may remove members, which requires leader stickiness.
 	canRemove bool
 }
 
 // maxFaults bounds the number of actions in one run's schedule.
 const maxFaults = 150
 
-// expiryCheckInterval is how often the adversary looks for expired sequences.
+// expiryCheckInterval is how often, in simulated time, the adversary restarts fault sequences that have timed out.
 const expiryCheckInterval = 20 * ms
 
-// Adversary generates the adversary of one run. For one run in six it returns nil.
+// Adversary returns an observer that injects faults at critical moments of one run, or nil with probability 1/6. It
+// chooses attacks that suit p, and skips the faults that core does not tolerate.
 //
-// If fresh is not nil, it must be a result of Case. Adversary may then remove its faults and change its cluster to suit
-// the attack. The adversary keeps using the random source during the run.
+// If fresh is not nil, it must be a result of Case. Adversary may then remove the faults of fresh and change its
+// cluster to suit the attack. The observer keeps using rng during the run.
 func Adversary(p *Profile, core *fuzz.Core, rng Source, fresh *fuzz.Case) fuzz.Observer {
 	if rng("adversary", 6) == 0 {
 		return nil
@@ -60,14 +62,14 @@ func Adversary(p *Profile, core *fuzz.Core, rng Source, fresh *fuzz.Case) fuzz.O
 	return &adversary{rng: rng, core: core, sequences: attackSequences(p, rng, setup)}
 }
 
-// Attach makes the adversary observe a run from its beginning.
+// Attach implements fuzz.Observer. It reads the members and the end of the fault phase from the configuration of w.
 func (a *adversary) Attach(w *raftsim.World) {
 	c := w.Config()
 	a.w, a.newest, a.initialMembers, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
 	for _, s := range c.Schedule {
 		switch x := s.Action.(type) {
 		case action.Settle:
-			a.until = s.At
+			a.faultsEnd = s.At
 		case action.Reconfigure:
 			for _, t := range x.NewMembers() {
 				a.newest = max(a.newest, raft.ID(t))
@@ -79,25 +81,25 @@ func (a *adversary) Attach(w *raftsim.World) {
 	}
 }
 
-// addWaiters adds n to the waiter count of the event kinds that can trigger the next step of s.
-func (a *adversary) addWaiters(s *sequence, n int) {
+// addWaiters adds delta to a.waiters for each event kind that the next step of s is waiting for.
+func (a *adversary) addWaiters(s *sequence, delta int) {
 	if s.next == len(s.steps) {
 		return
 	}
 	step := &s.steps[s.next]
-	a.waiters[step.when.kind] += n
+	a.waiters[step.when.kind] += delta
 	if step.whileWaiting != nil {
-		a.waiters[step.whileWaiting.when.kind] += n
+		a.waiters[step.whileWaiting.when.kind] += delta
 	}
 }
 
-// Observe processes one event of the run.
+// Observe implements fuzz.Observer. It advances the fault sequences that are waiting for an event like e.
 func (a *adversary) Observe(e *trace.Event) {
 	if e.Time > a.lastExpiryCheck+expiryCheckInterval {
 		a.lastExpiryCheck = e.Time
 		a.restartExpired()
 	}
-	if a.waiters[e.Kind] > 0 && e.Time < a.until {
+	if a.waiters[e.Kind] > 0 && e.Time < a.faultsEnd {
 		for i := range a.sequences {
 			a.advance(&a.sequences[i], e)
 		}
@@ -107,7 +109,7 @@ func (a *adversary) Observe(e *trace.Event) {
 	}
 }
 
-// restartExpired restarts the sequences whose next step has waited too long.
+// restartExpired resets each fault sequence to its first step if it has waited longer than its timeout for an event.
 func (a *adversary) restartExpired() {
 	for i := range a.sequences {
 		s := &a.sequences[i]
@@ -119,7 +121,7 @@ func (a *adversary) restartExpired() {
 	}
 }
 
-// advance runs the sequence's next step if e triggers it.
+// advance injects the faults of the next step of s and moves past that step, if e is the event that the step awaits.
 func (a *adversary) advance(s *sequence, e *trace.Event) {
 	if s.next == len(s.steps) {
 		return
@@ -151,7 +153,8 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 	a.addWaiters(s, 1)
 }
 
-// matches reports whether e triggers a step, and which members e is about.
+// matches reports whether e satisfies the conditions of step, which belongs to s. It also returns the member at which
+// e occurred and, for a message, the other endpoint.
 func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, peer raft.ID, ok bool) {
 	if step.when.kind != e.Kind || step.sameTerm && e.Term != s.bindings.term {
 		return 0, 0, false
@@ -160,7 +163,7 @@ func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, pe
 	return member, peer, ok && step.member.matches(&s.bindings, member, peer)
 }
 
-// inject runs the injections of a step.
+// inject schedules the faults of step at a random delay after e, the event that fired the step.
 func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 	at := e.Time + 1 + a.randomDuration(step.maxDelay)
 	for _, do := range step.do {
@@ -168,9 +171,10 @@ func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 	}
 }
 
-// schedule adds an action to the run's schedule, unless all faults have ended by then.
+// schedule adds act to the run's schedule at time at. It does nothing if the fault phase is over by then, the schedule
+// is full, or the Raft implementation does not tolerate act.
 func (a *adversary) schedule(at unit.Time, act action.Action) {
-	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
+	if at < a.faultsEnd && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
 		_ = a.w.Schedule(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are skipped
 	}
 }

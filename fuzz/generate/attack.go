@@ -8,10 +8,9 @@ import (
 
 // attack is a pattern of faults that has exposed bugs in many consensus implementations.
 type attack struct {
-	// requires is the feature that a campaign's profile must have.
+	// requires is the fault type or option that the profile must include for this attack to be used.
 	requires feature
-	// setup changes the cluster so that the attack is likely to work. It is nil if any cluster
-	// will do.
+	// setup, if not nil, adjusts the test case's cluster so that the attack is more likely to expose a bug.
 	setup     func(rng Source, c *fuzz.Case)
 	sequences func(rng Source) []sequence
 }
@@ -19,7 +18,8 @@ type attack struct {
 // longDelay is the upper bound of most long faults and delays. It exceeds the default election timeout.
 const longDelay = 400 * ms
 
-// attacks lists all attacks. Those that rarely succeed are repeated to give them more weight.
+// attacks lists the hand-written fault patterns from which the adversary picks. Patterns that rarely expose their bug
+// are listed several times to give them more weight.
 var attacks = []attack{
 	{timeouts, noPreVote, splitVotes},
 	{timeouts, longElections, rivalCandidates},
@@ -48,8 +48,8 @@ var attacks = []attack{
 	{failedSyncs, noPreVote, lostWrites},
 }
 
-// attackSequences generates the fault sequences of an adversary. If setup is not nil, the first attack may
-// modify that case to improve its odds.
+// attackSequences returns the fault sequences for one run: up to two attacks that p allows, and sometimes random
+// sequences. If setup is not nil, the first attack may modify that case to improve its odds.
 func attackSequences(p *Profile, rng Source, setup *fuzz.Case) (list []sequence) {
 	for i := range 1 + rng("attacks", 2) {
 		m := &attacks[rng("attack", len(attacks))]

@@ -2,7 +2,8 @@ package generate
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// staleReads reads from a deposed leader and from members that lag behind.
+// staleReads returns fault sequences that depose a leader, and then send reads to the deposed leader and to other
+// members.
 func staleReads(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: []trigger{isElected, isElected, completesRequest}[rng("when", 3)], maxDelay: 100 * ms, do: []injection{
@@ -22,8 +23,8 @@ func staleReads(rng Source) []sequence {
 	}})
 }
 
-// staleLeases reads from a leader whose lease relies on a slow clock while the others elect a
-// new one.
+// staleLeases returns fault sequences that slow down a leader's clock, elect a new leader, and then read from the old
+// leader, which may still trust its lease.
 func staleLeases(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, maxDelay: 100 * ms, do: []injection{
@@ -49,8 +50,8 @@ func staleLeases(rng Source) []sequence {
 	}})
 }
 
-// interruptedTransfers transfers leadership while requests are in flight, or isolates the old leader as soon
-// as its successor has received TimeoutNow.
+// interruptedTransfers returns fault sequences that start a leadership transfer, inject a fault when TimeoutNow is
+// sent or received, and then read from the old leader.
 func interruptedTransfers(rng Source) []sequence {
 	list := oneSequence(sequence{repeats: 5, steps: []step{
 		{
@@ -94,7 +95,8 @@ func interruptedTransfers(rng Source) []sequence {
 	}})
 }
 
-// pausedLockHolders pauses clients that hold a lock.
+// pausedLockHolders returns fault sequences that pause a client soon after it acquires a lock, so that its lease may
+// expire.
 func pausedLockHolders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: []injection{pauseClient(3 * unit.Second)}},

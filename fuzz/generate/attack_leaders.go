@@ -2,7 +2,7 @@ package generate
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// splitVotes makes several members candidates in one term and delays their votes.
+// splitVotes returns fault sequences that make several members candidates in the same term and delay their messages.
 func splitVotes(rng Source) []sequence {
 	list := []sequence{{repeats: 1 + rng("repeats", 6), steps: []step{
 		{when: startsElection, maxDelay: 6 * ms, do: []injection{
@@ -19,9 +19,8 @@ func splitVotes(rng Source) []sequence {
 	}})
 }
 
-// rivalCandidates makes two members candidates in one term and separates them. A voter learns
-// of the next term, loses power before that is on its disk, and is then asked for the same vote
-// again.
+// rivalCandidates returns fault sequences that provoke a double vote. Two members campaign in the same term. A voter
+// loses power while persisting the next term, restarts, and then receives the loser's delayed vote request.
 func rivalCandidates(rng Source) []sequence {
 	next := together(afterUpTo(40*ms, forceTimeout(other)), afterUpTo(80*ms, forceTimeout(other)))
 	if rng("same candidate", 4) > 0 {
@@ -49,8 +48,8 @@ func rivalCandidates(rng Source) []sequence {
 	)})
 }
 
-// crashesAfterAck crashes a member that has just granted a vote or acknowledged entries, and restarts it
-// before the others notice.
+// crashesAfterAck returns fault sequences that crash a member just after an event such as granting a vote or
+// acknowledging entries, and restart it before its peers notice.
 func crashesAfterAck(rng Source) []sequence {
 	acks := []trigger{
 		grantsVote, receivesVoteRequest, learnsTerm, acceptsEntries, receivesEntries, sendsEntries,
@@ -71,7 +70,8 @@ func crashesAfterAck(rng Source) []sequence {
 	return list
 }
 
-// deposedLeaders isolates a leader while the others elect a new one, and then reconnects it.
+// deposedLeaders returns fault sequences that isolate a leader until its successor is elected, and then heal the
+// network.
 func deposedLeaders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 1 + rng("repeats", 3), steps: []step{
 		{when: isElected, maxDelay: 60 * ms, do: []injection{
@@ -92,8 +92,8 @@ func deposedLeaders(rng Source) []sequence {
 	}})
 }
 
-// leaderChurn makes leaders fail soon after their election, when only some members have their
-// entries, and brings back earlier leaders.
+// leaderChurn returns fault sequences that depose each leader soon after its election, while its entries are only
+// partly replicated, and make earlier leaders campaign again.
 func leaderChurn(rng Source) []sequence {
 	depose := []injection{
 		together(healAll, isolate(self)),
@@ -122,9 +122,9 @@ func leaderChurn(rng Source) []sequence {
 	}})
 }
 
-// alternatingLeaders makes two leaders take turns. Each fails with entries that no other member
-// has. The first returns until another member has accepted its entries, and then the second one
-// returns.
+// alternatingLeaders returns fault sequences modeled on Figure 8 of the Raft paper. Leaders A and B are each isolated
+// with unreplicated entries. A is reelected and leads until a follower accepts its entries, and then B campaigns
+// again.
 func alternatingLeaders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 700 * ms, steps: []step{
 		{when: isElected, maxDelay: []unit.Time{0, ms}[rng("within", 2)], do: []injection{
@@ -152,7 +152,7 @@ func alternatingLeaders(rng Source) []sequence {
 	}})
 }
 
-// diskFaults damages state that a member has reported as durable, and restarts the member.
+// diskFaults returns fault sequences that damage or lose a member's persisted state, and restart the member.
 func diskFaults(rng Source) []sequence {
 	injections := []injection{
 		failSync(self, 20*ms),
@@ -179,8 +179,8 @@ func diskFaults(rng Source) []sequence {
 	}})
 }
 
-// lostWrites makes one member lose the entries that it accepts while another member does not
-// receive them. Then these two elect a leader.
+// lostWrites returns fault sequences in which one follower's disk loses entries that a second follower never receives.
+// The leader is then isolated, so that these two followers hold an election.
 func lostWrites(rng Source) []sequence {
 	loss := []injection{failSync(self, 20*ms), loseSync(self, 20*ms)}[rng("injection", 2)]
 	return oneSequence(sequence{repeats: 3, timeout: 300 * ms, steps: []step{

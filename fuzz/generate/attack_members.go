@@ -2,8 +2,8 @@ package generate
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// randomChange generates a membership change.
-func randomChange(rng Source) injection {
+// randomMembershipChange returns a randomly chosen injection that adds, removes or replaces members.
+func randomMembershipChange(rng Source) injection {
 	return []injection{
 		addMembers,
 		addTwoMembers,
@@ -16,12 +16,12 @@ func randomChange(rng Source) injection {
 	}[rng("change", 8)]
 }
 
-// partitionedChanges changes the membership while the cluster is partitioned.
+// partitionedChanges returns fault sequences that partition the cluster in the middle of a membership change.
 func partitionedChanges(rng Source) []sequence {
 	when := []trigger{sendsConfig, sendsConfig, receivesConfig, commitsConfig}[rng("when", 4)]
 	split := []injection{partition(self), partitionFromSome(self), isolate(self), partition(peer)}[rng("partition", 4)]
 	return []sequence{
-		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomChange(rng)}}}},
+		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomMembershipChange(rng)}}}},
 		{repeats: 2, steps: []step{
 			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: []injection{
 				split,
@@ -30,7 +30,7 @@ func partitionedChanges(rng Source) []sequence {
 			}},
 			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: []injection{
 				maybe(partitionFromSome(self)),
-				maybe(randomChange(rng)),
+				maybe(randomMembershipChange(rng)),
 				maybe(crash(previous, 20*ms)),
 			}},
 			{
@@ -52,9 +52,9 @@ func partitionedChanges(rng Source) []sequence {
 	}
 }
 
-// conflictingChanges makes a leader begin a membership change that few members receive. Another
-// leader makes a different change, and then the first one returns with the members that the
-// second has not reached.
+// conflictingChanges returns fault sequences that aim at two disjoint quorums. Leader A starts a membership change
+// that few members receive, leader B starts a different change, and A then campaigns among the members that B can't
+// reach.
 func conflictingChanges(rng Source) []sequence {
 	change := []injection{
 		addUnreachable,
@@ -77,9 +77,8 @@ func conflictingChanges(rng Source) []sequence {
 	}
 }
 
-// revertedChanges makes a leader begin a membership change that few members receive, and save a
-// snapshot during it. That leader then follows the next one, before the two are separated and
-// the members are changed in a different way.
+// revertedChanges returns fault sequences in which leader A saves a snapshot during a membership change that few
+// members receive. A then follows a new leader B, and is partitioned from B while B makes a different change.
 func revertedChanges(rng Source) []sequence {
 	begins := partialChangeStep(rng)
 	others := begins.do[1:]
@@ -110,7 +109,7 @@ func revertedChanges(rng Source) []sequence {
 	}
 }
 
-// campaignAgain makes the leader that began the change a candidate several times.
+// campaignAgain forces several election timeouts at the deposed leader whose event started the fault sequence.
 func campaignAgain(a *adversary, b *bindings, at unit.Time) {
 	do := together(
 		maybe(crash(first, 5*ms)),
@@ -122,8 +121,8 @@ func campaignAgain(a *adversary, b *bindings, at unit.Time) {
 	do(a, b, at)
 }
 
-// partialChangeStep returns the step in which a leader sends a membership change that only new
-// members receive.
+// partialChangeStep returns a step that partitions a leader as it sends a membership change, so that few members
+// (usually only the new members) receive the change, and then forces an election.
 func partialChangeStep(rng Source) step {
 	m := step{when: sendsNewVoter, do: []injection{
 		partitionFromInitial(self),
@@ -138,7 +137,8 @@ func partialChangeStep(rng Source) step {
 	return m
 }
 
-// lateChanges keeps changing the membership until all faults end.
+// lateChanges returns fault sequences that change the membership repeatedly, so that a change may still be in progress
+// when the fault phase ends.
 func lateChanges(rng Source) []sequence {
 	list := []injection{
 		removeMember(leader),
@@ -163,7 +163,7 @@ func lateChanges(rng Source) []sequence {
 	}})
 }
 
-// unreplicatedChanges makes leaders fail with a membership change that no other member has
+// unreplicatedChanges returns fault sequences that crash a leader whose latest membership change no other member has
 // received.
 func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{

@@ -2,7 +2,7 @@ package generate
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// delayedMessages delays, duplicates or drops messages of one or two kinds.
+// delayedMessages returns fault sequences that delay, duplicate or drop Raft messages of one or two random kinds.
 func delayedMessages(rng Source) []sequence {
 	by := []unit.Time{10 * ms, 50 * ms, longDelay}[rng("by", 3)]
 	edit := []injection{
@@ -20,7 +20,8 @@ func delayedMessages(rng Source) []sequence {
 	return list
 }
 
-// heldBackMessages holds messages back until some other event happens.
+// heldBackMessages returns fault sequences that delay a few messages until a later event, such as an election or a
+// restart.
 func heldBackMessages(rng Source) []sequence {
 	until := []trigger{
 		isElected, startsElection, memberStarts, learnsTerm, installsSnapshot, commitsConfig, syncsDisk,
@@ -44,7 +45,8 @@ func heldBackMessages(rng Source) []sequence {
 	return list
 }
 
-// repliesAcrossRestart delays a reply until the requesting member has restarted and sent a new request.
+// repliesAcrossRestart returns fault sequences that delay a reply until the requesting member has restarted and sent a
+// new request.
 func repliesAcrossRestart(rng Source) []sequence {
 	kind := rng("kind", 6)
 	reply := []trigger{
@@ -67,8 +69,8 @@ func repliesAcrossRestart(rng Source) []sequence {
 	}})
 }
 
-// laggingMembers isolates a member that has entries nobody else has, until the others are far
-// ahead.
+// laggingMembers returns fault sequences that isolate or pause a member, possibly with unreplicated entries, until its
+// log is far behind.
 func laggingMembers(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: isElected, maxDelay: 50 * ms, do: []injection{
@@ -91,8 +93,8 @@ func laggingMembers(rng Source) []sequence {
 	}})
 }
 
-// overtakenAppends holds back several AppendEntries to one follower until another follower has acknowledged
-// them, and drops later ones. The leader then sends a snapshot, and the held messages are released.
+// overtakenAppends returns fault sequences that delay several AppendEntries to one follower and drop the later
+// appends. The delayed messages are delivered when the leader falls back to sending that follower a snapshot.
 func overtakenAppends(rng Source) []sequence {
 	holdStep := step{when: sendsEntries, member: firstPair, do: []injection{holdMessage}}
 	dropStep := step{when: sendsEntries, member: firstPair, do: []injection{dropMessage}}
@@ -119,7 +121,7 @@ func overtakenAppends(rng Source) []sequence {
 	}})
 }
 
-// snapshotFaults injects faults while snapshots are saved, sent and installed.
+// snapshotFaults returns fault sequences that inject faults while snapshots are saved, sent and installed.
 func snapshotFaults(rng Source) []sequence {
 	when := []trigger{
 		savesSnapshot, sendsSnapshot, sendsSnapshot, receivesSnapshot, acksSnapshot, installsSnapshot,

@@ -15,12 +15,12 @@ import (
 
 const (
 	ms = unit.Millisecond
-	// settleLimit is how long a cluster may take to settle after its faults.
+	// settleLimit is how long a cluster may take to recover after the last fault has been repaired.
 	settleLimit = 60 * unit.Second
 )
 
-// Case generates a cluster, clients and faults from a random subset of the profile's features. The faults end
-// after a few seconds, and the cluster must then recover.
+// Case returns a random test case that uses a random subset of the fault types, options and workloads in p. The faults
+// end after a few seconds, and the cluster must then recover.
 func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
 	c := raftsim.DefaultConfig(clusterSizes[rng("members", len(clusterSizes))])
@@ -34,8 +34,8 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
-// FaultFree generates a case for the property Responsiveness: a healthy cluster, its usual
-// clients, and a burst of up to 256 concurrent requests at one member.
+// FaultFree returns a random test case without faults, in which one member receives a burst of up to 256 concurrent
+// requests. It tests the Responsiveness property.
 func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng).Config
 	c.Schedule, c.Network.Drop, c.Network.Bandwidth = nil, 0, 0
@@ -58,6 +58,7 @@ func FaultFree(p *Profile, rng Source) fuzz.Case {
 // clusterSizes lists the possible numbers of members. Common ones are repeated to give them more weight.
 var clusterSizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}
 
+// randomizeOptions sets the Raft options in c at random, within the features that s enables.
 func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[paperRules] {
 		c.Options = raft.PaperOptions()
@@ -71,6 +72,8 @@ func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 	}
 }
 
+// randomizeCluster sets the clock, timer, network, disk and snapshot parameters in c at random, within the features
+// that s enables.
 func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[clockFaults] {
 		c.Clocks = raftsim.Clocks{
@@ -103,15 +106,16 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	}
 }
 
-// timings lists the timers of the members: the defaults, short ones, and long ones that leave
-// elections to explicit timeouts.
+// timings lists the election and heartbeat timeouts to choose from: default (twice), short and long. With the long
+// timeouts, most elections are started by injected action.Timeouts.
 var timings = []raftsim.Timing{
 	raftsim.DefaultConfig(1).Timing, raftsim.DefaultConfig(1).Timing,
 	{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
-// addRandomClients generates clients with workloads, and clients that watch keys.
+// addRandomClients adds workload clients, watchers and the adversary's clients to c. If s enables client faults, it
+// also schedules them, up to the time length.
 func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.Time) {
 	kinds := enabledWorkloads(s)
 	for i := range 1 + rng("clients", 5) {
@@ -157,7 +161,7 @@ func randomClientFault(rng Source, client string) action.Action {
 	}
 }
 
-// enabledWorkloads returns the workloads that the run's features allow, at least one.
+// enabledWorkloads returns the client workloads that s enables, or a register workload if s enables none.
 func enabledWorkloads(s *featureSet) (list []raftsim.Workload) {
 	add := func(f feature, w raftsim.Workload) {
 		if s[f] {
@@ -196,6 +200,7 @@ func lockWorkload() raftsim.Workload {
 	}
 }
 
+// watchClients returns three watchers: a fast watcher of all keys, and slow watchers of one key and of a prefix.
 func watchClients() []raftsim.Client {
 	return []raftsim.Client{
 		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1}, Timeout: 500 * ms},

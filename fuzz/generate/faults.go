@@ -20,14 +20,13 @@ type faultGenerator struct {
 type scheduleBuilder struct {
 	rng    Source
 	config *raftsim.Config
-	// newestID is the ID of the newest member.
+	// newestID is the highest member ID so far, including the members that the schedule adds.
 	newestID int
 	actions  []action.Scheduled
 	at       unit.Time
 }
 
-// randomSchedule generates faults up to the given time and merges them with the actions that are
-// already in the schedule.
+// randomSchedule returns c.Schedule merged with random faults of the types that s enables, all before the time until.
 func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Time) []action.Scheduled {
 	x := scheduleBuilder{rng: rng, config: c, newestID: c.Members, actions: c.Schedule}
 	possible := slices.DeleteFunc(slices.Clone(faults), func(f faultGenerator) bool { return !s[f.feature] })
@@ -39,7 +38,8 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 		f := &possible[rng("fault", len(possible))]
 		a := f.generate(&x)
 		x.actions = append(x.actions, action.Scheduled{At: x.at, Action: a})
-		// a lost sync shows only after a power failure
+		// A sync that the disk only pretended to do has no effect until a power failure, so add a crash half the
+		// time.
 		if lost, ok := a.(action.LoseSync); ok && rng.coinFlip("power") {
 			x.at = min(x.at+rng.millis("soon", 1, 40), until-1)
 			x.actions = append(x.actions, action.Scheduled{At: x.at, Action: action.Crash{Member: lost.Member}})
@@ -49,103 +49,112 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 	return x.actions
 }
 
-// Faults generates a fault schedule for c from a random subset of all fault types. At the given time the
-// faults end, and the cluster must recover.
+// Faults returns a fault schedule for c that uses a random subset of all fault types. At time until, the faults end
+// and the cluster must recover.
 func Faults(c *raftsim.Config, until unit.Time, rng Source) []action.Scheduled {
 	s := Profiles[len(Profiles)-1].randomSubset(rng)
 	settle := action.Scheduled{At: until, Action: action.Settle{Within: settleLimit}}
 	return append(randomSchedule(rng, &s, c, until), settle)
 }
 
-func (s *scheduleBuilder) anyMember() action.Target {
+// randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random initial member.
+func (s *scheduleBuilder) randomTarget() action.Target {
 	if s.rng.oneInThree("leader") {
 		return action.Leader
 	}
 	return action.Target(1 + s.rng("member", s.config.Members))
 }
 
-// endpoints generates the two ends of a link and whether only one direction is affected. An empty b
+// randomEndpoints generates the two ends of a link and whether only one direction is affected. An empty b
 // stands for all other members.
-func (s *scheduleBuilder) endpoints() (a, b []action.Target, oneWay bool) {
-	x, y := s.anyMember(), s.anyMember()
+func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) {
+	x, y := s.randomTarget(), s.randomTarget()
 	if x == y {
 		return []action.Target{x}, nil, false
 	}
 	return []action.Target{x}, []action.Target{y}, s.rng.coinFlip("one way")
 }
 
-func (s *scheduleBuilder) diskPart() action.DiskPart { return action.DiskPart(s.rng("part", 2)) }
+// randomDiskPart picks at random which of a member's files a disk fault damages.
+func (s *scheduleBuilder) randomDiskPart() action.DiskPart { return action.DiskPart(s.rng("part", 2)) }
 
-// diskOffset generates an offset from the end of a file, or -1 for a random place.
-func (s *scheduleBuilder) diskOffset() int64 {
+// randomDiskOffset returns the position of disk damage as a random offset from the end of the file, or -1 to let the
+// simulator choose.
+func (s *scheduleBuilder) randomDiskOffset() int64 {
 	return int64(s.rng("bit", 2)*(1+s.rng("byte", 800))) - 1
 }
 
-// faults lists all faults. Each repair has the feature of the fault that it repairs, so that a
-// run with only a few features can recover.
+// faults lists the generators of random faults and repairs. A repair is enabled by the same feature as its fault, so
+// that every run can repair the faults that it injects.
 var faults = []faultGenerator{
 	{crashes, func(s *scheduleBuilder) action.Action {
-		return action.Crash{Member: s.anyMember(), Torn: s.rng.coinFlip("torn")}
+		return action.Crash{Member: s.randomTarget(), Torn: s.rng.coinFlip("torn")}
 	}},
 	{crashes, restartAction},
 	{crashes, restartAction},
-	{kills, func(s *scheduleBuilder) action.Action { return action.Kill{Member: s.anyMember()} }},
+	{kills, func(s *scheduleBuilder) action.Action { return action.Kill{Member: s.randomTarget()} }},
 	{kills, restartAction},
-	{pauses, func(s *scheduleBuilder) action.Action { return action.Pause{Member: s.anyMember()} }},
+	{pauses, func(s *scheduleBuilder) action.Action { return action.Pause{Member: s.randomTarget()} }},
 	{pauses, func(*scheduleBuilder) action.Action { return action.Resume{} }},
-	{partitions, func(s *scheduleBuilder) action.Action { return action.Partition{A: []action.Target{s.anyMember()}} }},
+	{partitions, func(s *scheduleBuilder) action.Action {
+		return action.Partition{A: []action.Target{s.randomTarget()}}
+	}},
 	{partitions, healAction},
 	{partialPartitions, randomPartialPartition},
 	{partialPartitions, healAction},
 	{flaps, func(s *scheduleBuilder) action.Action {
-		a, b, oneWay := s.endpoints()
+		a, b, oneWay := s.randomEndpoints()
 		return action.Flap{A: a, B: b, OneWay: oneWay, Period: s.rng.millis("period", 1, 300)}
 	}},
 	{flaps, healAction},
 	{slowLinks, randomLinkFault},
 	{heldMessages, randomMessageFault},
-	{timeouts, func(s *scheduleBuilder) action.Action { return action.Timeout{Member: s.anyMember()} }},
-	{transfers, func(s *scheduleBuilder) action.Action { return action.Transfer{To: s.anyMember()} }},
+	{timeouts, func(s *scheduleBuilder) action.Action { return action.Timeout{Member: s.randomTarget()} }},
+	{transfers, func(s *scheduleBuilder) action.Action { return action.Transfer{To: s.randomTarget()} }},
 	{slowDisks, func(s *scheduleBuilder) action.Action {
-		return action.SlowDisk{Member: s.anyMember(), Factor: int64(1 + s.rng("factor", 100))}
+		return action.SlowDisk{Member: s.randomTarget(), Factor: int64(1 + s.rng("factor", 100))}
 	}},
-	{failedSyncs, func(s *scheduleBuilder) action.Action { return action.FailSync{Member: s.anyMember()} }},
+	{failedSyncs, func(s *scheduleBuilder) action.Action { return action.FailSync{Member: s.randomTarget()} }},
 	{failedSyncs, restartAction},
-	{lostSyncs, func(s *scheduleBuilder) action.Action { return action.LoseSync{Member: s.anyMember()} }},
+	{lostSyncs, func(s *scheduleBuilder) action.Action { return action.LoseSync{Member: s.randomTarget()} }},
 	{lostSyncs, restartAction},
 	{diskDamage, randomDiskDamage},
 	{diskDamage, restartAction},
-	{diskDamage, func(s *scheduleBuilder) action.Action { return action.Crash{Member: s.anyMember()} }},
-	{diskDamage, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.anyMember()} }},
+	{diskDamage, func(s *scheduleBuilder) action.Action { return action.Crash{Member: s.randomTarget()} }},
+	{diskDamage, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.randomTarget()} }},
 	{fullDisks, func(s *scheduleBuilder) action.Action {
-		return action.FillDisk{Member: s.anyMember(), Bytes: int64(s.rng("bytes", 4000))}
+		return action.FillDisk{Member: s.randomTarget(), Bytes: int64(s.rng("bytes", 4000))}
 	}},
-	{fullDisks, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.anyMember()} }},
+	{fullDisks, func(s *scheduleBuilder) action.Action { return action.RepairDisk{Member: s.randomTarget()} }},
 	{fullDisks, restartAction},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.Wipe{Member: s.anyMember()} }},
+	{wipes, func(s *scheduleBuilder) action.Action { return action.Wipe{Member: s.randomTarget()} }},
 	{wipes, restartAction},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.CopyDisk{Member: s.anyMember()} }},
-	{wipes, func(s *scheduleBuilder) action.Action { return action.RevertDisk{Member: s.anyMember()} }},
+	{wipes, func(s *scheduleBuilder) action.Action { return action.CopyDisk{Member: s.randomTarget()} }},
+	{wipes, func(s *scheduleBuilder) action.Action { return action.RevertDisk{Member: s.randomTarget()} }},
 	{clockFaults, randomClockFault},
 	{membershipChanges, randomReconfigure},
 	{membershipChanges, randomReconfigure},
 }
 
+// restartAction returns an action that restarts all stopped members.
 func restartAction(*scheduleBuilder) action.Action { return action.Restart{} }
 
+// healAction returns an action that heals all partitions.
 func healAction(*scheduleBuilder) action.Action { return action.Heal{} }
 
+// randomPartialPartition returns an action that blocks only some links: a bridge or ring topology, or a single link.
 func randomPartialPartition(s *scheduleBuilder) action.Action {
 	switch s.rng("partial", 4) {
 	case 0:
-		return action.Bridge{Member: s.anyMember()}
+		return action.Bridge{Member: s.randomTarget()}
 	case 1:
 		return action.Ring{}
 	}
-	a, b, oneWay := s.endpoints()
+	a, b, oneWay := s.randomEndpoints()
 	return action.Partition{A: a, B: b, OneWay: oneWay}
 }
 
+// randomLinkFault returns an action that makes a link slow and lossy or, with probability 1/3, resets all links.
 func randomLinkFault(s *scheduleBuilder) action.Action {
 	if s.rng.oneInThree("normal") {
 		return action.SetLink{}
@@ -153,11 +162,12 @@ func randomLinkFault(s *scheduleBuilder) action.Action {
 	slow := s.config.Network
 	slow.Latency.Range = unit.Range{Min: ms, Max: s.rng.millis("slow", 1, 400)}
 	slow.Drop = unit.PerMillion(s.rng("loss", 500_000))
-	a, b, oneWay := s.endpoints()
+	a, b, oneWay := s.randomEndpoints()
 	return action.SetLink{A: a, B: b, OneWay: oneWay, Link: &slow}
 }
 
-// randomMessageFault drops, delays or duplicates a message that may be in flight.
+// randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's name is guessed,
+// so the action often has no effect.
 func randomMessageFault(s *scheduleBuilder) action.Action {
 	kinds := raft.MessageKinds()
 	from := 1 + s.rng("from", s.config.Members)
@@ -174,22 +184,26 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 	}
 }
 
+// randomDiskDamage returns an action that flips a bit or makes a sector unreadable on a random member's disk.
 func randomDiskDamage(s *scheduleBuilder) action.Action {
 	if s.rng.oneInThree("unreadable") {
-		return action.UnreadableSector{Member: s.anyMember(), Part: s.diskPart(), FromEnd: s.diskOffset()}
+		return action.UnreadableSector{
+			Member: s.randomTarget(), Part: s.randomDiskPart(), FromEnd: s.randomDiskOffset(),
+		}
 	}
-	return action.FlipBit{Member: s.anyMember(), Part: s.diskPart(), FromEnd: s.diskOffset()}
+	return action.FlipBit{Member: s.randomTarget(), Part: s.randomDiskPart(), FromEnd: s.randomDiskOffset()}
 }
 
+// randomClockFault returns an action that makes a random member's clock jump or change its rate.
 func randomClockFault(s *scheduleBuilder) action.Action {
 	if s.rng.coinFlip("jump") {
-		return action.ClockJump{Member: s.anyMember(), By: s.rng.millis("by", -500, 500)}
+		return action.ClockJump{Member: s.randomTarget(), By: s.rng.millis("by", -500, 500)}
 	}
-	return action.ClockRate{Member: s.anyMember(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
+	return action.ClockRate{Member: s.randomTarget(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
 }
 
-// randomReconfigure generates a membership change. Without leader stickiness no member is removed, because
-// a removed member would disturb the others with elections forever (§6).
+// randomReconfigure returns a random membership change. Without leader stickiness it removes no member, because a
+// removed member could disrupt the cluster with elections forever (Raft paper, §6).
 func randomReconfigure(s *scheduleBuilder) action.Action {
 	old := []action.Target{action.Target(1 + s.rng("old", s.newestID))}
 	kind := s.rng("change", 6)

@@ -9,11 +9,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// injection schedules faults or requests at a given time. The bindings say which members and
-// messages it refers to.
+// injection is a function that schedules faults or client requests at time at. b holds the members and messages of the
+// events that its fault sequence has matched so far.
 type injection func(a *adversary, b *bindings, at unit.Time)
 
-// onMember applies a fault to the selected member, if there is one.
+// onMember returns an injection that calls do with the member that x selects, if there is such a member.
 func onMember(x memberSelector, do func(a *adversary, id action.Target, at unit.Time)) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if id := x.resolve(a, b); id != 0 {
@@ -22,7 +22,7 @@ func onMember(x memberSelector, do func(a *adversary, id action.Target, at unit.
 	}
 }
 
-// crash simulates a power loss at a member, and restarts it after a random delay of up to limit.
+// crash returns an injection that cuts the power of member x, and restarts it after a random delay of up to limit.
 func crash(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Crash{Member: id, Torn: a.rng("torn", 4) > 0})
@@ -30,7 +30,7 @@ func crash(x memberSelector, limit unit.Time) injection {
 	})
 }
 
-// crashMidWrite crashes a member with a torn write, and restarts it immediately.
+// crashMidWrite returns an injection that crashes member x with a torn write, and restarts it a millisecond later.
 func crashMidWrite(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Crash{Member: id, Torn: true})
@@ -38,11 +38,12 @@ func crashMidWrite(x memberSelector) injection {
 	})
 }
 
-// crashOnly crashes a member and leaves it down.
+// crashOnly returns an injection that crashes member x without restarting it.
 func crashOnly(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) { a.schedule(at, action.Crash{Member: id}) })
 }
 
+// kill returns an injection that kills the process of member x, and restarts it after a random delay of up to limit.
 func kill(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Kill{Member: id})
@@ -50,8 +51,10 @@ func kill(x memberSelector, limit unit.Time) injection {
 	})
 }
 
+// restartAll schedules a restart of all stopped members.
 func restartAll(a *adversary, _ *bindings, at unit.Time) { a.schedule(at, action.Restart{}) }
 
+// pause returns an injection that suspends the process of member x for a random duration of up to limit.
 func pause(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Pause{Member: id})
@@ -59,29 +62,32 @@ func pause(x memberSelector, limit unit.Time) injection {
 	})
 }
 
+// forceTimeout returns an injection that fires the election timer of member x.
 func forceTimeout(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Timeout{Member: id})
 	})
 }
 
+// transferTo returns an injection that transfers leadership to member x.
 func transferTo(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) { a.schedule(at, action.Transfer{To: id}) })
 }
 
-// after delays an injection.
-func after(by unit.Time, do injection) injection {
-	return func(a *adversary, b *bindings, at unit.Time) { do(a, b, at+by) }
+// after returns an injection that schedules the faults of do later, by the given delay.
+func after(delay unit.Time, do injection) injection {
+	return func(a *adversary, b *bindings, at unit.Time) { do(a, b, at+delay) }
 }
 
-// afterUpTo delays an injection by a random duration of up to limit.
+// afterUpTo returns an injection that delays the faults of do by a random duration of up to limit.
 func afterUpTo(limit unit.Time, do injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		do(a, b, at+unit.Time(a.rng("later", int(limit/unit.Microsecond)))*unit.Microsecond)
 	}
 }
 
-// afterElectionTimeout delays an injection by about the shortest election timeout.
+// afterElectionTimeout returns an injection that delays the faults of do by 0.5 to 1.5 times the minimum election
+// timeout.
 func afterElectionTimeout(do injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		shortest := a.w.Config().Timing.Election.Min
@@ -89,7 +95,7 @@ func afterElectionTimeout(do injection) injection {
 	}
 }
 
-// maybe skips an injection with probability 1/2.
+// maybe returns an injection that schedules the faults of do with probability 1/2.
 func maybe(do injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if a.rng.coinFlip("maybe") {
@@ -98,7 +104,7 @@ func maybe(do injection) injection {
 	}
 }
 
-// slowDisk makes the disk of a member slow for up to limit.
+// slowDisk returns an injection that slows down the disk of member x for a random duration of up to limit.
 func slowDisk(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.SlowDisk{Member: id, Factor: int64(5 << a.rng("factor", 6))})
@@ -106,6 +112,8 @@ func slowDisk(x memberSelector, limit unit.Time) injection {
 	})
 }
 
+// failSync returns an injection that makes an fsync fail at member x, and restarts x after a random delay of up to
+// limit.
 func failSync(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.FailSync{Member: id})
@@ -113,8 +121,8 @@ func failSync(x memberSelector, limit unit.Time) injection {
 	})
 }
 
-// loseSync makes a disk report a sync that it has not done, which shows only after a power
-// failure.
+// loseSync returns an injection that makes the disk of member x acknowledge an fsync without persisting the data. To
+// expose the loss, x crashes and restarts within about limit.
 func loseSync(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.LoseSync{Member: id})
@@ -123,7 +131,8 @@ func loseSync(x memberSelector, limit unit.Time) injection {
 	})
 }
 
-// damageDisk flips a bit on disk and restarts the member, so that it reads the damage.
+// damageDisk returns an injection that flips a bit on the disk of member x. x then crashes and restarts within about
+// limit, so that it reads the damaged data.
 func damageDisk(x memberSelector, limit unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		part, place := action.DiskPart(a.rng("part", 2)), int64(a.rng("bit", 2)*(1+a.rng("byte", 800)))-1
@@ -133,6 +142,7 @@ func damageDisk(x memberSelector, limit unit.Time) injection {
 	})
 }
 
+// wipe returns an injection that erases the disk of member x and restarts x.
 func wipe(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Wipe{Member: id})
@@ -140,7 +150,7 @@ func wipe(x memberSelector) injection {
 	})
 }
 
-// skewClock makes a member's clock run as slow or as fast as its drift allows.
+// skewClock returns an injection that either slows down or speeds up the clock of member x, at random.
 func skewClock(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		[]injection{slowClock(x), fastClock(x)}[a.rng("fast", 2)](a, b, at)
@@ -151,13 +161,15 @@ func slowClock(x memberSelector) injection { return setClockRate(x, -1) }
 
 func fastClock(x memberSelector) injection { return setClockRate(x, 1) }
 
+// setClockRate returns an injection that makes the clock of member x run slow (sign -1) or fast (sign 1), by half the
+// configured drift and at least 0.1%.
 func setClockRate(x memberSelector, sign int64) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.ClockRate{Member: id, Rate: sign * max(a.w.Config().Clocks.Drift/2, 1000)})
 	})
 }
 
-// together runs several injections at the same time.
+// together returns an injection that schedules all faults in list at the same time.
 func together(list ...injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, do := range list {
@@ -166,17 +178,18 @@ func together(list ...injection) injection {
 	}
 }
 
-// manualClients names the clients that send the adversary's requests.
+// manualClients names the clients that have no workload, and send only the reads and writes that the adversary
+// schedules.
 var manualClients = []string{"h1", "h2", "h3"}
 
-// readAt sends a read to a member, whether it leads or not.
+// readAt returns an injection that sends a linearizable read to member x, whether or not x is the leader.
 func readAt(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.invoke(id, at, kv.RangeRequest{Span: kv.Span{Key: "k0"}})
 	})
 }
 
-// writeAt sends a write to a member.
+// writeAt returns an injection that sends a put with a unique value to member x.
 func writeAt(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.writeCount++
@@ -184,11 +197,13 @@ func writeAt(x memberSelector) injection {
 	})
 }
 
+// invoke schedules request r to member id at time at, from a random client in manualClients.
 func (a *adversary) invoke(id action.Target, at unit.Time, r kv.Request) {
 	a.schedule(at, action.Invoke{Client: manualClients[a.rng("client", len(manualClients))], Member: id, Request: r})
 }
 
-// pauseClient pauses the client that the trigger was about, or a random one.
+// pauseClient returns an injection that pauses the client of the triggering event for up to limit. If the event had no
+// client, it pauses a random client.
 func pauseClient(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		client := b.client

@@ -5,7 +5,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// addMembers adds a member, or two of them one after the other.
+// addMembers schedules one or two membership changes, each of which adds one member.
 func addMembers(a *adversary, _ *bindings, at unit.Time) {
 	for range 1 + a.rng("two", 2) {
 		if a.newest+1 >= action.MaxIDs {
@@ -24,8 +24,8 @@ func addTwoMembers(a *adversary, _ *bindings, at unit.Time) {
 	}
 }
 
-// addUnreachable adds a member that is initially isolated, so that the others know of it before it has
-// received anything.
+// addUnreachable schedules the addition of a member that is briefly isolated, so that it is in the configuration
+// before it has received any message.
 func addUnreachable(a *adversary, _ *bindings, at unit.Time) {
 	if a.newest+1 >= action.MaxIDs {
 		return
@@ -37,7 +37,8 @@ func addUnreachable(a *adversary, _ *bindings, at unit.Time) {
 	a.schedule(at+a.w.Config().Timing.Heartbeat+a.randomDuration(200*ms), action.Heal{A: added})
 }
 
-// removeMember removes a member, provided that leader stickiness is enabled.
+// removeMember returns an injection that removes member x from the cluster, provided that leader stickiness is
+// enabled.
 func removeMember(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		if a.canRemove {
@@ -46,8 +47,8 @@ func removeMember(x memberSelector) injection {
 	})
 }
 
-// removeWithNewest removes the selected member and the newest one. If the newest is not a voter yet, this aborts the
-// change that added it.
+// removeWithNewest returns an injection that removes both member x and the most recently added member. If the added
+// member is not a voter yet, this aborts its addition.
 func removeWithNewest(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		if newest := action.Target(a.newest); a.canRemove && newest != id {
@@ -56,7 +57,7 @@ func removeWithNewest(x memberSelector) injection {
 	})
 }
 
-// replaceMember replaces a member by a new one.
+// replaceMember returns an injection that removes member x and adds a new member, in a single membership change.
 func replaceMember(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		if a.canRemove && a.newest+1 < action.MaxIDs {

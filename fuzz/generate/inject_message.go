@@ -7,25 +7,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// delayMessage delays the message that triggered the step.
+// delayMessage returns an injection that delays the message of the triggering event by up to limit.
 func delayMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.editMessage(b, at, action.MessageFault{Fault: action.Delay, By: a.randomDuration(limit)})
+		a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Delay, By: a.randomDuration(limit)})
 	}
 }
 
-// duplicateMessage delivers a delayed copy of the message that triggered the step.
+// duplicateMessage returns an injection that duplicates the message of the triggering event, and delays the copy by up
+// to limit.
 func duplicateMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.editMessage(b, at, action.MessageFault{Fault: action.Duplicate, By: a.randomDuration(limit)})
+		a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Duplicate, By: a.randomDuration(limit)})
 	}
 }
 
+// dropMessage schedules the loss of the message of the triggering event.
 func dropMessage(a *adversary, b *bindings, at unit.Time) {
-	a.editMessage(b, at, action.MessageFault{Fault: action.Drop})
+	a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Drop})
 }
 
-// holdMessage keeps the message that triggered the step in flight until it is released, for at most two seconds.
+// holdMessage delays the message of the triggering event by two seconds, and records it in b.held so that a later step
+// can deliver it sooner.
 func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	if name, ok := a.w.MessageName(b.message); ok {
 		b.held = append(b.held, name)
@@ -33,10 +36,11 @@ func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	}
 }
 
-// releaseHeld delivers all held messages and heals their links.
+// releaseHeld delivers the messages that holdMessage has delayed, after healing their links.
 func releaseHeld(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
 
-// releaseTo releases only the messages to one member. The others are no longer tracked.
+// releaseTo returns an injection that delivers the messages to member x that holdMessage has delayed. Messages to
+// other members arrive only when their delay expires.
 func releaseTo(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		id := x.resolve(a, b)
@@ -44,7 +48,7 @@ func releaseTo(x memberSelector) injection {
 	}
 }
 
-// release delivers messages and clears the list of held ones.
+// release heals the links of the messages in list, delivers the messages at time at, and clears b.held.
 func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName) {
 	for _, name := range list {
 		a.schedule(at, action.Heal{A: targets(name.From), B: targets(name.To)})
@@ -53,7 +57,8 @@ func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName
 	b.held = nil
 }
 
-// healForHeld heals the links from a member to the recipients of held messages.
+// healForHeld returns an injection that heals the links between member x and the recipients of the messages that
+// holdMessage has delayed.
 func healForHeld(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, name := range b.held {
@@ -62,9 +67,10 @@ func healForHeld(x memberSelector) injection {
 	}
 }
 
-func (a *adversary) editMessage(b *bindings, at unit.Time, e action.MessageFault) {
+// scheduleMessageFault schedules fault for the message of the triggering event, if that message is still in flight.
+func (a *adversary) scheduleMessageFault(b *bindings, at unit.Time, fault action.MessageFault) {
 	if name, ok := a.w.MessageName(b.message); ok {
-		e.Message = name
-		a.schedule(at, e)
+		fault.Message = name
+		a.schedule(at, fault)
 	}
 }

@@ -6,14 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// isolate partitions a member from all others.
+// isolate returns an injection that partitions member x from all other members.
 func isolate(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.Partition{A: []action.Target{id}})
 	})
 }
 
-// blockLinkRandomly blocks the link between two members, randomly in one direction or both.
+// blockLinkRandomly returns an injection that blocks messages from member x to y and, with probability 1/2, from y to
+// x.
 func blockLinkRandomly(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
@@ -22,7 +23,7 @@ func blockLinkRandomly(x, y memberSelector) injection {
 	}
 }
 
-// blockLink blocks the link between two members in both directions.
+// blockLink returns an injection that blocks the link between members x and y in both directions.
 func blockLink(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := x.resolve(a, b), y.resolve(a, b); one != two && one != 0 && two != 0 {
@@ -31,7 +32,7 @@ func blockLink(x, y memberSelector) injection {
 	}
 }
 
-// blockOneWay blocks messages from one member to another, but not the reverse direction.
+// blockOneWay returns an injection that blocks the link between two members only in the direction from → to.
 func blockOneWay(from, to memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := from.resolve(a, b), to.resolve(a, b); one != two && one != 0 && two != 0 {
@@ -40,7 +41,8 @@ func blockOneWay(from, to memberSelector) injection {
 	}
 }
 
-// partitionFromSome blocks the links between a member and a random set of others, in one direction or both.
+// partitionFromSome returns an injection that blocks the links from member x to a random subset of its peers, in one
+// direction or both.
 func partitionFromSome(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var some []action.Target
@@ -55,7 +57,8 @@ func partitionFromSome(x memberSelector) injection {
 	})
 }
 
-// partition heals the network, and then separates the member and a random set of others from the rest.
+// partition returns an injection that replaces all partitions with a random two-way split, in which each other member
+// is on the side of x with probability 1/3.
 func partition(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		side := []action.Target{id}
@@ -69,8 +72,8 @@ func partition(x memberSelector) injection {
 	})
 }
 
-// partitionInHalves splits the cluster so that each side has half of the initial members. The member and peer
-// of the first trigger are on one side, and x is on the other.
+// partitionInHalves returns an injection that splits the initial members evenly, so that two leaders can compete.
+// Member x is on one side. The sender and recipient of the message that started the fault sequence are on the other.
 func partitionInHalves(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		one, two := b.first, x.resolve(a, b)
@@ -93,12 +96,16 @@ func partitionInHalves(x memberSelector) injection {
 	}
 }
 
-// partitionFromInitial blocks the links between a member and all initial members.
+// partitionFromInitial returns an injection that partitions member x from the cluster's initial members, but not from
+// members added later.
 func partitionFromInitial(x memberSelector) injection { return blockLinksToInitial(x, false) }
 
-// blockSendsToInitial drops a member's messages to the initial members, but lets it receive theirs.
+// blockSendsToInitial returns an injection that blocks messages from member x to the cluster's initial members, in
+// that direction only.
 func blockSendsToInitial(x memberSelector) injection { return blockLinksToInitial(x, true) }
 
+// blockLinksToInitial returns an injection that blocks messages from member x to the cluster's initial members and,
+// unless oneWay is set, in the reverse direction.
 func blockLinksToInitial(x memberSelector, oneWay bool) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var old []action.Target
@@ -113,4 +120,5 @@ func blockLinksToInitial(x memberSelector, oneWay bool) injection {
 	})
 }
 
+// healAll schedules the end of all network partitions.
 func healAll(a *adversary, _ *bindings, at unit.Time) { a.schedule(at, action.Heal{}) }

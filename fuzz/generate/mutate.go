@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Mutate returns a copy of c with some random changes, some of them taken from other. The
-// result may be invalid.
+// Mutate returns a copy of c with one to four random mutations, which may copy settings or the schedule from other.
+// The result may fail Config.Validate.
 func Mutate(c, other *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
 	for range 1 + rng("changes", 4) {
@@ -20,7 +20,8 @@ func Mutate(c, other *fuzz.Case, rng Source) fuzz.Case {
 	return x
 }
 
-// truncateAfterSettle removes the actions that follow Settle.
+// truncateAfterSettle removes the actions after the first action.Settle, which ends the fault phase, and adjusts
+// c.Length.
 func truncateAfterSettle(c *fuzz.Case) {
 	list := c.Config.Schedule
 	i := slices.IndexFunc(list, func(x action.Scheduled) bool {
@@ -72,7 +73,8 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, _ *fuzz.Case, rng Source) { c.Config.Members = 1 + rng("members", 7) },
 }
 
-// pickAction returns the index of a random action other than the final Settle.
+// pickAction returns the index of a random action in the schedule of c, excluding the final action.Settle. It returns
+// false if there is no such action.
 func pickAction(c *fuzz.Case, rng Source) (int, bool) {
 	n := len(c.Config.Schedule) - 1
 	if n < 1 {

@@ -1,6 +1,6 @@
 package generate
 
-// Profile is the set of features that a campaign may use. Each run enables a random subset.
+// Profile is a named set of fault types, options and workloads for generated cases. Each case enables a random subset.
 type Profile struct {
 	Name        string
 	Description string
@@ -48,13 +48,13 @@ const (
 	numFeatures
 )
 
-// commonFeatures lists the features of all profiles.
+// commonFeatures lists the fault types, options and workloads that every profile includes.
 var commonFeatures = []feature{
 	crashes, kills, pauses, partitions, partialPartitions, drops, duplicates, heldMessages, timeouts,
 	paperRules, counters, registers,
 }
 
-// Profiles lists the profiles of campaigns. The last one has all features.
+// Profiles lists the predefined fuzzing profiles. The last profile enables every fault type, option and workload.
 var Profiles = []Profile{
 	{
 		Name:        "elections",
@@ -111,7 +111,7 @@ func FindProfile(name string) (Profile, bool) {
 	return Profile{}, false
 }
 
-// featureSet records which features are enabled in one run.
+// featureSet records which fault types, options and workloads are enabled in one run.
 type featureSet [numFeatures]bool
 
 // randomSubset enables each feature of the profile with probability 1/2.

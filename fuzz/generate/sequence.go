@@ -9,55 +9,59 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// sequence is a fault sequence: its steps run in order, each when its trigger occurs.
+// sequence is a script of faults. Its steps run in order: each waits for a matching simulator event, and then injects
+// faults.
 type sequence struct {
 	steps []step
-	// repeats is how often the sequence starts again after its last step.
+	// repeats is how many more times the sequence restarts after its last step.
 	repeats int
-	// timeout is how long a step waits for its trigger before the sequence starts again. 0
-	// means forever.
+	// timeout is how long a step waits for its triggering event before the sequence restarts. Zero means forever.
 	timeout unit.Time
 
 	// lastStepAt is when the latest step ran.
 	lastStepAt unit.Time
-	// next is the index of the waiting step, and skipped counts the triggers that it has skipped.
+	// next is the index of the step that is waiting for its event. skipped counts the matching events that this step
+	// has ignored so far; see step.skip.
 	next, skipped int
 	bindings      bindings
 }
 
-// step injects faults when its trigger occurs.
+// step is one stage of a fault sequence. It waits for an event that matches when and member, and then schedules the
+// faults in do.
 type step struct {
 	when   trigger
 	member memberFilter
-	// sameTerm requires the trigger to occur in the same term as the previous step's trigger.
+	// sameTerm requires this step's event to be in the same Raft term as the event that fired the previous step.
 	sameTerm bool
-	// skip is how many matching triggers are skipped first.
+	// skip is the number of matching events to ignore before the step fires.
 	skip int
-	// maxDelay is the longest delay between the trigger and the faults.
+	// maxDelay bounds the random delay between the triggering event and the injected faults.
 	maxDelay unit.Time
 	do       []injection
-	// whileWaiting is an optional step that runs whenever it is triggered while this step is waiting.
+	// whileWaiting is an optional second step, which fires on each of its own events until this step fires.
 	whileWaiting *step
 }
 
-// bindings records what a sequence's triggers have matched, so that later steps can refer to the same members
-// and messages. member and peer come from the latest trigger, previous from the one before, and first and
-// firstPeer from the first.
+// bindings records the members and messages of the events that a fault sequence has matched, so that later steps can
+// target them. member and peer come from the latest event, previous from the event before, and first and firstPeer
+// from the first event.
 type bindings struct {
 	member, peer, previous, first, firstPeer raft.ID
-	// client is the client of the latest trigger, "" if it had none, and term its term.
+	// client and term come from the event that fired the latest step. client is "" if no client was involved.
 	client string
 	term   raft.Term
-	// message is the number of the latest trigger's message.
+	// message identifies the Raft message whose event fired the latest step; see raftsim.World.MessageName.
 	message uint64
-	// held lists the messages that the sequence holds back.
+	// held lists the messages that holdMessage has delayed and that have not been released yet.
 	held []action.MessageName
 }
 
-// bindFirst makes later steps treat the current trigger as the first one of the sequence.
+// bindFirst is an injection that schedules no fault. It makes the selectors first and firstPeer refer to the members
+// of the current event.
 func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
 
-// bind records the members of a new trigger.
+// bind records the member and peer of the event that has just fired a step. first is set for the sequence's first
+// step.
 func (b *bindings) bind(member, peer raft.ID, first bool) {
 	if first {
 		b.first, b.firstPeer = member, peer
@@ -68,19 +72,21 @@ func (b *bindings) bind(member, peer raft.ID, first bool) {
 	b.previous, b.member, b.peer = b.member, member, peer
 }
 
-// memberFilter selects triggers by the member that they are about.
+// memberFilter restricts a step of a fault sequence to events at certain members, relative to the events of earlier
+// steps.
 type memberFilter uint8
 
 const (
 	anyMember     memberFilter = iota
-	firstMember                // the member of the first trigger
-	sameMember                 // the member of the latest trigger
-	otherMember                // any member except that of the latest trigger
-	peerMember                 // the peer of the latest trigger
-	heldRecipient              // the recipient of a held message
-	firstPair                  // both the member and the peer of the first trigger
+	firstMember                // the member whose event fired the sequence's first step
+	sameMember                 // the member whose event fired the previous step
+	otherMember                // any member except the member whose event fired the previous step
+	peerMember                 // the other endpoint of the message that fired the previous step
+	heldRecipient              // the recipient of a message that holdMessage has delayed
+	firstPair                  // the same two endpoints as in the message that fired the first step
 )
 
+// matches reports whether an event at member, involving peer, passes the filter, given the earlier events in b.
 func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
 	switch x {
 	case firstPair:
@@ -100,23 +106,24 @@ func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
 	}
 }
 
-// memberSelector names a member relative to a sequence's bindings, or by its role.
+// memberSelector chooses the member that a fault targets: by role, at random, or from the events that the fault
+// sequence has matched.
 type memberSelector uint8
 
 const (
-	self          memberSelector = iota // the member of the latest trigger
-	peer                                // the other end of that trigger's message
-	previous                            // the member of the trigger before
-	first                               // the member of the first trigger
-	firstPeer                           // the peer of the first trigger
+	self          memberSelector = iota // the member whose event fired the current step
+	peer                                // the other endpoint of the message that fired the current step
+	previous                            // the member whose event fired the previous step
+	first                               // the member whose event fired the sequence's first step
+	firstPeer                           // the other endpoint of the message that fired the first step
 	leader                              // the current leader
-	other                               // a random member, preferably one that no trigger has bound
-	initialMember                       // a random initial member other than self, peer and first
+	other                               // a random member, preferably not involved in this or earlier steps
+	initialMember                       // a random initial member, not involved in this step and not first
 	newest                              // the most recently added member
-	anyOther                            // a random member other than self
+	anyOther                            // a random member, except the member that fired the current step
 )
 
-// resolve returns the selected member, 0 if there is none.
+// resolve returns the ID of the member that x selects, given the matched events in b, or 0 if there is none.
 func (x memberSelector) resolve(a *adversary, b *bindings) raft.ID {
 	switch x {
 	case self:
@@ -146,8 +153,8 @@ func (x memberSelector) resolve(a *adversary, b *bindings) raft.ID {
 	}
 }
 
-// trigger matches events of one kind. Its match function reports whether an event matches, and
-// which members it is about.
+// trigger is the condition for which a step of a fault sequence waits. match is called for each event of the given
+// kind, and returns the event's member, the other endpoint of its message, and whether the step may fire.
 type trigger struct {
 	kind  trace.Kind
 	match func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool)
@@ -160,7 +167,7 @@ func roleChange(filter func(e *trace.Event) bool) trigger {
 	}}
 }
 
-// memberEvent returns the trigger for a kind of event at any member.
+// memberEvent returns a trigger that fires on every event of the given kind at any member.
 func memberEvent(kind trace.Kind) trigger {
 	return trigger{kind, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, e.Peer, e.Member > 0
@@ -176,8 +183,8 @@ func sends[M raft.Message](filter func(M) bool) trigger {
 	}}
 }
 
-// receives is like sends, but fires on delivery. By then the recipient has already sent the replies that need
-// not wait for its disk.
+// receives returns a trigger that fires when a message of type M is delivered and satisfies filter, which may be nil.
+// By then, the recipient has already sent any reply that needs no disk sync.
 func receives[M raft.Message](filter func(M) bool) trigger {
 	return trigger{trace.MessageDelivered, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(M)

@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// randomSequences builds sequences from random triggers and injections. It uses only a few of each, so that
-// the sequences are likely to interact.
+// randomSequences returns one to three fault sequences that pair random events with random faults from p. The
+// sequences share a small pool of events and faults, so that they are likely to interact.
 func randomSequences(p *Profile, rng Source) (list []sequence) {
 	var some []trigger
 	for range 1 + rng("triggers", 3) {
@@ -36,16 +36,18 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 	return list
 }
 
-// randomDelay generates a limit for a delay: none, some milliseconds, or long.
+// randomDelay returns a random upper bound for a delay: 0, 2 ms, 20 ms or longDelay.
 func randomDelay(rng Source) unit.Time {
 	return []unit.Time{0, 2 * ms, 20 * ms, longDelay}[rng("span", 4)]
 }
 
-func randomMember(rng Source) memberSelector { return memberSelector(rng("who", int(anyOther)+1)) }
+func randomMemberSelector(rng Source) memberSelector {
+	return memberSelector(rng("who", int(anyOther)+1))
+}
 
-// randomInjection generates one of the injections that the profile allows.
+// randomInjection returns a random fault, repair or client request that p allows.
 func randomInjection(p *Profile, rng Source) injection {
-	x, y, limit := randomMember(rng), randomMember(rng), randomDelay(rng)
+	x, y, limit := randomMemberSelector(rng), randomMemberSelector(rng), randomDelay(rng)
 	all := []struct {
 		needs feature
 		do    injection

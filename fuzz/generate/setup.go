@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// prepareForAttack makes the run long enough for the attack, and leaves at most two clients with
-// workloads.
+// prepareForAttack sets the fault phase of c to between 0.8 and 2.5 seconds, and keeps at most two workload clients.
+// If election timeouts are long, it also forces an election at the start.
 func prepareForAttack(c *fuzz.Case, rng Source) {
 	end := rng.millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
@@ -30,18 +30,19 @@ func prepareForAttack(c *fuzz.Case, rng Source) {
 	})
 }
 
-// noPreVote turns off pre-votes, so that members become candidates even if they cannot win.
+// noPreVote configures c without PreVote, so that members become candidates even if they cannot win.
 func noPreVote(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{3, 3, 4, 5, 5}[rng("members", 5)]
 	c.Config.Options.PreVote = false
-	if rng("no stickiness", 4) > 0 { // no leader stickiness either
+	if rng("no stickiness", 4) > 0 { // usually disable leader stickiness too
 		c.Config.Options.Stickiness, c.Config.Options.LeaseRead = false, false
 	}
 	c.Config.Timing = timings[1+rng("timing", len(timings)-1)]
 	prepareForAttack(c, rng)
 }
 
-// longElections is noPreVote with candidates that wait long for votes.
+// longElections configures c without PreVote and usually with long election timeouts, so that candidates wait for
+// delayed votes.
 func longElections(rng Source, c *fuzz.Case) {
 	noPreVote(rng, c)
 	c.Config.Members = []int{3, 3, 5}[rng("members", 3)]
@@ -51,7 +52,7 @@ func longElections(rng Source, c *fuzz.Case) {
 	}
 }
 
-// smallBatches sends few entries per message, with long timers.
+// smallBatches configures c to favor one or two entries per AppendEntries and long election timeouts.
 func smallBatches(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{3, 3, 4, 5}[rng("members", 4)]
 	c.Config.Batch = []int{1, 1, 2, 64}[rng("batch", 4)]
@@ -61,12 +62,13 @@ func smallBatches(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
 }
 
+// enableForwarding configures c so that followers forward client requests to the leader.
 func enableForwarding(rng Source, c *fuzz.Case) {
 	c.Config.Options.Forward = true
 	prepareForAttack(c, rng)
 }
 
-// evenCluster has an even number of members, so that neither half is a majority.
+// evenCluster configures c with four or six members, so that neither half of the cluster is a majority.
 func evenCluster(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{4, 4, 4, 4, 4, 6}[rng("members", 6)]
 	c.Config.Options.PreVote, c.Config.Options.LeaseRead = rng.coinFlip("pre-vote"), false
@@ -78,8 +80,8 @@ func evenCluster(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
 }
 
-// lingeringLeaders makes deposed leaders step down only when they see a higher term, in an even-sized cluster with
-// small snapshots.
+// lingeringLeaders configures c without CheckQuorum, so that an isolated leader keeps leading until it sees a higher
+// term. The cluster also gets an even size and frequent snapshots.
 func lingeringLeaders(rng Source, c *fuzz.Case) {
 	evenCluster(rng, c)
 	c.Config.Options.PreVote, c.Config.Options.Stickiness, c.Config.Options.CheckQuorum = false, false, false
@@ -91,7 +93,7 @@ func lingeringLeaders(rng Source, c *fuzz.Case) {
 	}
 }
 
-// driftingClocks turns on lease reads with clocks that drift apart.
+// driftingClocks configures c with lease-based reads and, usually, clocks that drift apart.
 func driftingClocks(rng Source, c *fuzz.Case) {
 	c.Config.Options.CheckQuorum, c.Config.Options.Stickiness, c.Config.Options.LeaseRead = true, true, true
 	c.Config.Clocks.Drift = []int64{0, 200_000, 400_000, 400_000}[rng("drift", 4)]
@@ -99,15 +101,13 @@ func driftingClocks(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
 }
 
-// tinyCluster starts with one or two members, so that a newly added member's vote is needed for
-// a quorum.
+// tinyCluster configures c with one or two initial members, so that adding a member changes what a quorum is.
 func tinyCluster(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{1, 1, 2}[rng("members", 3)]
 	prepareForAttack(c, rng)
 }
 
-// lockClients makes all clients compete for one lock, and runs long enough for leases to
-// expire.
+// lockClients configures c so that all workload clients compete for one lock, for long enough that leases can expire.
 func lockClients(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
 	end := rng.millis("end", 2500, 5000)
@@ -120,14 +120,15 @@ func lockClients(rng Source, c *fuzz.Case) {
 	}
 }
 
-// frequentSnapshots saves a snapshot after every few entries, keeps hardly any entries in the
-// log, and drops no messages at random.
+// frequentSnapshots configures c to snapshot every one to three entries, retain at most one entry after compaction,
+// and drop no messages at random.
 func frequentSnapshots(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
 	c.Config.Members, c.Config.Network.Drop = []int{3, 3, 5}[rng("members", 3)], 0
 	c.Config.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: rng("keep", 3) / 2, Chunk: 4096}
 }
 
+// smallSnapshots configures c to snapshot at least every 16 entries, and to send snapshots in small chunks.
 func smallSnapshots(rng Source, c *fuzz.Case) {
 	c.Config.Snapshots = raftsim.Snapshots{
 		Every: 1 + rng("every", 1<<rng("seldom", 5)),

@@ -32,13 +32,13 @@ func (d Source) millis(label string, minimum, limit int) unit.Time {
 	return unit.Time(minimum+d(label, limit-minimum+1)) * unit.Millisecond
 }
 
-// caseBytes is the length of the input prefix from which FromBytes generates the case. It is fixed, so that
-// mutating the prefix does not shift the simulator's choices, which follow it.
+// caseBytes is the number of bytes at the start of a fuzzer input from which FromBytes generates the case. It is
+// fixed, so that mutating these bytes does not shift the later bytes, which decide the simulator's random choices.
 const caseBytes = 512
 
-// FromBytes decodes an input of Go's fuzzer. The first 512 bytes are the random source for Case, and each
-// later byte pins one random choice of the simulator. Fixed seeds take over when the input is exhausted. If
-// bug is not empty, it is planted.
+// FromBytes converts data, an input from go test -fuzz, to a test case. The first 512 bytes are the random source for
+// Case, and each later byte decides one random choice of the simulator. Fixed seeds take over when data is exhausted.
+// bug names a bug to inject, or is "".
 func FromBytes(p *Profile, bug string, data []byte) fuzz.Case {
 	boundary := min(caseBytes, len(data))
 	c := Case(p, bytesSource(data[:boundary]))
@@ -64,8 +64,8 @@ func bytesSource(data []byte) Source {
 	}
 }
 
-// decodeChoices runs the case with data as its random choices, and returns these choices in the order
-// in which they were made.
+// decodeChoices simulates c, deciding each random choice with the next byte of data until data is exhausted. It
+// returns these choices in order.
 func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 	var list []random.Choice
 	known := map[random.Key]uint64{}
@@ -93,7 +93,7 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 	return list
 }
 
-// scaleByte maps a byte evenly to the numbers below n.
+// scaleByte maps b linearly from [0, 256) to [0, n), without overflow.
 func scaleByte(b byte, n uint64) uint64 {
 	const all = 256
 	return n/all*uint64(b) + n%all*uint64(b)/all

@@ -6,12 +6,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Triggers for critical moments.
+// These triggers match the events right after which a fault is most likely to expose a bug.
 var (
 	startsElection = roleChange(func(e *trace.Event) bool { return e.Role == raft.Candidate })
 	isElected      = roleChange(func(e *trace.Event) bool { return e.Role == raft.Leader })
 	stepsDown      = roleChange(func(e *trace.Event) bool { return e.Before == raft.Leader && e.Role != raft.Leader })
-	// learnsTerm: a member learns of a higher term and has not written it to disk yet.
+	// learnsTerm fires when a member has learned of a higher term, but has not persisted it yet.
 	learnsTerm = trigger{trace.RoleChanged, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, 0, e.Term > a.terms[e.Member] && e.Role == raft.Follower
 	}}
@@ -51,16 +51,16 @@ var (
 	}}
 	deliversWatch = memberEvent(trace.WatchDelivered)
 
-	// commitsConfig: a membership change is committed.
+	// commitsConfig fires at the current leader when a membership change is committed.
 	commitsConfig = trigger{trace.MembersChanged, func(a *adversary, _ *trace.Event) (member, peer raft.ID, ok bool) {
 		return a.w.Leader(), 0, true
 	}}
-	// sendsNewVoter: a leader tells a member that was added later that it is now a voter.
+	// sendsNewVoter fires when a leader sends a newly added member the configuration that makes that member a voter.
 	sendsNewVoter = trigger{trace.MessageSent, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(*raft.AppendEntries)
 		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && e.Peer > a.initialMembers && makesVoter(m, e.Peer)
 	}}
-	// changesLease: a lease is granted, renewed or revoked.
+	// changesLease fires when a member applies a lease grant, renewal or revocation.
 	changesLease = trigger{trace.EntryApplied, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		switch e.Request.(type) {
 		case kv.LeaseGrantRequest, kv.LeaseKeepAliveRequest, kv.LeaseRevokeRequest:
@@ -70,7 +70,7 @@ var (
 	}}
 )
 
-// triggers lists the triggers from which random sequences are built.
+// triggers lists the event conditions from which randomSequences picks.
 var triggers = []trigger{
 	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest, grantsVote,
 	sendsEntries, receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, receivesConfig,
@@ -80,8 +80,8 @@ var triggers = []trigger{
 	commitsConfig, changesLease,
 }
 
-// messageTriggers lists the triggers for sending a message, which can then be dropped, delayed
-// or duplicated.
+// messageTriggers lists the triggers that fire when a message is sent, in time to drop, delay or duplicate the
+// message.
 var messageTriggers = []trigger{
 	requestsVote, grantsVote, sendsEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, sendsSnapshot,
 	acksSnapshot, sendsTimeoutNow, requestsReadIndex, repliesToReadIndex, forwardsProposal,
@@ -89,7 +89,7 @@ var messageTriggers = []trigger{
 
 func hasEntries(m *raft.AppendEntries) bool { return len(m.Entries) > 0 }
 
-// makesVoter reports whether a message carries a configuration in which id is a voter.
+// makesVoter reports whether m contains a configuration entry in which member id is a voter.
 func makesVoter(m *raft.AppendEntries, id raft.ID) bool {
 	for i := range m.Entries {
 		if m.Entries[i].Kind != raft.ConfigChange {
@@ -102,7 +102,7 @@ func makesVoter(m *raft.AppendEntries, id raft.ID) bool {
 	return false
 }
 
-// hasConfig reports whether a message carries a configuration.
+// hasConfig reports whether m contains a configuration change entry.
 func hasConfig(m *raft.AppendEntries) bool {
 	for i := range m.Entries {
 		if m.Entries[i].Kind == raft.ConfigChange {

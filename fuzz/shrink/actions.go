@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// simplifyActions replaces actions by simpler ones, and two actions by one.
+// simplifyActions tries to replace each scheduled action with a simpler action, and to merge adjacent actions.
 func (s *Shrinker) simplifyActions() {
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
 		for _, simpler := range s.simplifications(s.Best.Config.Schedule[i].Action) {
@@ -30,8 +30,8 @@ func (s *Shrinker) simplifyActions() {
 	}
 }
 
-// shortenSettle gives the cluster less time to settle. If it never settles, every run simulates
-// all of that time.
+// shortenSettle tries to shorten the deadline for recovery after the faults (action.Settle). This speeds up shrinking
+// if the cluster never recovers, because every candidate then runs until the deadline.
 func (s *Shrinker) shortenSettle() {
 	for i := range s.Best.Config.Schedule {
 		if a, ok := s.Best.Config.Schedule[i].Action.(action.Settle); ok {
@@ -50,7 +50,8 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.Settle:
 		for _, within := range []unit.Time{5, 10, 20} {
-			// The cluster without the bug must also settle in that time.
+			// Shorten the deadline only with RequireBug, which verifies that a correct cluster still recovers in
+			// time.
 			if s.RequireBug && within*unit.Second < a.Within {
 				list = append(list, action.Settle{Within: within * unit.Second})
 			}
@@ -77,11 +78,12 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	case action.SetLink:
 		return simplerLinks(a)
 	case action.MessageFault:
-		return simplerEdits(a)
+		return simplerMessageFaults(a)
 	}
 	return rounderNumbers(a)
 }
 
+// simplerPartitions returns candidate replacements for a that block both directions, or isolate one side completely.
 func simplerPartitions(a action.Partition) []action.Action {
 	switch {
 	case a.OneWay:
@@ -92,6 +94,8 @@ func simplerPartitions(a action.Partition) []action.Action {
 	return nil
 }
 
+// simplerLinks returns candidate replacements for the degraded link a: plain partitions, then a zero or rounded drop
+// rate.
 func simplerLinks(a action.SetLink) []action.Action {
 	if a.Link == nil || len(a.A) == 0 {
 		return nil
@@ -113,8 +117,8 @@ func simplerLinks(a action.SetLink) []action.Action {
 	return list
 }
 
-// simplerEdits prefers dropping a message to delaying it.
-func simplerEdits(a action.MessageFault) (list []action.Action) {
+// simplerMessageFaults returns candidate replacements for a, simplest first: dropping the message, then rounder delays.
+func simplerMessageFaults(a action.MessageFault) (list []action.Action) {
 	if a.Fault != action.Drop {
 		list = append(list, action.MessageFault{Fault: action.Drop, Message: a.Message})
 	}
@@ -127,7 +131,8 @@ func simplerEdits(a action.MessageFault) (list []action.Action) {
 	return list
 }
 
-// rounderDurations returns rounder durations near t, the roundest first.
+// rounderDurations returns t rounded down and up to each of roundingUnits, coarsest first, stopping at the first unit
+// that divides t.
 func rounderDurations(t unit.Time) (list []unit.Time) {
 	for _, granularity := range roundingUnits {
 		if t%granularity == 0 {
@@ -143,7 +148,7 @@ func rounderDurations(t unit.Time) (list []unit.Time) {
 	return list
 }
 
-// rounderNumbers returns versions of an action with rounder numbers.
+// rounderNumbers returns candidate replacements for a whose duration, size, offset or factor is rounded or reset.
 func rounderNumbers(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.SlowDisk:
@@ -179,7 +184,7 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 	return list
 }
 
-// mergedActions returns single actions that may replace two consecutive ones.
+// mergedActions returns single actions that are candidates to replace the consecutive actions a and b.
 func mergedActions(a, b action.Action) []action.Action {
 	switch a := a.(type) {
 	case action.Partition:
@@ -194,6 +199,7 @@ func mergedActions(a, b action.Action) []action.Action {
 	return nil
 }
 
+// mergedPartitions returns single partitions that combine the sides of a and b, as candidates to replace both.
 func mergedPartitions(a, b action.Partition) []action.Action {
 	list := []action.Action{action.Partition{A: union(a.A, b.A)}}
 	if a.B != nil && b.B != nil {
@@ -211,8 +217,8 @@ func union(a, b []action.Target) []action.Target {
 	return slices.Compact(list)
 }
 
-// useLeaderTargets writes `leader` for a member that leads at the time of an action, if that changes
-// nothing else.
+// useLeaderTargets makes the scenario easier to read by replacing member IDs in actions with `leader`, wherever the
+// outcome stays the same.
 func (s *Shrinker) useLeaderTargets() {
 	for i := range s.Best.Config.Schedule {
 		a := s.Best.Config.Schedule[i].Action
@@ -232,7 +238,8 @@ func (s *Shrinker) useLeaderTargets() {
 	}
 }
 
-// tryCosmetic is like trySameSeed, but keeps the change only if the outcome is identical apart from its hash.
+// tryCosmetic applies change to s.Best, and keeps the result only if the run's outcome is identical apart from its
+// hash.
 func (s *Shrinker) tryCosmetic(change func(*fuzz.Case)) {
 	kept, before := s.Best, s.Outcome
 	if !s.trySameSeed(change) {

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Cause traces a violation back to a planted bug: the decisive wrong result of the buggy rule, the last
-// necessary action, and the violation itself.
+// Cause explains how an injected bug led to a violation: when the buggy function (rule) made the decisive wrong
+// decision, which action was the last one needed, and when the property was violated.
 type Cause struct {
 	// Property names the violated property, and Detail describes the violation.
 	Property, Detail string
@@ -27,10 +27,11 @@ type Cause struct {
 	At unit.Time
 }
 
-// ErrNoRule is returned by Explain for a bug that changes options or a client instead of replacing a rule.
+// ErrNoRule is returned by Explain if the injected bug changes options or a client, instead of replacing a function in
+// the configuration's Rules.
 var ErrNoRule = errors.New("fuzz: the bug replaces no rule")
 
-// Explain finds the cause of the violation in a case with a planted bug. It reruns the case many times,
+// Explain finds the cause of the violation in a case with an injected bug. It reruns the case many times,
 // bisecting the calls of the buggy rule and omitting single actions.
 func Explain(c *fuzz.Case) (Cause, error) {
 	whole, err := fuzz.Run(c, nil)
@@ -63,11 +64,12 @@ func Explain(c *fuzz.Case) (Cause, error) {
 	return cause, err
 }
 
-// bisect returns the smallest number in [0, high] that satisfies a monotonic predicate.
-func bisect[N int | unit.Time](high N, enough func(N) bool) N {
+// bisect returns the smallest number in [0, high) for which the monotonic predicate ok is true, or high if there is
+// none.
+func bisect[N int | unit.Time](high N, ok func(N) bool) N {
 	low := N(0)
 	for low < high {
-		if middle := low + (high-low)/2; enough(middle) {
+		if middle := low + (high-low)/2; ok(middle) {
 			high = middle
 		} else {
 			low = middle + 1
@@ -76,8 +78,8 @@ func bisect[N int | unit.Time](high N, enough func(N) bool) N {
 	return low
 }
 
-// violationTime returns when the property was first violated. The history is checked only at the end of a run, so
-// this may require bisecting the run's length.
+// violationTime returns the length of the shortest prefix of c that violates the same property as whole, the outcome
+// of the full run. It may have to bisect, because the history is checked only at the end of a run.
 func violationTime(c *fuzz.Case, whole *fuzz.Outcome) unit.Time {
 	fails := func(length unit.Time) bool {
 		short := *c
@@ -103,7 +105,8 @@ func lastRequiredAction(c *fuzz.Case) int {
 	return -1
 }
 
-// ruleExperiment runs a case in which the buggy rule is replaced by the correct one after a number of wrong results.
+// ruleExperiment reruns a case with an injected bug, but switches from the buggy function (rule) to the correct
+// function after a given number of wrong results. Bisecting that number finds the decisive call.
 type ruleExperiment struct {
 	c fuzz.Case
 	// maxWrongResults is how many wrong results take effect. divergences counts the calls so far in which the two rules
@@ -111,17 +114,19 @@ type ruleExperiment struct {
 	maxWrongResults, divergences int
 }
 
-// interceptRule intercepts the calls of the buggy rule. It returns false if the bug replaces no rule.
+// interceptRule sets t.c to a copy of c whose buggy function (rule) is wrapped to count and limit its wrong results.
+// It returns false if the injected bug replaces no function.
 func (t *ruleExperiment) interceptRule(c *fuzz.Case) bool {
 	t.c = c.WithBugApplied()
-	t.c.Bug = "" // it is planted already
+	t.c.Bug = "" // WithBugApplied has already put the bug in the configuration
 	return t.wrapDifferingRule(reflect.ValueOf(&t.c.Config.Rules).Elem(), reflect.ValueOf(raftsim.StandardRules()))
 }
 
-// wrapDifferingRule searches two rule structs for the function in which they differ, and wraps it in planted.
-func (t *ruleExperiment) wrapDifferingRule(planted, correct reflect.Value) bool {
-	for i := range planted.NumField() {
-		p, r := planted.Field(i), correct.Field(i)
+// wrapDifferingRule finds the function field in which the structs buggy and correct differ, and wraps it in buggy so
+// that at most t.maxWrongResults wrong results take effect. It reports whether it found such a field.
+func (t *ruleExperiment) wrapDifferingRule(buggy, correct reflect.Value) bool {
+	for i := range buggy.NumField() {
+		p, r := buggy.Field(i), correct.Field(i)
 		switch {
 		case p.Kind() == reflect.Struct:
 			if t.wrapDifferingRule(p, r) {
@@ -145,12 +150,14 @@ func (t *ruleExperiment) wrapDifferingRule(planted, correct reflect.Value) bool 
 	return false
 }
 
+// run simulates the case once with the current limit on wrong results, and counts the divergences afresh.
 func (t *ruleExperiment) run() (fuzz.Outcome, error) {
 	t.divergences = 0
 	return fuzz.Run(&t.c, nil)
 }
 
-// findDivergence returns the number and time of the event in which the rule returns its n-th wrong result.
+// findDivergence returns the number and time of the simulator step in which the buggy function returns its n-th wrong
+// result.
 func (t *ruleExperiment) findDivergence(n int) (int64, unit.Time, error) {
 	t.maxWrongResults, t.divergences = n, 0
 	w, err := raftsim.New(t.c.Config)

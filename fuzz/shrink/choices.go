@@ -9,23 +9,23 @@ import (
 )
 
 const (
-	// maxPins is how many random choices may be pinned one by one instead of using a seed.
+	// maxPins is the maximum number of random choices that a shrunk case may list explicitly (pin) instead of a seed.
 	maxPins = 4
-	// maxChoices is the number of random choices above which removeRandomness does not search for the relevant
-	// ones.
+	// maxChoices is the number of random choices in a run above which removeRandomness does not try to minimize them.
 	maxChoices = 20_000
 )
 
-// removeRandomness replaces all random choices by benign defaults, and pins the few that the violation requires.
+// removeRandomness tries to make the case independent of its seed: all random choices take benign defaults, except for
+// the few that the violation requires, which are listed in Config.Choices.
 func (s *Shrinker) removeRandomness() {
 	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
-		return // with equal timeouts there may never be a leader
+		return // without randomized election timeouts, even a correct cluster may never elect a leader
 	}
 	if s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign = true }) {
 		return
 	}
 	if !s.holdsForAllRequests() {
-		return // workloads remain, and make too many choices
+		return // the workloads can't be inlined, and they make too many random choices to list
 	}
 	kept := *s
 	all := recordChoices(&s.Best)
@@ -41,14 +41,14 @@ func (s *Shrinker) removeRandomness() {
 	}
 }
 
-// removePins removes pinned choices that are not needed.
+// removePins removes the explicitly listed random choices (pins) that the violation does not need.
 func (s *Shrinker) removePins() {
 	minimize.List(s.Best.Config.Choices, func(list []random.Choice) bool {
 		return s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }
 
-// roundPins rounds the values of pinned choices.
+// roundPins tries to round each explicitly listed random choice (pin) to as few significant digits as possible.
 func (s *Shrinker) roundPins() {
 	for i := range s.Best.Config.Choices {
 		value := s.Best.Config.Choices[i].Value
@@ -71,7 +71,7 @@ func floorPowerOfTen(n uint64) uint64 {
 	return granularity
 }
 
-// recordChoices returns all random choices of the run that are not benign ones.
+// recordChoices simulates c and returns the distinct random choices that the run made, omitting benign defaults.
 func recordChoices(c *fuzz.Case) []random.Choice {
 	x := c.Clone()
 	seen := map[random.Key]bool{}
@@ -82,6 +82,6 @@ func recordChoices(c *fuzz.Case) []random.Choice {
 			list = append(list, choice)
 		}
 	}
-	_, _ = fuzz.Run(&x, nil) // it ran without an error before
+	_, _ = fuzz.Run(&x, nil) // the case is known to be valid, and only the OnChoice calls matter
 	return list
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
+// removeClients removes the clients that the violation does not need, by delta debugging.
 func (s *Shrinker) removeClients() {
 	minimize.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
 		return s.tryWithSeeds(func(c *fuzz.Case) {
@@ -40,6 +41,7 @@ func (s *Shrinker) simplifyClients() {
 	}
 }
 
+// simplerSettings lists candidate simplifications of a client, each of which resets some settings to their defaults.
 var simplerSettings = []func(*raftsim.Client){
 	func(x *raftsim.Client) { x.Retries = 0 },
 	func(x *raftsim.Client) { x.Endpoint = 0 },
@@ -61,6 +63,8 @@ var simplerSettings = []func(*raftsim.Client){
 	},
 }
 
+// simplerWorkloads lists candidate simplifications of a client's workload: default settings, a counter, or a single
+// register.
 var simplerWorkloads = []func(*raftsim.Client){
 	func(x *raftsim.Client) {
 		if defaults := defaultWorkload(x.Workload); defaults != nil {
@@ -79,8 +83,8 @@ var simplerWorkloads = []func(*raftsim.Client){
 	},
 }
 
-// defaultWorkload returns a workload of the same kind with the default settings of a scenario,
-// nil if there is none.
+// defaultWorkload returns a workload with the same type and keys as w, but with the scenario format's default
+// settings. It returns nil for unsupported types.
 func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	words := ""
 	switch w := w.(type) {
@@ -109,10 +113,10 @@ func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	return c.Config.Clients[0].Workload
 }
 
-// shortenClientNames names the clients A, B, C and so on.
+// shortenClientNames renames the workload and watch clients to A, B, C and so on, if the case still fails.
 func (s *Shrinker) shortenClientNames() {
 	if s.hasCustomCode {
-		return // requests and checks may contain the names
+		return // the user's requests and checks may depend on the client names
 	}
 	s.trySameSeed(func(c *fuzz.Case) {
 		next := 'A'
@@ -127,7 +131,7 @@ func (s *Shrinker) shortenClientNames() {
 	})
 }
 
-// renameClient updates the actions that name a client.
+// renameClient changes the client from old to name in the PauseClient actions of c.
 func renameClient(c *fuzz.Case, old, name string) {
 	for i := range c.Config.Schedule {
 		if pause, ok := c.Config.Schedule[i].Action.(action.PauseClient); ok && pause.Client == old {
@@ -136,15 +140,16 @@ func renameClient(c *fuzz.Case, old, name string) {
 	}
 }
 
-// These limit how many explicit requests may replace a client's workload. The limit is higher for a custom
-// workload, whose name says less than its requests do.
+// These constants limit how many explicit requests may replace a client's workload. The limit is higher for a
+// user-defined workload, because a scenario can show only its type name.
 const (
 	maxInlinedRequests       = 2
 	maxInlinedCustomRequests = 12
 )
 
-// holdsForAllRequests reports whether the property must hold for arbitrary requests. A custom check may rely
-// on the workload's discipline, such as never releasing a lock that it does not hold.
+// holdsForAllRequests reports whether the violated property must hold for any sequence of client requests, so that
+// requests may be removed freely. A user's check may instead assume, for example, that only a lock's holder releases
+// it.
 func (s *Shrinker) holdsForAllRequests() bool {
 	return s.Best.Check == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
 }
@@ -179,12 +184,12 @@ func (s *Shrinker) inlineWorkloads() {
 		}
 		if !s.hasCustomCode {
 			s.simplifyRequests()
-			i-- // the client is gone
+			i-- // client i was deleted, so the next client now has index i
 		}
 	}
 }
 
-// recordRequests returns the requests that a client makes in the run, with their times.
+// recordRequests simulates c and returns the requests sent by c.Config.Clients[client], as scheduled actions.
 func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
 	if w == nil {
@@ -202,14 +207,14 @@ func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 	return list
 }
 
-// replaceWorkload makes a client send the given requests instead of those of its workload.
+// replaceWorkload removes the workload of c.Config.Clients[client], and adds requests to the schedule instead.
 func replaceWorkload(c *fuzz.Case, client int, requests []action.Scheduled) {
 	x := &c.Config.Clients[client]
 	x.Workload, x.Manual, x.Think = nil, true, unit.Range{}
 	addActions(c, requests)
 }
 
-// replaceClient replaces a client by requests of the console's client.
+// replaceClient deletes c.Config.Clients[client], and schedules requests to be sent by scenario.ConsoleClient instead.
 func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 	name := c.Config.Clients[client].Name
 	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
@@ -233,13 +238,13 @@ func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 	addActions(c, requests)
 }
 
-// addActions adds actions to the schedule.
+// addActions merges list into the schedule of c, keeping it sorted by time.
 func addActions(c *fuzz.Case, list []action.Scheduled) {
 	c.Config.Schedule = append(c.Config.Schedule, list...)
 	fuzz.SortByTime(c.Config.Schedule)
 }
 
-// simplifyRequests replaces requests by shorter ones.
+// simplifyRequests tries to replace each scheduled client request with a plain put or get of the key "x".
 func (s *Shrinker) simplifyRequests() {
 	for i := range s.Best.Config.Schedule {
 		a, ok := s.Best.Config.Schedule[i].Action.(action.Invoke)

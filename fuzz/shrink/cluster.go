@@ -12,7 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// removeMembers removes members, the last one first.
+// removeMembers shrinks the cluster one member at a time, trying the highest ID first, as long as the case still
+// fails.
 func (s *Shrinker) removeMembers() {
 	for s.Best.Config.Members > 1 {
 		fewer := false
@@ -25,7 +26,7 @@ func (s *Shrinker) removeMembers() {
 	}
 }
 
-// removeMember removes a member and renumbers those after it.
+// removeMember removes member m and its actions from c, and decrements all higher member IDs.
 func removeMember(c *fuzz.Case, m action.Target) {
 	c.Config.Members--
 	rename := func(t action.Target) (action.Target, bool) {
@@ -51,7 +52,7 @@ func removeMember(c *fuzz.Case, m action.Target) {
 	dropInvalidActions(c)
 }
 
-// dropActionsOf removes the actions that name a member.
+// dropActionsOf removes the actions that refer to member m from the schedule of c.
 func dropActionsOf(c *fuzz.Case, m action.Target) {
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		named := false
@@ -78,7 +79,8 @@ func dropInvalidActions(c *fuzz.Case) {
 	})
 }
 
-// memberAdditions returns the actions that add members.
+// memberAdditions returns one Reconfigure at time zero for each action in list that adds members, so that other
+// actions on those members can be validated individually.
 func memberAdditions(list []action.Scheduled) (adding []action.Scheduled) {
 	for _, x := range list {
 		if r, ok := x.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
@@ -88,7 +90,7 @@ func memberAdditions(list []action.Scheduled) (adding []action.Scheduled) {
 	return adding
 }
 
-// resetSettings resets one setting after the other to its default or to a rounder value.
+// resetSettings tries to reset each cluster setting to its default or a rounder value, and to find a seed below 100.
 func (s *Shrinker) resetSettings() {
 	defaults := raftsim.DefaultConfig(3)
 	for _, simplify := range []func(*raftsim.Config){
@@ -139,8 +141,7 @@ func (s *Shrinker) resetSettings() {
 	}
 }
 
-// snapshotMoreOften makes members save snapshots after fewer entries, so that fewer requests are
-// needed to see what a snapshot lacks.
+// snapshotMoreOften tries to lower the snapshot interval, so that fewer requests are needed to expose a snapshot bug.
 func (s *Shrinker) snapshotMoreOften() {
 	if s.Best.Config.Snapshots == raftsim.DefaultConfig(1).Snapshots {
 		return // the violation does not depend on snapshots
@@ -153,10 +154,11 @@ func (s *Shrinker) snapshotMoreOften() {
 	}
 }
 
-// removeConfigWords deletes configuration lines, or words of them, from the scenario text without interpreting them.
+// removeConfigWords tries to delete whole configuration lines, or a few of their words, from the scenario text. This
+// also simplifies settings that no other pass knows about.
 func (s *Shrinker) removeConfigWords() {
 	if s.hasCustomCode {
-		return // the text does not describe the whole case
+		return // user code would be lost in a round trip through scenario text
 	}
 	for i := 1; i < s.Lines(); i++ {
 		for s.removeWordsInLine(i) {
@@ -164,8 +166,8 @@ func (s *Shrinker) removeConfigWords() {
 	}
 }
 
-// removeWordsInLine removes a line or up to three words of it. It returns false if nothing can be
-// removed.
+// removeWordsInLine tries to delete line i of the scenario text, or up to three consecutive words of that line. It
+// reports whether a deletion preserved the failure.
 func (s *Shrinker) removeWordsInLine(i int) bool {
 	lines := strings.Split(s.Best.String(), "\n")
 	words := strings.Fields(lines[i])
@@ -186,13 +188,14 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 	return false
 }
 
-// tryText tries the case that the lines describe, if they are valid.
+// tryText parses lines as a scenario, which replaces s.Best if it is shorter and still fails. It reports whether
+// s.Best was replaced.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 
-// makesShorter reports whether a change makes the case's text shorter.
+// makesShorter reports whether change would shorten the scenario text of s.Best. It does not run the case.
 func (s *Shrinker) makesShorter(change func(*fuzz.Case)) bool {
 	changed := s.Best.Clone()
 	change(&changed)
@@ -205,7 +208,7 @@ func wholeMillis(s unit.Range) unit.Range {
 	return unit.Range{Min: min(s.Min, s.Max), Max: s.Max}
 }
 
-// roundProbability rounds a probability up to whole per cent.
+// roundProbability rounds c up to a multiple of 1%.
 func roundProbability(c unit.PerMillion) unit.PerMillion {
 	const percent = unit.Always / 100
 	return (c + percent - 1) / percent * percent

@@ -25,7 +25,7 @@ func (s *Shrinker) shortenRun() {
 	s.roundEnd()
 }
 
-// roundEnd moves the end of the run to a slightly later, round time if that changes nothing.
+// roundEnd rounds the length of the run up to a nearby round duration, if the case still fails.
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
 		at := (s.Best.Length + granularity - 1) / granularity * granularity
@@ -49,7 +49,7 @@ func (s *Shrinker) removeActions() {
 	})
 }
 
-// maxActionsForPairs is the longest schedule whose pairs of actions are tried.
+// maxActionsForPairs is the maximum schedule length for removeActionPairs, which needs a quadratic number of runs.
 const maxActionsForPairs = 30
 
 // removeActionPairs removes pairs of actions that depend on each other, such as a partition and its heal.
@@ -69,8 +69,8 @@ func (s *Shrinker) removeActionPairs() {
 	}
 }
 
-// removeIdleTime removes the time in which nothing is done: it moves each action and all later
-// ones closer to the action before.
+// removeIdleTime tries to shorten the interval before each action, by moving that action and all later actions
+// earlier.
 func (s *Shrinker) removeIdleTime() {
 	for i := range s.Best.Config.Schedule {
 		for _, part := range []unit.Time{1, 2, 4} {
@@ -86,22 +86,21 @@ func (s *Shrinker) removeIdleTime() {
 	}
 }
 
-// moveEarlier moves an action and all later ones to an earlier time.
-func moveEarlier(c *fuzz.Case, i int, by unit.Time) {
+// moveEarlier subtracts delta from the times of action i and all later actions, and from c.Length.
+func moveEarlier(c *fuzz.Case, i int, delta unit.Time) {
 	for k := i; k < len(c.Config.Schedule); k++ {
-		c.Config.Schedule[k].At -= by
+		c.Config.Schedule[k].At -= delta
 	}
-	c.Length -= by
+	c.Length -= delta
 }
 
-// roundingUnits lists units of time, the roundest first.
+// roundingUnits lists the granularities to which the shrinker tries to round times, coarsest first.
 var roundingUnits = []unit.Time{
 	unit.Second, 500 * ms, 100 * ms, 50 * ms, 10 * ms, 5 * ms, ms,
 	100 * unit.Microsecond, 10 * unit.Microsecond, unit.Microsecond,
 }
 
-// roundTimes moves actions to rounder times without changing their order, alone or together
-// with all later ones.
+// roundTimes tries to round the time of each action, preserving the order of the schedule.
 func (s *Shrinker) roundTimes() {
 	for i := range s.Best.Config.Schedule {
 		for _, granularity := range roundingUnits {
@@ -114,7 +113,8 @@ func (s *Shrinker) roundTimes() {
 	}
 }
 
-// moveTo moves an action to another time.
+// moveTo tries to move action i to time at, first alone and then shifting all later actions too. It reports whether
+// the case still fails, and so the move was kept.
 func (s *Shrinker) moveTo(i int, at unit.Time) bool {
 	list := s.Best.Config.Schedule
 	ordered := (i == 0 || list[i-1].At <= at) && (i == len(list)-1 || at <= list[i+1].At) && at <= s.Best.Length

@@ -12,13 +12,13 @@ const ms = unit.Millisecond
 // Shrinker searches for the smallest case that violates the same property as a given one. Its
 // result is deterministic unless Stop ends it.
 type Shrinker struct {
-	// Best is the smallest case so far, and Outcome its result.
+	// Best is the smallest failing case found so far, and Outcome is the result of running it.
 	Best    fuzz.Case
 	Outcome fuzz.Outcome
-	// Runs counts the runs so far, and Events the events in all of them.
+	// Runs counts the candidate cases that were simulated, and Events is the total number of simulated events.
 	Runs   int
 	Events int64
-	// RequireBug accepts only cases that pass without the planted bug.
+	// RequireBug accepts only cases that pass without the injected bug.
 	RequireBug bool
 	// Stop, if set, is called before every run. Shrinking ends when it returns true.
 	Stop func() bool
@@ -30,17 +30,16 @@ type Shrinker struct {
 	// hasCustomCode is set if the case contains user code, and therefore can't be written as a scenario. Its clients
 	// then keep their names, and their workloads are not replaced by simpler ones.
 	hasCustomCode bool
-	// tried holds the digests of the cases that were tried.
+	// tried holds the digests of all candidate cases so far, so that none is simulated twice.
 	tried map[string]bool
-	// extraSeeds is how many other seeds each change may try.
+	// extraSeeds is the number of other seeds to try when a simplification makes the failure disappear.
 	extraSeeds int
 }
 
-// MaxEvents bounds the events that one Shrinker simulates. They take less than a minute on half
-// of a slow core.
+// MaxEvents bounds the total number of events that one Shrinker simulates, to less than a minute of CPU time.
 const MaxEvents = 12_000_000
 
-// New returns a Shrinker for a case that violates the property named in its outcome.
+// New returns a Shrinker for the failing case c. o must be the outcome of running c.
 func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	_, err := c.Text()
 	best := c.Clone()
@@ -55,11 +54,11 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	}
 }
 
-// Lines returns the number of lines of the smallest case, without the first line.
+// Lines returns the number of lines in the scenario text of s.Best, excluding the version header.
 func (s *Shrinker) Lines() int { return strings.Count(s.Best.String(), "\n") - 1 }
 
-// Run shrinks until nothing gets smaller or Stop returns true. It keeps the seed at first, then
-// tries other seeds, and finally replaces random choices by benign ones, except for a few.
+// Run shrinks s.Best until no simplification succeeds, MaxEvents is reached or Stop returns true. It first keeps the
+// seed, then tries other seeds, and finally replaces most random choices with benign defaults.
 func (s *Shrinker) Run() {
 	s.shortenSettle()
 	s.runPasses()
@@ -81,10 +80,10 @@ func (s *Shrinker) Run() {
 	s.shortenClientNames()
 }
 
-// targetLines is the size at or below which trying other seeds is not worth the time.
+// targetLines is the scenario length, in lines, that is short enough to skip the costly retries with other seeds.
 const targetLines = 6
 
-// runPasses runs all passes until they no longer make the case smaller.
+// runPasses repeats the simplification passes until s.Best stops changing, at most five times.
 func (s *Shrinker) runPasses() {
 	passes := []func(){
 		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs,
@@ -103,8 +102,8 @@ func (s *Shrinker) runPasses() {
 	}
 }
 
-// tryWithSeeds applies a change to the best case, and keeps the result if it still violates the same
-// property, with the same seed or another one.
+// tryWithSeeds applies change to a copy of s.Best, and keeps the copy if it violates the same property with the
+// current seed or one of s.extraSeeds others. It reports whether the copy was kept.
 func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
 	if s.trySameSeed(change) {
 		return true
@@ -123,8 +122,8 @@ func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
 	return false
 }
 
-// trySameSeed applies a change to the best case, and keeps the result if it violates the same property with the
-// same seed.
+// trySameSeed applies change to a copy of s.Best, runs the copy once, and keeps it if it violates the same property.
+// It reports whether the copy was kept.
 func (s *Shrinker) trySameSeed(change func(*fuzz.Case)) bool {
 	if s.isDone() {
 		return false
@@ -153,10 +152,12 @@ func (s *Shrinker) trySameSeed(change func(*fuzz.Case)) bool {
 	return true
 }
 
+// isDone reports whether shrinking must end, because MaxEvents was reached or Stop returned true.
 func (s *Shrinker) isDone() bool {
 	return s.Events >= MaxEvents || s.Stop != nil && s.Stop()
 }
 
+// passesWithoutBug reports whether c passes once its injected bug is removed. The run counts towards s.Events.
 func (s *Shrinker) passesWithoutBug(c *fuzz.Case) bool {
 	correct := c.Clone()
 	correct.Bug = ""

@@ -15,11 +15,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// undecided takes the place of a property's name if the linearizability checker ran out of budget.
+// undecided is reported as the violated property if the linearizability checker ran out of budget.
 const undecided = "undecided"
 
-// checkRun returns the first violated property: of the cluster, of the history, or one of checks. A run with a fault
-// outside the fault model always passes.
+// checkRun checks the finished run w: first Raft's invariants, then the client history, then the user's checks. It
+// returns the first violated property, or "". A run with a fault outside the fault model always passes.
 func checkRun(w *raftsim.World, checks []func(*raftsim.World) error) (property, detail string) {
 	if w.Excuse() != "" {
 		return "", ""
@@ -51,10 +51,11 @@ func funcName(check func(*raftsim.World) error) string {
 	return name
 }
 
-// nondeterministic takes the place of a property's name if two runs of a seed differ.
+// nondeterministic is reported as the violated property if two runs with the same seed differ.
 const nondeterministic = "your workload or state machine is not deterministic"
 
-// hashAfter returns the hash of a run after a number of events.
+// hashAfter simulates config for the given number of events and returns the hash of the trace, or 0 if config is
+// invalid.
 func hashAfter(config raftsim.Config, events int64) uint64 {
 	w, err := raftsim.New(config)
 	if err != nil {
@@ -89,7 +90,8 @@ func (r *runner) describeDivergence(seed uint64) string {
 	return fmt.Sprintf("two runs differed, but %d more pairs did not", attempts)
 }
 
-// formatSide describes one run's event at a divergence. For an applied command, it adds the request and response.
+// formatSide describes the event at which one of two compared runs diverged. For an applied command, it includes the
+// request and response.
 func formatSide(s timeline.Side) string {
 	text := s.String()
 	if s.Event.Kind == trace.EntryApplied && s.Event.Response != nil {

@@ -9,10 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Shrink returns the smallest run it finds for which fails still returns an error: with fewer
-// faults, clients, members and requests. It begins with a run of the given length, which ends
-// earlier if the cluster settles. The result is a configuration with its length; its String lists
-// it line by line, and Annotated adds what happens after each action.
+// Shrink simulates config for up to length, and then removes faults, clients, members and requests as long as fails
+// still returns an error. Print the resulting case with its String or Annotated method. Shrink returns an error if
+// config is invalid or the original run does not fail.
 func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
 	c := fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (property, detail string) {
 		if err := fails(w); err != nil {
@@ -33,6 +32,8 @@ func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) 
 // maxShrinkEvents limits the events that are simulated to shrink one run, to a few seconds of CPU time.
 const maxShrinkEvents = 4_000_000
 
+// shrinkCase minimizes c, which failed with outcome o, and returns the finished Shrinker, whose Best field is the
+// result.
 func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
 	x, userCheck := *c, c.Check
 	x.Check = func(w *raftsim.World) (string, string) {

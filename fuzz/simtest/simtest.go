@@ -81,11 +81,13 @@ type runner struct {
 	checks   []func(*raftsim.World) error
 
 	mu sync.Mutex
-	// tested counts the finished seeds, and violations the seeds that violated each property.
+	// tested counts the finished seeds. violations counts the failing seeds by violated property.
 	tested     int
 	violations map[string]int
 }
 
+// testSeed simulates and checks seed, and reruns it to verify determinism. Only the first seed that violates each
+// property fails t; later seeds are skipped.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
 	t.Helper()
 	c := r.newCase(seed)
@@ -115,8 +117,8 @@ func (r *runner) fail(t *testing.T, seed uint64, message string) {
 	t.Fail()
 }
 
-// countResult counts a finished seed, and reports whether it is the first to violate the property. Only that one is
-// shrunk and explained.
+// countResult counts a finished seed that violated property ("" if it passed), and reports whether it is the first
+// seed with that result.
 func (r *runner) countResult(property string) (first bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,7 +145,8 @@ const (
 	settleWithin = 30 * unit.Second
 )
 
-// newCase returns the test case of a seed, with random faults and a final Settle where the configuration lacks them.
+// newCase returns the test case for seed. It adds random faults if the user's schedule is empty, and a final recovery
+// phase (action.Settle) if the schedule has none.
 func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	if len(config.Schedule) == 0 {

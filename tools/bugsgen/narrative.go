@@ -16,20 +16,23 @@ import (
 	"github.com/castaway-kv/castaway/web/markdown"
 )
 
-// narrative is the three-step explanation of a bug, matched with the run of its example scenario.
+// narrative is a known bug's three-step explanation from examples/bugs, with each step tied to an event in the bug's
+// example run.
 type narrative struct {
 	bug  bugs.Bug
 	text *markdown.Narrative
-	// stepEvents describes the event of each step, and stepTimes are their times. The last step is the violation.
+	// stepEvents and stepTimes hold the description and simulated time of the event that each of the narrative's
+	// three steps refers to. The last event is the violation.
 	stepEvents [3]string
 	stepTimes  [3]unit.Time
 	cause      shrink.Cause
-	// replacesRule is false for bugs that replace options or a client.
+	// replacesRule is set if the bug replaces a function in Config.Rules, rather than changing options or a client.
 	replacesRule bool
 	// events are the events of the run up to the violation.
 	events []event
 }
 
+// event is the time and description of a simulator event in a bug's example run.
 type event struct {
 	at          unit.Time
 	description string
@@ -49,8 +52,8 @@ func readNarratives(root fs.FS) ([]*narrative, error) {
 	return narratives, errors.Join(failed...)
 }
 
-// readNarrative reads the narrative of a bug. If the text does not match the run, it returns both the narrative and
-// an error.
+// readNarrative parses the Markdown explanation of bug in examples/bugs, and locates its steps in the example run. If
+// a step matches no event, it returns both the partial narrative and an error.
 func readNarrative(root fs.FS, bug *bugs.Bug) (*narrative, error) {
 	text, err := fs.ReadFile(root, "examples/bugs/"+bug.Name+".md")
 	if err != nil {
@@ -78,7 +81,8 @@ func readNarrative(root fs.FS, bug *bugs.Bug) (*narrative, error) {
 	return n, nil
 }
 
-// run finds the cause of the violation in a scenario, and records the events until then.
+// run simulates the scenario text, and sets n.cause to the cause of its violation and n.events to the events up to the
+// violation.
 func (n *narrative) run(scenario string) error {
 	c, err := fuzz.Parse(scenario)
 	if err != nil {
@@ -138,7 +142,8 @@ export interface NarrativeText {
 export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
 `
 
-// generateNarratives returns the contents of narratives.ts.
+// generateNarratives returns the TypeScript source of narratives.ts: each bug's explanation, with the buggy and the
+// correct Go expression read from the repository at root.
 func generateNarratives(root fs.FS, narratives []*narrative) ([]byte, error) {
 	out := bytes.NewBufferString(narrativesHeader)
 	rules := ruleReader{root, map[string]*sourcePackage{}}

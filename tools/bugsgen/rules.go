@@ -15,21 +15,23 @@ import (
 
 const module = "github.com/castaway-kv/castaway/"
 
-// ruleReader extracts the expressions of rules from the project's Go source.
+// ruleReader extracts the Go source of rules, the replaceable decision functions in Config.Rules, so that the
+// playground can show buggy and correct code side by side.
 type ruleReader struct {
 	root     fs.FS
 	packages map[string]*sourcePackage
 }
 
-// sourcePackage holds the declarations of a package that a rule can refer to.
+// sourcePackage indexes the functions, struct types and imports of a parsed Go package by name.
 type sourcePackage struct {
 	files     *token.FileSet
 	functions map[string]*ast.FuncDecl
 	structs   map[string]*ast.StructType
-	// imports are the directories of imported packages of the project, by their names.
+	// imports maps the name of each imported Castaway package to its directory in the repository.
 	imports map[string]string
 }
 
+// load parses the non-test Go files in the repository directory dir, and caches the result.
 func (s *ruleReader) load(dir string) (*sourcePackage, error) {
 	if p := s.packages[dir]; p != nil {
 		return p, nil
@@ -62,6 +64,7 @@ func (s *ruleReader) load(dir string) (*sourcePackage, error) {
 	return p, nil
 }
 
+// add indexes the functions, struct types and Castaway imports of file.
 func (p *sourcePackage) add(file *ast.File) {
 	for _, i := range file.Imports {
 		if name, err := strconv.Unquote(i.Path.Value); err == nil && strings.HasPrefix(name, module) {
@@ -83,8 +86,8 @@ func (p *sourcePackage) add(file *ast.File) {
 	})
 }
 
-// standardExpr returns the source of the expression that a standard rule returns. Rules are named like
-// "Raft.SendAfter".
+// standardExpr returns the Go source of the expression that the correct version of rule returns. rule is the path of a
+// function field in raftsim.StandardRules, such as "Raft.SendAfter".
 func (s *ruleReader) standardExpr(rule string) (string, error) {
 	p, err := s.load("raftsim")
 	if err != nil {
@@ -92,7 +95,7 @@ func (s *ruleReader) standardExpr(rule string) (string, error) {
 	}
 	rules := soleReturnExpr(p.functions["StandardRules"].Body)
 	for field := range strings.SplitSeq(rule, ".") {
-		if call, ok := rules.(*ast.CallExpr); ok { // the rules of another package
+		if call, ok := rules.(*ast.CallExpr); ok { // follow a call such as raft.StandardRules() into its package
 			function := call.Fun.(*ast.SelectorExpr)
 			if p, err = s.load(p.imports[function.X.(*ast.Ident).Name]); err != nil {
 				return "", err
@@ -106,7 +109,8 @@ func (s *ruleReader) standardExpr(rule string) (string, error) {
 	return p.returnedExpr(rules)
 }
 
-// buggyExpr returns the source of the expression that a bug's replacement for a rule returns.
+// buggyExpr returns the Go source of the expression that rule, such as "Raft.SendAfter", returns when the named bug is
+// injected.
 func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 	p, err := s.load("raftsim/bugs")
 	if err != nil {
@@ -134,7 +138,7 @@ func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 	return p.returnedExpr(planted)
 }
 
-// field returns the value of a field in a composite literal, nil if it is not there.
+// field returns the expression that the struct literal value assigns to the field name, or nil if there is none.
 func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
 	literal, ok := value.(*ast.CompositeLit)
 	if !ok {
@@ -154,7 +158,8 @@ func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
 	return nil
 }
 
-// returnedExpr returns the expression that a function returns.
+// returnedExpr returns the source of x, given a function literal or name whose body is just "return x". Any other body
+// is an error.
 func (p *sourcePackage) returnedExpr(function ast.Expr) (string, error) {
 	var body *ast.BlockStmt
 	switch f := function.(type) {
@@ -189,7 +194,7 @@ func (p *sourcePackage) format(e ast.Expr) string {
 	}
 	var out bytes.Buffer
 	if err := printer.Fprint(&out, p.files, e); err != nil {
-		panic(err) // it was parsed
+		panic(err) // an expression that came from the parser can always be printed
 	}
 	return out.String()
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// Castaway executes the steps of a program on our state machine, as the leader would.
+// Castaway executes test programs directly on our state machine, acting as the leader, without Raft or gRPC.
 type Castaway struct {
 	config  machine.Config
 	machine *machine.Machine
 	now     time.Duration
-	// streams holds the watch streams by their number in the program.
+	// streams maps each Step.Stream number to the watch stream that was opened for it.
 	streams map[int]watch.StreamID
 }
 
@@ -40,7 +40,7 @@ func NewCastaway() *Castaway {
 // Revision returns the current revision.
 func (c *Castaway) Revision() int64 { return int64(c.machine.Store().Revision()) }
 
-// Compacted is the oldest revision, less than 1 before any compaction.
+// Compacted returns the revision of the last compaction, or a value below 1 if there was none.
 func (c *Castaway) Compacted() int64 { return int64(c.machine.Store().Compacted()) }
 
 // Do advances time by a millisecond, executes a step and returns its outcome. It returns an error if the store
@@ -60,7 +60,7 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	default:
 		response, err := c.machine.Apply(c.now, api.RequestFromWire(request))
 		if err == nil {
-			o.Response = oneLine(api.ResponseToWire(response).(proto.Message))
+			o.Response = formatProto(api.ResponseToWire(response).(proto.Message))
 			break
 		}
 		o.Response = errorLine(api.Code(err), err.Error())
@@ -86,6 +86,7 @@ func (c *Castaway) wait(duration time.Duration) error {
 	return nil
 }
 
+// stream returns the watch stream for the given Step.Stream number, opening it on first use.
 func (c *Castaway) stream(number int) *watch.Stream {
 	id, ok := c.streams[number]
 	if !ok {
@@ -95,6 +96,7 @@ func (c *Castaway) stream(number int) *watch.Stream {
 	return c.machine.Watches().Stream(id)
 }
 
+// watch applies a create, cancel or progress request to stream.
 func (c *Castaway) watch(stream *watch.Stream, request *pb.WatchRequest) {
 	switch r := request.RequestUnion.(type) {
 	case *pb.WatchRequest_CreateRequest:
@@ -117,7 +119,7 @@ func (c *Castaway) drainStreams(o *Outcome) {
 	o.sort()
 }
 
-// Check verifies that a snapshot restores the same state.
+// Check saves and restores a snapshot of the state machine, and returns an error if any retained revision differs.
 func (c *Castaway) Check() error {
 	var snapshot bytes.Buffer
 	if err := c.machine.Save(&snapshot); err != nil {

@@ -22,9 +22,9 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 )
 
-// Etcd is a fresh etcd server of one member, in this process.
+// Etcd is a real single-member etcd server that runs in this process.
 type Etcd struct {
-	// Conn is a connection to its gRPC API.
+	// Conn is an in-memory connection to the server's gRPC API.
 	Conn *grpc.ClientConn
 
 	server   *etcdserver.EtcdServer
@@ -33,9 +33,8 @@ type Etcd struct {
 	listener *bufconn.Listener
 }
 
-// Ticks of one millisecond and elections after ten make a server ready within
-// some milliseconds. The lowest TTL of a lease follows from them: one and a half
-// elections, rounded up to a second.
+// A tick of 1 ms and an election timeout of 10 ticks let etcd start quickly. etcd derives minLeaseTTL, in seconds,
+// from these: 1.5 election timeouts, rounded up.
 const (
 	tickMs        = 1
 	electionTicks = 10
@@ -49,17 +48,17 @@ const (
 )
 
 func init() {
-	// A log of its usual 64 MB would be written for every program.
+	// Each test program starts a new etcd, which by default preallocates a 64 MB WAL segment.
 	wal.SegmentSizeBytes = 64 * 1024
-	// Lagging watchers catch up by 1,000 revisions at this interval. They must finish before the next step.
+	// etcd sends unsynced watchers up to 1,000 revisions per period. They must catch up before the next request.
 	watchResyncPeriod = stepInterval / 4
 }
 
 //go:linkname watchResyncPeriod go.etcd.io/etcd/server/v3/storage/mvcc.watchResyncPeriod
 var watchResyncPeriod time.Duration
 
-// StartEtcd starts a server with an empty store, on a RAM disk if there is one. If the server crashes, the panic
-// includes p.
+// StartEtcd starts an in-process etcd with an empty store, on a RAM disk if available. It does not run p, which is
+// only included in the panic message if etcd fails fatally.
 func StartEtcd(p Program) (e *Etcd, err error) {
 	parent := "/dev/shm"
 	if info, err := os.Stat(parent); err != nil || !info.IsDir() {
@@ -85,7 +84,7 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	}
 	e.grpc = v3rpc.Server(e.server, nil, nil)
 	e.listener = bufconn.Listen(1 << 20)
-	go func() { _ = e.grpc.Serve(e.listener) }() // ends with Close
+	go func() { _ = e.grpc.Serve(e.listener) }() // returns when Etcd.Close stops the server
 	e.Conn, err = grpc.NewClient("passthrough:etcd",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
@@ -95,7 +94,7 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	return e, err
 }
 
-// Close ends the server and removes its files.
+// Close stops the server and removes its data directory.
 func (e *Etcd) Close() {
 	if e.Conn != nil {
 		_ = e.Conn.Close()
@@ -111,20 +110,22 @@ func (e *Etcd) Close() {
 	}
 }
 
-// fatalHook is a zap hook that turns etcd's fatal errors into a panic that includes the program.
+// fatalHook is a zap hook that turns etcd's fatal errors into a panic whose message includes the test program that was
+// running.
 type fatalHook Program
 
 func (w fatalHook) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
 	panic(fmt.Sprintf("etcd: %s %v\nof the program\n%s", entry.Message, fields, Program(w)))
 }
 
+// logger returns a logger that discards all output, but panics on fatal errors.
 func (w fatalHook) logger() *zap.Logger {
 	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(w), zap.WithPanicHook(w))
 }
 
 func serverConfig(dir string, logger *zap.Logger) config.ServerConfig {
 	const name = "etcd"
-	urls := types.MustNewURLs([]string{"http://127.0.0.1:1"}) // nobody listens
+	urls := types.MustNewURLs([]string{"http://127.0.0.1:1"}) // required by the configuration, but never used
 	return config.ServerConfig{
 		Name:                   name,
 		ClientURLs:             urls,

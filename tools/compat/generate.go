@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Programs use few keys, values, leases and revisions, so that requests interact. They favour edge cases: empty keys,
-// inverted ranges, negative numbers, 129 operations. Each list starts with the simplest value, which shrinking
+// Generated requests draw their arguments from these small pools, so that they interact and hit edge cases such as
+// empty keys, inverted ranges and negative numbers. Each pool starts with its simplest value, which shrinking
 // prefers.
 var (
 	someKeys      = []string{"a", "b", "c", "a\x00", "ab", "\x00", "\xff", "b200", "b333", ""}
@@ -23,10 +23,11 @@ var (
 	someRevisions = []int64{0, -1, -2, 1_000_000, math.MaxInt64, math.MinInt64}
 )
 
-// Streams is the number of watch streams that programs use.
+// Streams is the number of watch streams over which a generated Program spreads its watch requests.
 const Streams = 2
 
-// Generate returns a random program of up to 40 steps.
+// Generate returns a random sequence of up to 40 etcd requests, sometimes preceded by transactions that fill the
+// store.
 func Generate(t *rapid.T) Program {
 	// rapid favours short slices, so vary the minimum length.
 	atLeast := pick(t, 1, 10, 20, 30)
@@ -45,7 +46,7 @@ func fill(transactions int) (steps Program) {
 	for i := range transactions {
 		txn := &pb.TxnRequest{}
 		for j := range each {
-			k := (i*each + j) * 37 % n // 37 divides no hundred: every key once
+			k := (i*each + j) * 37 % n // 37 is coprime to n, so each key occurs exactly once
 			put := &pb.PutRequest{Key: fmt.Appendf(nil, "b%03d", k), Value: fmt.Appendf(nil, "v%d", k)}
 			txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
 		}
@@ -54,7 +55,8 @@ func fill(transactions int) (steps Program) {
 	return steps
 }
 
-// withoutTies removes the sort orders in which many keys compare equal, because etcd's sort is not stable.
+// withoutTies changes all range requests in steps to sort by key, in place. Other sort targets have ties, whose order
+// in etcd is unspecified.
 func withoutTies(steps Program) Program {
 	for _, step := range steps {
 		switch r := step.Request.(type) {
@@ -71,6 +73,7 @@ func withoutTies(steps Program) Program {
 	return steps
 }
 
+// sortByKey makes r sort by key, unless its sort target is deliberately above the valid range.
 func sortByKey(r *pb.RangeRequest) {
 	if r.SortTarget < 5 {
 		r.SortTarget = pb.RangeRequest_KEY
@@ -99,6 +102,7 @@ type weightedStep struct {
 	generate func(*rapid.T) Step
 }
 
+// weightedSteps lists the generator and the relative frequency of each kind of request.
 var weightedSteps = []weightedStep{
 	{24, func(t *rapid.T) Step { return Step{Request: generatePut(t)} }},
 	{10, func(t *rapid.T) Step { return Step{Request: generateDelete(t)} }},
@@ -134,7 +138,7 @@ func generateKey(t *rapid.T) []byte {
 	return []byte(k)
 }
 
-// generateRangeEnd returns a random range end. Half of the time it selects a single key.
+// generateRangeEnd returns a random range end or, half of the time, nil, which selects a single key.
 func generateRangeEnd(t *rapid.T) []byte {
 	if oneIn2(t) {
 		return []byte(pick(t, someEnds...))
@@ -144,7 +148,7 @@ func generateRangeEnd(t *rapid.T) []byte {
 
 func generateValue(t *rapid.T) []byte { return []byte(pick(t, someValues...)) }
 
-// generateRevision returns a revision that the program may have reached, or an edge case.
+// generateRevision returns a revision from 1 to 20, which a short test is likely to reach, or an edge case such as -1.
 func generateRevision(t *rapid.T) int64 {
 	if oneIn8(t) {
 		return pick(t, someRevisions...)
@@ -157,8 +161,7 @@ func generateRevision(t *rapid.T) int64 {
 
 func generateLeaseID(t *rapid.T) int64 { return pick(t, someLeases...) }
 
-// oneIn2 is true one time in two, and so on.
-// They shrink to false.
+// oneIn2 returns true with probability 1/2, and oneIn4 to oneIn64 likewise. rapid shrinks the results to false.
 func oneIn2(t *rapid.T) bool  { return uniformBelow(t, 2) == 1 }
 func oneIn4(t *rapid.T) bool  { return uniformBelow(t, 4) == 3 }
 func oneIn8(t *rapid.T) bool  { return uniformBelow(t, 8) == 7 }
@@ -207,7 +210,7 @@ func generateRange(t *rapid.T) *pb.RangeRequest {
 	return r
 }
 
-// generateEnum is a number below n, or rarely one that the enumeration doesn't have.
+// generateEnum returns a valid value of a protobuf enum with n values or, with probability 1/64, an invalid value.
 func generateEnum(t *rapid.T, n int32) int32 {
 	if oneIn64(t) {
 		return pick(t, n, -1)
@@ -219,6 +222,7 @@ func generateCompact(t *rapid.T) *pb.CompactionRequest {
 	return &pb.CompactionRequest{Revision: generateRevision(t), Physical: oneIn4(t)}
 }
 
+// generateLease returns a random lease request: grant, revoke, keep-alive, time-to-live or list.
 func generateLease(t *rapid.T) proto.Message {
 	id := generateLeaseID(t)
 	switch uniformBelow(t, 8) {

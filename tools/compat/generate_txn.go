@@ -8,12 +8,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// maxDepth is how deep transactions are nested in one another.
+// maxDepth is the maximum nesting depth of generated transactions.
 const maxDepth = 3
 
-// generateTxn generates a transaction that does not crash etcd. etcd rejects a delete followed by a put of the same
-// key, except for open-ended deletes. It then panics: immediately if the put ignores the value or lease, and
-// otherwise when the key is read after a compaction.
+// generateTxn returns a random transaction, but never an open-ended delete followed by a put in the deleted range.
+// etcd fails to reject that overlap and panics: immediately if the put ignores the value or lease, and otherwise when
+// the key is read after a compaction.
 func generateTxn(t *rapid.T) *pb.TxnRequest {
 	r := generateTxnAt(t, 1)
 	var puts [][]byte
@@ -30,8 +30,7 @@ func generateTxn(t *rapid.T) *pb.TxnRequest {
 	return r
 }
 
-// flatten lists the operations of r, in whatever depth, in the order in which
-// they may be carried out.
+// flatten returns the operations in both branches of r and of its nested transactions, in depth-first order.
 func flatten(r *pb.TxnRequest) (all []*pb.RequestOp) {
 	for _, op := range slices.Concat(r.Success, r.Failure) {
 		all = append(all, op)
@@ -42,6 +41,7 @@ func flatten(r *pb.TxnRequest) (all []*pb.RequestOp) {
 	return all
 }
 
+// generateTxnAt returns a random transaction at the given nesting depth, where 1 is the outermost.
 func generateTxnAt(t *rapid.T, depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
 	for range uniformBelow(t, 3) {
@@ -50,11 +50,12 @@ func generateTxnAt(t *rapid.T, depth int) *pb.TxnRequest {
 	r.Success = generateOps(t, depth)
 	r.Failure = generateOps(t, depth)
 	if oneIn64(t) {
-		widen(t, r)
+		padTxn(t, r)
 	}
 	return r
 }
 
+// generateOps returns up to four random operations for one branch of a transaction at the given nesting depth.
 func generateOps(t *rapid.T, depth int) (ops []*pb.RequestOp) {
 	for range pick(t, 0, 1, 1, 2, 2, 4) {
 		ops = append(ops, generateOp(t, depth))
@@ -62,6 +63,7 @@ func generateOps(t *rapid.T, depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
+// generateOp returns a random operation for a transaction at the given nesting depth.
 func generateOp(t *rapid.T, depth int) *pb.RequestOp {
 	switch kind := uniformBelow(t, 20); {
 	case kind < 7:
@@ -75,13 +77,13 @@ func generateOp(t *rapid.T, depth int) *pb.RequestOp {
 	case kind < 19 || !oneIn8(t):
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: generateRange(t)}}
 	default:
-		return &pb.RequestOp{} // no operation at all
+		return &pb.RequestOp{} // edge case: an operation without a request
 	}
 }
 
-// widen extends one of a transaction's three lists to about the limit of 128 operations, or to about 28, the limit
-// inside an outer list of 100.
-func widen(t *rapid.T, r *pb.TxnRequest) {
+// padTxn pads the Compare, Success or Failure list of r to test etcd's limit of 128 operations. Nested transactions
+// share that limit, so it also uses lengths of 100 and about 28.
+func padTxn(t *rapid.T, r *pb.TxnRequest) {
 	n := pick(t, 128, 129, 100, 28, 29)
 	read := &pb.RequestOp{
 		Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("a"), CountOnly: true}},
@@ -114,7 +116,7 @@ func generateCompare(t *rapid.T) *pb.Compare {
 	}
 	target := c.Target
 	if oneIn64(t) {
-		target = pb.Compare_CompareTarget(generateEnum(t, 5)) // a union that isn't the target's
+		target = pb.Compare_CompareTarget(generateEnum(t, 5)) // edge case: TargetUnion may not match Target
 	}
 	switch number := generateComparedValue(t); target {
 	case pb.Compare_VERSION:
@@ -131,6 +133,7 @@ func generateCompare(t *rapid.T) *pb.Compare {
 	return c
 }
 
+// generateComparedValue returns a random version, revision or lease ID for a transaction's comparison.
 func generateComparedValue(t *rapid.T) int64 {
 	if oneIn2(t) {
 		return generateRevision(t)

@@ -11,25 +11,28 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Outcome is the observable result of a step, as text.
+// Outcome holds the response and watch events that one request produced, as text that can be compared between etcd and
+// our store.
 type Outcome struct {
 	// Response is the formatted response or error. It is empty for steps without one, such as watch requests.
 	Response string
-	// Deliveries are the messages on the watch streams.
+	// Deliveries holds the watch responses that arrived during this step.
 	Deliveries []Delivery
 }
 
-// Delivery is a message on a watch stream.
+// Delivery is a watch response, formatted as text, with the stream and watcher that received it.
 type Delivery struct {
 	Stream  int
 	WatchID int64
 	Text    string
 }
 
+// errorLine formats a gRPC status for Outcome.Response.
 func errorLine(code codes.Code, text string) string { return fmt.Sprintf("%s: %s", code, text) }
 
+// deliver appends response, which arrived on the given watch stream, to o.Deliveries in canonical form.
 func (o *Outcome) deliver(stream int, response *pb.WatchResponse) {
-	o.Deliveries = append(o.Deliveries, Delivery{stream, response.WatchId, oneLine(canonical(response))})
+	o.Deliveries = append(o.Deliveries, Delivery{stream, response.WatchId, formatProto(canonical(response))})
 }
 
 // sort orders the deliveries by watcher, because etcd's order across watchers is nondeterministic.
@@ -109,6 +112,7 @@ func unwrapResponse(op *pb.ResponseOp) proto.Message {
 	}
 }
 
+// canonicalHeader replaces *h with a header that has only the revision.
 func canonicalHeader(h **pb.ResponseHeader) {
 	*h = &pb.ResponseHeader{Revision: (*h).GetRevision()}
 }

@@ -15,20 +15,20 @@ import (
 // that begin with "#" are ignored.
 type Program []Step
 
-// Step is one request, as it goes over the wire, or a wait. As text it is a word
-// and the request in the text format of protocol buffers:
+// Step is one etcd request in a test program, or a wait. Its text form is a verb followed by the request in protobuf
+// text format:
 //
 //	put key:"a" value:"1"
 //	watch 0 create_request:{key:"a" start_revision:1}
 //	wait seconds:3
 type Step struct {
-	// Request is of one of the types in verbs.
+	// Request is an etcd request, or a *durationpb.Duration to wait for. verbs lists the allowed types.
 	Request proto.Message
-	// Stream numbers the watch stream that a *pb.WatchRequest goes to.
+	// Stream selects the watch stream, numbered from 0, on which a *pb.WatchRequest is sent.
 	Stream int
 }
 
-// verbs are the words for the kinds of requests.
+// verbs maps the first word of a Step's text form to the type of its request.
 var verbs = []struct {
 	word    string
 	request proto.Message
@@ -48,18 +48,19 @@ var verbs = []struct {
 	{"wait", &durationpb.Duration{}},
 }
 
-// String is the step as text.
+// String formats the step as one line that Parse accepts.
 func (s Step) String() string {
 	text := s.verb()
 	if text == "watch" {
 		text += " " + strconv.Itoa(s.Stream)
 	}
-	if fields := oneLine(s.Request); fields != "" {
+	if fields := formatProto(s.Request); fields != "" {
 		text += " " + fields
 	}
 	return text
 }
 
+// verb returns the word that names the step's request type in text form, such as "put".
 func (s Step) verb() string {
 	for _, v := range verbs {
 		if s.Request.ProtoReflect().Descriptor() == v.request.ProtoReflect().Descriptor() {
@@ -69,9 +70,9 @@ func (s Step) verb() string {
 	panic(fmt.Sprintf("compat: a step of type %T", s.Request))
 }
 
-// oneLine is a message's text with single spaces: the library puts two at places
-// that differ from build to build.
-func oneLine(m proto.Message) string {
+// formatProto formats m as a single line of protobuf text. It removes the extra spaces that prototext inserts at
+// random, so that the result is stable.
+func formatProto(m proto.Message) string {
 	var b strings.Builder
 	quoted, escaped := false, false
 	for _, c := range []byte(prototext.MarshalOptions{}.Format(m)) {
@@ -90,7 +91,7 @@ func oneLine(m proto.Message) string {
 	return strings.TrimSpace(b.String())
 }
 
-// String is the program as text.
+// String formats the program with one step per line, as Parse expects.
 func (p Program) String() string {
 	var b strings.Builder
 	for _, step := range p {
@@ -99,7 +100,7 @@ func (p Program) String() string {
 	return b.String()
 }
 
-// Parse reads a program's text. An error names the line.
+// Parse parses the format of Program.String. Errors include the line number.
 func Parse(text string) (Program, error) {
 	var p Program
 	for i, line := range strings.Split(text, "\n") {

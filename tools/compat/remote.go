@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// Remote executes the steps of a program on a gRPC server in the same synctest bubble.
+// Remote executes test programs through etcd's gRPC API. The server must run in the same synctest bubble.
 type Remote struct {
 	ctx         context.Context
 	cancel      context.CancelFunc
@@ -25,7 +25,7 @@ type Remote struct {
 	streams     map[int]*watchStream
 }
 
-// watchStream is a watch stream and its received responses.
+// watchStream is a gRPC watch stream whose responses a goroutine buffers in a channel.
 type watchStream struct {
 	pb.Watch_WatchClient
 	received chan *pb.WatchResponse
@@ -45,7 +45,7 @@ func NewRemote(conn grpc.ClientConnInterface) *Remote {
 	}
 }
 
-// Close ends the streams.
+// Close cancels the watch and keep-alive streams. It does not close the connection.
 func (r *Remote) Close() { r.cancel() }
 
 // Do executes a step and returns its outcome, including the watch responses that arrive before the next step.
@@ -63,7 +63,7 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 		if s, ok := status.FromError(err); err != nil && ok {
 			o.Response, err = errorLine(s.Code(), s.Message()), nil
 		} else if err == nil {
-			o.Response = oneLine(canonical(response))
+			o.Response = formatProto(canonical(response))
 		}
 	}
 	if err != nil {
@@ -80,6 +80,7 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 	return o, nil
 }
 
+// call sends request with the RPC that matches its type, and returns the response.
 func (r *Remote) call(request proto.Message) (proto.Message, error) {
 	switch request := request.(type) {
 	case *pb.RangeRequest:
@@ -109,6 +110,7 @@ func (r *Remote) call(request proto.Message) (proto.Message, error) {
 	}
 }
 
+// renew sends request on the lease keep-alive stream, opening it on first use, and waits for the response.
 func (r *Remote) renew(request *pb.LeaseKeepAliveRequest) (proto.Message, error) {
 	if r.keepAlive == nil {
 		stream, err := r.lease.LeaseKeepAlive(r.ctx)
@@ -123,6 +125,7 @@ func (r *Remote) renew(request *pb.LeaseKeepAliveRequest) (proto.Message, error)
 	return r.keepAlive.Recv()
 }
 
+// doWatch sends request on the watch stream with the given Step.Stream number.
 func (r *Remote) doWatch(number int, request *pb.WatchRequest) error {
 	stream, err := r.stream(number)
 	if err != nil {
@@ -131,6 +134,7 @@ func (r *Remote) doWatch(number int, request *pb.WatchRequest) error {
 	return stream.Send(request)
 }
 
+// stream returns the watch stream for the given Step.Stream number, opening it on first use.
 func (r *Remote) stream(number int) (*watchStream, error) {
 	stream, ok := r.streams[number]
 	if ok {
@@ -153,7 +157,7 @@ func (r *Remote) openStream() (*watchStream, error) {
 		for {
 			response, err := client.Recv()
 			if err != nil {
-				return // Close has ended it, or a message will be missed
+				return // expected after Close; any other error shows up as a missing watch response
 			}
 			stream.received <- response
 		}

@@ -12,15 +12,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Difference is a step at which the stores did not do the same.
+// Difference is an error that describes the first request for which etcd (Theirs) and our store (Ours) had different
+// outcomes.
 type Difference struct {
 	Program      Program
-	Step         int // index into Program, or past its end for one of the final steps
+	Step         int // index into Program, or len(Program) for a request from finalSteps
 	Request      Step
 	Ours, Theirs Outcome
 }
 
-// Error implements error: the program, to be kept in testdata, and what differed.
+// Error returns both outcomes, followed by the whole program in a form that can be pasted into testdata.
 func (d *Difference) Error() string {
 	return fmt.Sprintf("step %d, %s\n  etcd:\n%s\n  castaway:\n%s\nof the program\n%s",
 		d.Step+1, d.Request, indent(d.Theirs.String()), indent(d.Ours.String()),
@@ -29,8 +30,8 @@ func (d *Difference) Error() string {
 
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }
 
-// etcdAttempts is how often etcd may run a program. Its results depend on map order and on goroutine scheduling, so
-// ours must equal those of any one attempt. Our store is deterministic, and runs the program once.
+// etcdAttempts is how many times a test program may be run on etcd. etcd's results depend on map order and goroutine
+// scheduling, so our deterministic results need to match only one attempt.
 const etcdAttempts = 3
 
 // stepInterval is the virtual time between two steps of a program.
@@ -47,8 +48,8 @@ type executor interface {
 	Check() error
 }
 
-// Compare runs a program on both stores, and finally compares the contents at each revision and the remaining leases.
-// It returns a *Difference, a violated invariant of our store, or an error from running etcd.
+// Compare runs p on our store and on etcd. It compares each outcome, and finally the keys at each revision and the
+// remaining leases. The error is a *Difference, a violated invariant of our store, or a failure to run etcd.
 //
 // etcd runs in a synctest bubble, so that remaining TTLs do not depend on the speed of the machine.
 func Compare(t *testing.T, p Program) error {
@@ -59,15 +60,15 @@ func Compare(t *testing.T, p Program) error {
 	return ours.compareWithEtcd(t)
 }
 
-// recording is what our store did in its only run of a program.
+// recording holds the outcomes of a test program on our store, for comparison with etcd.
 type recording struct {
 	program Program
-	// steps are the program and its closing steps. Each has one outcome.
+	// steps is the program followed by the requests from finalSteps. outcomes[i] is the result of steps[i].
 	steps    Program
 	outcomes []Outcome
 }
 
-// record runs a program and its closing steps on our store.
+// record runs p and then finalSteps on the store ours, checks that store's invariants, and returns the outcomes.
 func record(p Program, ours executor) (*recording, error) {
 	r := &recording{program: p}
 	if err := r.add(p, ours); err != nil {
@@ -79,6 +80,7 @@ func record(p Program, ours executor) (*recording, error) {
 	return r, ours.Check()
 }
 
+// add executes steps on the store ours, and appends the steps and their outcomes to r.
 func (r *recording) add(steps Program, ours executor) error {
 	for _, step := range steps {
 		outcome, err := ours.Do(step)
@@ -90,7 +92,8 @@ func (r *recording) add(steps Program, ours executor) error {
 	return nil
 }
 
-// compareWithEtcd returns nil if etcd has the recorded outcomes in one of its attempts.
+// compareWithEtcd replays the recorded requests on etcd up to etcdAttempts times, and returns a *Difference if no
+// attempt matches the recorded outcomes.
 func (r *recording) compareWithEtcd(t *testing.T) (err error) {
 	for range etcdAttempts {
 		synctest.Test(t, func(*testing.T) { err = r.replayOnEtcd() })
@@ -101,6 +104,8 @@ func (r *recording) compareWithEtcd(t *testing.T) (err error) {
 	return err
 }
 
+// replayOnEtcd runs the recorded requests on a fresh etcd, and returns a *Difference for the first outcome that
+// differs.
 func (r *recording) replayOnEtcd() error {
 	etcd, err := StartEtcd(r.program)
 	if err != nil {
@@ -123,10 +128,11 @@ func (r *recording) replayOnEtcd() error {
 	return nil
 }
 
-// maxSingleResponseBytes is the size in bytes up to which all events of a program fit in one watch response. Each
-// store may split longer histories in its own way.
+// maxSingleResponseBytes is the total request size below which all events of a test program fit in one watch response.
+// Above it, etcd and our store may batch events differently.
 const maxSingleResponseBytes = 100_000
 
+// programBytes returns the total encoded size of the requests in p.
 func programBytes(p Program) (bytes int) {
 	for _, step := range p {
 		bytes += proto.Size(step.Request)
@@ -134,8 +140,8 @@ func programBytes(p Program) (bytes int) {
 	return bytes
 }
 
-// finalSteps returns the steps that follow a program. They trigger a last event on each stream, to expose extra
-// messages, and read all retained events, all leases with their keys, and all keys at each revision.
+// finalSteps returns requests that dump the state of a store after p has run on ours: all retained events, all leases,
+// and all keys at each revision. They also cause a last event on each watch stream, to expose stray responses.
 func finalSteps(p Program, ours executor) Program {
 	var steps Program
 	create := func(stream int, r *pb.WatchCreateRequest) {
@@ -163,7 +169,7 @@ func finalSteps(p Program, ours executor) Program {
 	return steps
 }
 
-// countStreams is one more than the highest number of a watch stream.
+// countStreams returns the number of watch streams that p needs: its highest Step.Stream plus one.
 func countStreams(p Program) (n int) {
 	for _, step := range p {
 		if _, ok := step.Request.(*pb.WatchRequest); ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// Served executes the steps of a program on `castaway serve` through gRPC, in a synctest bubble. A bare state machine
-// also executes them, and provides the revisions for the final steps.
+// Served executes test programs on our full server through gRPC, in a synctest bubble. The embedded state machine
+// mirrors each request, to provide Revision, Compacted and Check.
 type Served struct {
 	*Castaway
 	node   *server.Node
@@ -30,7 +30,7 @@ func NewServed() (*Served, error) {
 	return &Served{Castaway: NewCastaway(), node: node, api: s, remote: NewRemote(s.Conn())}, nil
 }
 
-// Do executes a step.
+// Do executes step on both the embedded state machine and the server, and returns the server's outcome.
 func (s *Served) Do(step Step) (Outcome, error) {
 	if _, err := s.Castaway.Do(step); err != nil {
 		return Outcome{}, err

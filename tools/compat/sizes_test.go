@@ -114,7 +114,7 @@ func events(t *testing.T, o Outcome) (all []string) {
 			t.Fatal(err)
 		}
 		for _, e := range response.Events {
-			all = append(all, oneLine(e))
+			all = append(all, formatProto(e))
 		}
 	}
 	return all

@@ -6,27 +6,28 @@ import (
 	"slices"
 )
 
-// Go compiles a function to a loop around a jump table, because a goroutine can leave a function in the middle and
-// enter it there again later. Each entry of the table is a resume point. Jumps inside the function also set the
-// number of a resume point and repeat the loop. This file replaces some of them by direct branches, which are shorter
-// and faster.
+// Go compiles each function to a WebAssembly loop around a jump table, so that a suspended goroutine can re-enter the
+// function in the middle. Each table entry is a resume point. Ordinary jumps also set a resume point and repeat the
+// loop. This file replaces forward jumps with direct branches, which are shorter and faster.
 
-// returnOne leaves a function that unwinds the stack. Go branches to the end of the function instead, which has a
-// different encoding at each call. Equal bytes compress better.
+// returnOne is the WebAssembly code that replaces Go's conditional branch to a function's stack-unwinding exit. Unlike
+// that branch, it is encoded identically at every call site, and so compresses better.
 const returnOne = "\x04\x40\x41\x01\x0f\x0b" // if; i32.const 1; return; end
 
-// firstFunction is the number that Go gives the first function. A program counter is a function's number << 16, plus
-// a resume point.
+// firstFunction is the index that Go's WebAssembly linker gives the first function. A program counter is the
+// function's index << 16, plus an index into its jump table.
 const firstFunction = 0x1000
 
-// Indexes of locals. Go defines the resume point and a copy of the stack pointer. slim adds the function's address.
+// Indexes of WebAssembly locals in a Go function. The compiler defines the jump table index (resume point) and a copy
+// of the stack pointer. hoistFuncAddr adds the function's address.
 const (
 	localResumePoint = 0
 	localSP          = 1
 	localFuncAddr    = 2
 )
 
-// shrinkCode returns a shorter version of a code section.
+// shrinkCode rewrites each function in a WebAssembly code section to equivalent code that compresses better, and
+// returns the new section.
 func shrinkCode(section []byte) ([]byte, error) {
 	r := reader{b: section}
 	n := r.uint()
@@ -48,22 +49,24 @@ func shrinkCode(section []byte) ([]byte, error) {
 	return out, nil
 }
 
-// function is a function that is being rewritten.
+// function is a decoded WebAssembly function body, with the state of the peephole optimizer that rewrites it.
 type function struct {
 	locals []byte
 	code   []instruction
-	// usesGoABI is set if the function has Go's calling convention, and therefore the locals above.
+	// usesGoABI is set if the function uses Go's calling convention, and so has localResumePoint and localSP.
 	usesGoABI bool
 	// unwinds is set if the function returns 1 after its outermost block, which is how Go unwinds the stack.
 	unwinds bool
-	// depth is the number of open blocks. It also identifies the innermost one.
+	// depth is the nesting depth of WebAssembly blocks at the current instruction.
 	depth int
-	// Blocks are identified by depth. Resume point i follows the end of block resumeBlocks[i]. loopDepth is the loop
-	// around the jump table. Of the blocks around the table, those up to openDepth have not ended yet.
+	// These fields describe the function's jump table, and identify blocks by nesting depth. Table entry i jumps to
+	// the end of block resumeBlocks[i]. loopDepth is the loop around the table. openDepth is the innermost block
+	// around the table that has not ended yet.
 	resumeBlocks         []int
 	loopDepth, openDepth int
 }
 
+// readFunction decodes a WebAssembly function body, applying peephole optimizations as it goes.
 func readFunction(body []byte) (*function, error) {
 	r := reader{b: body}
 	for n := r.uint(); n > 0 && r.err == nil; n-- {
@@ -80,15 +83,16 @@ func readFunction(body []byte) (*function, error) {
 	}
 	f.usesGoABI = len(f.locals) > 2 && f.locals[1] == 1 && f.locals[2] == typeI32 &&
 		len(code) > 2 && code[0].is(opGlobalGet, 0) && code[1].is(opLocalSet, localSP)
-	f.unwinds = unwinds(code)
+	f.unwinds = hasUnwindExit(code)
 	for _, i := range code {
 		f.add(i)
 	}
 	return f, nil
 }
 
-// unwinds reports whether the code is a single block, followed by a return of 1.
-func unwinds(code []instruction) bool {
+// hasUnwindExit reports whether code ends with "i32.const 1" after its outermost block, which is how a Go function
+// signals stack unwinding in WebAssembly.
+func hasUnwindExit(code []instruction) bool {
 	depth := 0
 	for k, i := range code {
 		switch i.op {
@@ -104,8 +108,8 @@ func unwinds(code []instruction) bool {
 	return false
 }
 
-// add appends an instruction. If there is a shorter equivalent for it and the instructions before it, add replaces
-// them.
+// add appends i to f.code with peephole optimization: if i completes a known instruction pattern, the pattern is
+// replaced by a more compact equivalent.
 func (f *function) add(i instruction) {
 	switch i.op {
 	case opBlock, opLoop, opIf:
@@ -137,7 +141,8 @@ func (f *function) add(i instruction) {
 			return
 		}
 	}
-	// The address can't overflow, because a stack frame does not cross the end of the memory.
+	// Fold "SP + constant" into the offset of a load. The sum can't wrap around, because a stack frame never crosses
+	// the end of memory.
 	t := f.matchTail(opLocalGet, opI32Const, opI32Add)
 	if t != nil && i.isLoad() && f.usesGoABI && t[0].n == localSP && t[1].n >= 0 {
 		f.replaceTail(t, t[0], i.withOffset(i.n+t[1].n))
@@ -146,7 +151,8 @@ func (f *function) add(i instruction) {
 	f.code = append(f.code, i)
 }
 
-// readJumpTable stores the resume points of a jump table, if it is the one at the beginning of the function.
+// readJumpTable records the target blocks of the br_table instruction table, if it is the dispatch table that Go emits
+// at the start of the function.
 func (f *function) readJumpTable(table instruction) {
 	before := len(f.code) - 1
 	if f.resumeBlocks != nil || before < 0 || !f.code[before].is(opLocalGet, localResumePoint) {
@@ -165,7 +171,7 @@ func (f *function) readJumpTable(table instruction) {
 	}
 }
 
-// matchTail returns the last instructions if they have the given opcodes, and otherwise nil.
+// matchTail returns the last len(ops) instructions of f.code if their opcodes equal ops, and otherwise nil.
 func (f *function) matchTail(ops ...byte) []instruction {
 	if len(f.code) < len(ops) {
 		return nil
@@ -179,29 +185,28 @@ func (f *function) matchTail(ops ...byte) []instruction {
 	return t
 }
 
-// replaceTail replaces the last instructions.
-func (f *function) replaceTail(last []instruction, by ...instruction) {
-	f.code = append(f.code[:len(f.code)-len(last)], by...)
+// replaceTail replaces tail, a suffix of f.code from matchTail, with replacement.
+func (f *function) replaceTail(tail []instruction, replacement ...instruction) {
+	f.code = append(f.code[:len(f.code)-len(tail)], replacement...)
 }
 
-// hoistFuncAddr stores the function's address in a local. Each call needs a return address, which consists of that
-// address and the number of a resume point. With the local, this code is the same in all functions and compresses
-// better.
-func (f *function) hoistFuncAddr(own int64) {
-	within := func(i instruction) bool { return i.op == opI64Const && i.n&^0xffff == own }
+// hoistFuncAddr stores addr, the function's own address, in a new local, and computes return addresses from that local
+// instead of from constants. Call sites then look alike in all functions, and compress better.
+func (f *function) hoistFuncAddr(addr int64) {
+	within := func(i instruction) bool { return i.op == opI64Const && i.n&^0xffff == addr }
 	if !f.usesGoABI || !slices.ContainsFunc(f.code, within) {
 		return
 	}
 	f.locals = slices.Concat([]byte{f.locals[0] + 1}, f.locals[1:3], []byte{1, typeI64}, f.locals[3:])
-	code := []instruction{opWith(opI64Const, own), opWith(opLocalSet, localFuncAddr)}
+	code := []instruction{opWith(opI64Const, addr), opWith(opLocalSet, localFuncAddr)}
 	for _, i := range f.code {
 		switch {
 		case within(i):
 			code = append(code, opWith(opLocalGet, localFuncAddr))
-			if i.n == own {
+			if i.n == addr {
 				continue
 			}
-			code = append(code, opWith(opI64Const, i.n-own))
+			code = append(code, opWith(opI64Const, i.n-addr))
 			i = bareOp(opI64Or)
 		case i.op >= opLocalGet && i.op <= opLocalTee && i.n >= localFuncAddr:
 			i = opWith(i.op, i.n+1)
@@ -211,6 +216,7 @@ func (f *function) hoistFuncAddr(own int64) {
 	f.code = code
 }
 
+// encode returns the function body in the WebAssembly binary format, without its length prefix.
 func (f *function) encode() []byte {
 	b := slices.Clone(f.locals)
 	for _, i := range f.code {

@@ -6,8 +6,8 @@ import (
 	"errors"
 )
 
-// Offsets in runtime.moduledata and runtime._func, and numbers of the tables in internal/abi.
-// TestLayout compares them with the source of Go.
+// Field offsets and sizes in runtime.moduledata and runtime._func, and FUNCDATA and PCDATA indexes from internal/abi.
+// TestLayout checks them against Go's source.
 const (
 	moduleNames         = 8
 	moduleGoFunc        = 320
@@ -23,8 +23,8 @@ const (
 	noData              = 0xffffffff
 )
 
-// funcData locates the funcdata of all functions through runtime.moduledata. table is the offset of the function
-// table in m.
+// funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
+// the offset of the pclntab in m.bytes.
 func (m *memory) funcData(table int) ([]byte, error) {
 	pointer := binary.LittleEndian.AppendUint64(nil, uint64(m.base+table))
 	for at := 0; ; at++ {
@@ -41,14 +41,15 @@ func (m *memory) funcData(table int) ([]byte, error) {
 	}
 }
 
-// stripFuncData removes the data of a function that only stack traces need.
-func (t *funcTable) stripFuncData(f []byte, tables int) error {
+// stripFuncData unlinks the FUNCDATA that only stack traces need from f, a runtime._func with npcdata PCDATA tables.
+// clearData zeroes the bytes later.
+func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 	n := int(f[nfuncdataOffset])
-	if funcSize+4*(tables+n) > len(f) {
+	if funcSize+4*(npcdata+n) > len(f) {
 		return errTruncated
 	}
 	for k := range n {
-		offset := f[funcSize+4*(tables+k):][:4]
+		offset := f[funcSize+4*(npcdata+k):][:4]
 		at := binary.LittleEndian.Uint32(offset)
 		if at == noData {
 			continue
@@ -75,8 +76,8 @@ func (t *funcTable) stripFuncData(f []byte, tables int) error {
 	return nil
 }
 
-// countInlinedCalls returns the size of a function's inline tree, given the offset of the pc-value table that indexes
-// it.
+// countInlinedCalls returns the number of entries in a function's inline tree. offset locates the function's
+// PCDATA_InlTreeIndex table.
 func (t *funcTable) countInlinedCalls(offset uint32) (int, error) {
 	if offset == noTable {
 		return 0, nil
@@ -105,8 +106,7 @@ func (t *funcTable) countInlinedCalls(offset uint32) (int, error) {
 	return 0, errTruncated
 }
 
-// clearData clears the removed data. Functions can share data, so it keeps what another function
-// needs.
+// clearData zeroes the FUNCDATA that stripFuncData has unlinked, except for data that another function still needs.
 func (t *funcTable) clearData() {
 	for at, size := range t.dropped {
 		if !t.needed[at] && int(at)+size <= len(t.data) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// The opcodes that this package uses, including the first and last ones of groups.
+// WebAssembly opcodes and value types. Some opcodes only delimit a range of instructions with the same operands.
 const (
 	opBlock         = 0x02
 	opLoop          = 0x03
@@ -43,35 +43,37 @@ const (
 	opPrefixFC      = 0xfc
 	fcMemoryCopy    = 10
 	fcMemoryFill    = 11
-	fcTruncSat      = 7 // the last of a group that starts at 0
+	fcTruncSat      = 7 // subopcodes 0 to 7 are the saturating truncations
 
 	typeI32 = 0x7f
 	typeI64 = 0x7e
 )
 
-// instruction is a decoded instruction with its encoding.
+// instruction is a decoded WebAssembly instruction, together with its binary encoding.
 type instruction struct {
 	op byte
-	// n is its operand: a constant, the index of a local, a label, or a memory offset.
+	// n is the instruction's operand: a constant, a variable or function index, a branch label, or a memory offset.
 	n        int64
 	labels   []int // the targets of a br_table
 	encoding []byte
 }
 
+// is reports whether i has opcode op and operand n.
 func (i instruction) is(op byte, n int64) bool { return i.op == op && i.n == n }
 
 func (i instruction) isLoad() bool { return i.op >= opI32Load && i.op <= opI64Load32U }
 
-// withOffset returns the same load with another offset.
+// withOffset returns a copy of the load instruction i with the given memory offset.
 func (i instruction) withOffset(offset int64) instruction {
 	i.n = offset
 	i.encoding = binary.AppendUvarint([]byte{i.op, i.encoding[1]}, uint64(offset))
 	return i
 }
 
+// bareOp returns the instruction with opcode op and no operand.
 func bareOp(op byte) instruction { return instruction{op: op, encoding: []byte{op}} }
 
-// opWith returns an instruction with an operand.
+// opWith returns the instruction with opcode op and the immediate operand n.
 func opWith(op byte, n int64) instruction {
 	i := instruction{op: op, n: n}
 	if op == opI32Const || op == opI64Const {
@@ -82,6 +84,7 @@ func opWith(op byte, n int64) instruction {
 	return i
 }
 
+// instruction decodes the next WebAssembly instruction. An unknown opcode sets r.err.
 func (r *reader) instruction() instruction {
 	text := r.b
 	i := instruction{op: r.byte()}
@@ -113,7 +116,7 @@ func (r *reader) instruction() instruction {
 	return i
 }
 
-// skipPrefixedOp reads the rest of an instruction with a two-byte opcode.
+// skipPrefixedOp skips the subopcode and operands of a WebAssembly instruction whose 0xFC prefix has been read.
 func (r *reader) skipPrefixedOp() {
 	switch op := r.byte(); {
 	case op == fcMemoryCopy:

@@ -25,7 +25,8 @@ func main() {
 	}
 }
 
-// run writes the module in file in to file out: smaller, or unchanged if slim does not recognise it.
+// run reads the WebAssembly file in and writes a smaller equivalent to the file out. If the layout is not recognized,
+// it copies the file unchanged and writes a warning to log.
 func run(in, out string, log io.Writer) error {
 	module, err := os.ReadFile(in)
 	if err != nil {
@@ -41,7 +42,7 @@ func run(in, out string, log io.Writer) error {
 	return os.WriteFile(out, slim, 0o644)
 }
 
-// gzipSize returns the size of a module with gzip.
+// gzipSize returns the size of module in bytes after gzip compression.
 func gzipSize(module []byte) int {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)

@@ -7,14 +7,14 @@ import (
 	"math"
 )
 
-// The parts of a WebAssembly module that this package uses.
+// The file header, section IDs and opcodes of the WebAssembly binary format.
 const (
 	preamble    = "\x00asm\x01\x00\x00\x00"
 	codeSection = 10
 	dataSection = 11
 	constI32    = 0x41
 	endOfExpr   = 0x0b
-	// maxMemory bounds the addresses of data.
+	// maxMemory is the highest start address that is accepted for a data segment.
 	maxMemory = 1 << 30
 )
 
@@ -56,13 +56,14 @@ func shrink(module []byte) ([]byte, error) {
 	return out, nil
 }
 
-// memory is the initial content of the linear memory, from the address base on.
+// memory is the initial contents of a WebAssembly module's linear memory, starting at address base.
 type memory struct {
 	base  int
 	bytes []byte
 }
 
-// shrinkData returns a smaller version of a data section.
+// shrinkData removes Go's stack trace metadata from a WebAssembly data section, merges its segments, and returns the
+// new section.
 func shrinkData(section []byte) ([]byte, error) {
 	m, err := readData(section)
 	if err != nil {
@@ -74,7 +75,7 @@ func shrinkData(section []byte) ([]byte, error) {
 	return m.encode(), nil
 }
 
-// readData reads the segments of a data section.
+// readData decodes the segments of a WebAssembly data section into one contiguous memory image.
 func readData(section []byte) (*memory, error) {
 	r := reader{b: section}
 	type segment struct {
@@ -107,10 +108,12 @@ func readData(section []byte) (*memory, error) {
 	return m, nil
 }
 
-// minZeroGap is the minimum number of consecutive zeros that separates two segments.
+// minZeroGap is the shortest run of zero bytes that is omitted from the WebAssembly data section by starting a new
+// data segment.
 const minZeroGap = 4096
 
-// encode returns the memory as a data section, without long sequences of zeros.
+// encode returns m as a WebAssembly data section. Long runs of zeros are omitted, because linear memory starts out
+// zeroed.
 func (m *memory) encode() []byte {
 	var body []byte
 	count := 0
@@ -150,13 +153,14 @@ func zeroRun(b []byte) int {
 	return n
 }
 
-// reader reads a module. After the first error, all values are zero.
+// reader decodes values in the WebAssembly binary format from a byte slice. The first error is kept in err, so callers
+// can check once after several reads.
 type reader struct {
 	b   []byte
 	err error
 }
 
-// fail stores the first error.
+// fail sets r.err to err, unless an earlier error is already set.
 func (r *reader) fail(err error) {
 	if r.err == nil {
 		r.err = err
@@ -171,6 +175,7 @@ func (r *reader) byte() byte {
 	return b[0]
 }
 
+// bytes consumes and returns the next n bytes. If too few remain, it sets r.err and returns nil.
 func (r *reader) bytes(n int) []byte {
 	if r.err != nil || n < 0 || n > len(r.b) {
 		r.fail(errTruncated)
@@ -181,6 +186,7 @@ func (r *reader) bytes(n int) []byte {
 	return b
 }
 
+// uint reads an unsigned LEB128 number of at most 32 bits.
 func (r *reader) uint() int {
 	n, k := binary.Uvarint(r.b)
 	if k <= 0 || n > math.MaxUint32 {

@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// The function table: runtime.pcHeader and runtime._func, as in Go 1.20 and later. TestLayout
-// compares these constants with the source of Go.
+// The layout of the pclntab (runtime.pcHeader and runtime._func) in Go 1.20 and later. TestLayout checks these
+// constants against Go's source.
 const (
-	tableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08" // smallest instruction 1, pointers of 8 bytes
+	tableMagic = "\xf1\xff\xff\xff\x00\x00\x01\x08" // magic, padding, PC quantum 1, pointer size 8
 	headerSize = 72
 	// Size and offsets of runtime._func.
 	funcSize        = 44
@@ -22,22 +22,22 @@ const (
 	npcdataOffset   = 28
 	cuOffset        = 32
 	startLineOffset = 36
-	// stackMapIndex is abi.PCDATA_StackMapIndex. The other tables are for stack traces, or for
-	// preemption by signals, which WebAssembly does not have.
+	// stackMapIndex is abi.PCDATA_StackMapIndex, the only PCDATA table that is kept. The other tables serve stack
+	// traces, or preemption by signals, which WebAssembly does not have.
 	stackMapIndex = 1
 	maxFunctions  = 1 << 20
 	maxTables     = 64
 	noTable       = 0
 )
 
-// funcTable is the function table in memory.
+// funcTable is a mutable view of the Go runtime's function table (pclntab) in the module's memory image.
 type funcTable struct {
 	b []byte
-	// names, units, files, values and functions are the offsets of its parts. total is the
-	// number of functions.
+	// names, units, files, values and functions are the offsets in b of the runtime's funcnametab, cutab, filetab,
+	// pctab and pclntable. total is the number of functions.
 	names, units, files, values, functions int
 	total                                  int
-	// kept lists the names that are not removed.
+	// kept lists the function names that the runtime needs, which are restored after the name table is zeroed.
 	kept []funcName
 	// data is the funcdata, which is stored outside the table. dropped maps the offsets of the parts that only stack
 	// traces use to their sizes. needed contains the offsets of the parts that the runtime uses.
@@ -46,14 +46,14 @@ type funcTable struct {
 	needed  map[uint32]bool
 }
 
-// funcName is a function's name and its offset in the table.
+// funcName is a function name and its byte offset in the pclntab.
 type funcName struct {
 	at   int
 	text string
 }
 
-// stripTraceData removes files, lines, inlined calls and function names from the table. It keeps what
-// the runtime needs to unwind a stack: the sizes of frames, and the positions of pointers.
+// stripTraceData zeroes the file names, line numbers, inline trees and function names in the pclntab in m. It keeps
+// the frame sizes and pointer maps, which the runtime needs to scan and move stacks.
 func stripTraceData(m *memory) error {
 	b := m.bytes
 	at := bytes.Index(b, []byte(tableMagic))
@@ -87,6 +87,7 @@ func stripTraceData(m *memory) error {
 	return nil
 }
 
+// readFuncTable parses and validates the pclntab header at the start of b.
 func readFuncTable(b []byte) (*funcTable, error) {
 	if len(b) < headerSize {
 		return nil, errTruncated
@@ -110,8 +111,8 @@ func readFuncTable(b []byte) (*funcTable, error) {
 	return t, nil
 }
 
-// stripFunc removes the stack trace data of function i, and marks in used the bytes of pc-value tables that it still
-// needs.
+// stripFunc removes the stack trace metadata of function i. It sets used[k] for each byte k of the pc-value tables
+// that the function still needs.
 func (t *funcTable) stripFunc(i int, used []bool) error {
 	at := t.functions + int(binary.LittleEndian.Uint32(t.b[t.functions+8*i+4:]))
 	if at+funcSize > len(t.b) {
@@ -150,7 +151,7 @@ func (t *funcTable) stripFunc(i int, used []bool) error {
 // (runtime.stkframe.argMapInternal).
 var keptNames = []string{"reflect.makeFuncStub", "reflect.methodValueCall"}
 
-// stripName removes the name of a function, unless the runtime needs it.
+// stripName zeroes offset, the nameOff field of a runtime._func, unless the runtime looks the function up by name.
 func (t *funcTable) stripName(offset *[4]byte) {
 	begin := t.names + int(binary.LittleEndian.Uint32(offset[:]))
 	if begin >= t.units {
@@ -164,7 +165,8 @@ func (t *funcTable) stripName(offset *[4]byte) {
 	}
 }
 
-// markPCValues marks the pc-value table at an offset as used. It consists of pairs of varints, and ends with a zero.
+// markPCValues sets used[k] for each byte k of the pc-value table at offset. Such a table is a zero-terminated list of
+// varint pairs.
 func (t *funcTable) markPCValues(offset int, used []bool) error {
 	if offset == noTable {
 		return nil

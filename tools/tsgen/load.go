@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// typeDecl is a named type of the package.
+// typeDecl is a Go type declaration that may be translated to TypeScript.
 type typeDecl struct {
 	name string
 	doc  string
 	expr ast.Expr
-	// values are the constants of a string type, in the order of the source.
+	// values lists the string constants of this type, in source order. They become a TypeScript union.
 	values []enumValue
 }
 
-// enumValue is one constant of a string type.
+// enumValue is a constant of a named Go string type, which becomes one member of a TypeScript union.
 type enumValue struct {
 	doc  string
 	text string
@@ -53,8 +53,7 @@ func load(dir string) (*goPackage, error) {
 	return collectTypes(files)
 }
 
-// collectTypes finds the types first and then their constants, because a constant can precede its
-// type.
+// collectTypes returns the types declared in files, each with its string constants.
 func collectTypes(files []*ast.File) (*goPackage, error) {
 	p := &goPackage{types: map[string]*typeDecl{}}
 	for _, decl := range genDecls(files, token.TYPE) {
@@ -72,6 +71,7 @@ func collectTypes(files []*ast.File) (*goPackage, error) {
 	return p, nil
 }
 
+// genDecls returns the top-level declarations in files that have the given kind, such as token.TYPE.
 func genDecls(files []*ast.File, kind token.Token) []*ast.GenDecl {
 	var found []*ast.GenDecl
 	for _, file := range files {
@@ -92,8 +92,8 @@ func (p *goPackage) addType(decl *ast.GenDecl, spec *ast.TypeSpec) {
 	p.types[spec.Name.Name] = &typeDecl{name: spec.Name.Name, doc: doc.Text(), expr: spec.Type}
 }
 
-// addValue adds a constant with an explicit type and a string literal as its value. Other
-// constants do not describe the types.
+// addValue records the string constants in spec as enum values of their declared type. It ignores untyped constants
+// and values that are not string literals.
 func (p *goPackage) addValue(spec *ast.ValueSpec) error {
 	named, ok := spec.Type.(*ast.Ident)
 	if !ok || p.types[named.Name] == nil {

@@ -21,6 +21,7 @@ func main() {
 	}
 }
 
+// run writes TypeScript types for the Go package in the directory in to the file out, or to stdout if out is "".
 func run(in, out string) error {
 	pkg, err := load(in)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// tick is the duration of one of etcd's ticks on the member's clock.
+// tick is the interval between calls of RawNode.Tick, on the member's simulated clock.
 const tick = 10 * time.Millisecond
 
-// ticker converts time to ticks. Like a time.Ticker, it drops the ticks that pass while the member is paused.
+// ticker decides when RawNode.Tick is due. Like a time.Ticker, it drops the ticks that pass while the member is
+// paused.
 type ticker struct{ next time.Duration }
 
-// ticks returns the number of ticks that are due: 0 or 1.
+// ticks returns 1 and schedules the next tick if a tick is due at time now. Otherwise it returns 0.
 func (c *ticker) ticks(now time.Duration) int {
 	switch {
 	case c.next == 0:
@@ -37,7 +38,8 @@ var (
 	wrapReaderOnce sync.Once
 )
 
-// jitterReader wraps crypto/rand.Reader, and returns the active jitter if there is one.
+// jitterReader replaces crypto/rand.Reader. While a Core is stepping, it returns that member's deterministic election
+// jitter, and otherwise real random bytes.
 type jitterReader struct{ io.Reader }
 
 func (r jitterReader) Read(b []byte) (int, error) {
@@ -59,6 +61,7 @@ type jitterSource struct {
 	attempt int
 }
 
+// next returns the number of ticks to add to the minimum election timeout, as chosen by the simulator.
 func (d *jitterSource) next() uint64 {
 	timeout := d.config.ElectionTimeout(d.config.ID, d.term, d.attempt)
 	d.attempt++
@@ -66,8 +69,8 @@ func (d *jitterSource) next() uint64 {
 	return uint64(min(max(timeout-shortest, 0), shortest-tick) / tick)
 }
 
-// activateJitter makes this member's jitter the active one until the returned function is called. Other members block
-// meanwhile.
+// activateJitter makes crypto/rand.Reader return this member's deterministic election jitter until the returned
+// function is called. It holds a process-wide lock meanwhile.
 func (c *Core) activateJitter() func() {
 	wrapReaderOnce.Do(func() { rand.Reader = jitterReader{rand.Reader} })
 	jitterMu.Lock()

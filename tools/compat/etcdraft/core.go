@@ -20,20 +20,21 @@ type Core struct {
 	node        *etcd.RawNode
 	ticker      ticker
 	jitter      jitterSource
-	// snapshotTicks counts the ticks since unacknowledged snapshots were last reported as failed.
+	// snapshotTicks counts the ticks since retrySnapshots last told RawNode to resend unacknowledged snapshots.
 	snapshotTicks int
 
-	// hard is the most recently written hard state. lastWrite is the number of the latest write, and durableWrite the
-	// number of the latest durable one.
+	// hard is the most recently written HardState. lastWrite is the sequence number of the latest disk write, and
+	// durableWrite is the sequence number of the latest synced write.
 	hard                    hardState
 	lastWrite, durableWrite uint64
-	// log and commits track how much of the log and of the commit index is durable.
+	// log tracks the last durable log index, and commits tracks the highest durable commit index.
 	log, commits durabilityTracker
-	// storageResponses holds the storage responses that RawNode receives once their write is durable.
+	// storageResponses queues the responses to MsgStorageAppend that RawNode must not see until their write is
+	// durable.
 	storageResponses []storageResponse
 
-	// configurations lists the applied configurations by index, starting with the snapshot's. committedBy is the one
-	// whose quorum decided commit.
+	// configurations lists the applied membership configurations in log order, starting with the snapshot's.
+	// committedBy is the configuration that was in effect when the commit index last advanced.
 	configurations []appliedConfiguration
 	committedBy    raft.Configuration
 	commit         raft.Index
@@ -43,7 +44,7 @@ type Core struct {
 
 	// followersApplied holds the applied indexes that followers have reported in this term.
 	followersApplied []followerApplied
-	// reads lists the ReadIndex requests in flight to readLeader.
+	// reads lists the pending ReadIndex requests, and readLeader is the leader and term that they were sent to.
 	reads      []raft.RequestID
 	readLeader leadership
 	// deferredReads lists the reads that wait until this leader has committed an entry in its term.
@@ -63,13 +64,15 @@ type leadership struct {
 	leader raft.ID
 }
 
-// storageResponse is a local message that is delivered only once a write is durable.
+// storageResponse is a response to MsgStorageAppend that must not reach RawNode until the disk write numbered after is
+// durable.
 type storageResponse struct {
 	after   uint64
 	message *pb.Message
 }
 
-// Step implements replica.Core.
+// Step implements replica.Core. It passes in and any due tick to RawNode, and returns the resulting writes, messages
+// and committed entries.
 func (c *Core) Step(now time.Duration, in raft.Input) *raft.Output {
 	defer c.activateJitter()()
 	c.out = raft.Output{Wake: raft.Never, Violation: c.panicked}
@@ -99,6 +102,7 @@ func (c *Core) recoverPanic() {
 	}
 }
 
+// handleInput translates in to the corresponding calls on RawNode.
 func (c *Core) handleInput(in raft.Input) {
 	switch in := in.(type) {
 	case raft.Wake:
@@ -115,7 +119,7 @@ func (c *Core) handleInput(in raft.Input) {
 	case raft.Read:
 		c.read(in.Request)
 	case raft.Change:
-		c.change(in)
+		c.changeMembership(in)
 	case raft.Transfer:
 		c.transfer(in.To)
 	case raft.Written:
@@ -150,6 +154,7 @@ func (c *Core) requireLeader(request raft.RequestID) bool {
 	return false
 }
 
+// append proposes e to RawNode, and refuses request if RawNode drops the proposal.
 func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	m := &pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(c.config.ID)), Entries: []*pb.Entry{e}}
 	if err := c.node.Step(m); err == nil {
@@ -162,6 +167,7 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	}
 }
 
+// refuse adds a rejection of request to the output, with the reason why and the current leader as a hint.
 func (c *Core) refuse(request raft.RequestID, why raft.RefusalReason) {
 	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: why, Leader: c.Leader()})
 }
@@ -180,6 +186,7 @@ func (c *Core) read(request raft.RequestID) {
 	}
 }
 
+// requestReadIndex calls RawNode.ReadIndex for request, and tracks the read as pending.
 func (c *Core) requestReadIndex(request raft.RequestID) {
 	c.reads = append(c.reads, request)
 	c.node.ReadIndex(encodeRequest(request))
@@ -226,7 +233,7 @@ func (c *Core) mostUpToDate(voters []raft.ID) (id raft.ID) {
 	return id
 }
 
-// receive handles a message from another member.
+// receive converts m, a message from the member from, to etcd's format and passes it to RawNode.
 func (c *Core) receive(from raft.ID, m raft.Message) {
 	switch m := m.(type) {
 	case *raft.InstallSnapshot:

@@ -7,18 +7,20 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// durabilityTracker records up to which index a sequence of writes is durable.
+// durabilityTracker tracks the highest log index that is durable, given the disk writes that are still pending.
 type durabilityTracker struct {
 	durable raft.Index
 	pending []pendingWrite
 }
 
-// pendingWrite is a numbered write that covers the indexes up to last.
+// pendingWrite is a disk write, identified by its sequence number, that will make the indexes up to last durable once
+// it is synced.
 type pendingWrite struct {
 	number uint64
 	last   raft.Index
 }
 
+// addWrite records that the pending disk write with the given sequence number covers the indexes up to last.
 func (t *durabilityTracker) addWrite(number uint64, last raft.Index) {
 	t.pending = append(t.pending, pendingWrite{number, last})
 }
@@ -31,6 +33,7 @@ func (t *durabilityTracker) truncate(last raft.Index) {
 	}
 }
 
+// markDurable advances t.durable now that all disk writes with sequence numbers up to number are synced.
 func (t *durabilityTracker) markDurable(number uint64) {
 	k := 0
 	for ; k < len(t.pending) && t.pending[k].number <= number; k++ {
@@ -47,38 +50,44 @@ type hardState struct {
 	commit raft.Index
 }
 
+// voteBits is the number of low bits of a persisted TermVote.Vote that hold the vote. The higher bits hold the commit
+// index.
 const voteBits = 8
 
+// record encodes h as a WAL record, packing the commit index into the upper bits of the vote.
 func (h hardState) record() raft.TermVote {
 	return raft.TermVote{Term: h.term, Vote: h.vote | raft.ID(h.commit)<<voteBits}
 }
 
+// toHardState decodes a WAL record that hardState.record has encoded.
 func toHardState(r raft.TermVote) hardState {
 	return hardState{r.Term, r.Vote & (1<<voteBits - 1), raft.Index(r.Vote >> voteBits)}
 }
 
+// write adds r to the output as a disk write with the next sequence number.
 func (c *Core) write(r raft.Record) {
 	c.lastWrite++
 	c.out.Writes = append(c.out.Writes, raft.Write{Number: c.lastWrite, Record: r})
 }
 
-func (c *Core) writeHard(h hardState) {
+// writeHardState writes the HardState h to disk if it has changed.
+func (c *Core) writeHardState(h hardState) {
 	if h != c.hard {
 		c.hard = h
 		c.write(h.record())
 	}
 }
 
-// store writes the contents of a MsgStorageAppend in the order term and vote, entries, commit index, so that every
-// prefix is a valid state. It returns the write that messages of the same Ready wait for. That write covers the hard
-// state and the entries of earlier Readys (go.etcd.io/raft/v3/doc.go, step 2).
-func (c *Core) store(m *pb.Message) (first uint64) {
+// store writes the MsgStorageAppend m to disk: term and vote, then entries, then the commit index, so that every
+// prefix is a valid state. Messages of the same Ready must wait for the write numbered sendAfter, which covers the
+// term, the vote and the entries of earlier Readys (go.etcd.io/raft/v3/doc.go, step 2).
+func (c *Core) store(m *pb.Message) (sendAfter uint64) {
 	hard := c.hard
 	if m.GetTerm() != 0 {
 		hard = hardState{raft.Term(m.GetTerm()), raft.ID(m.GetVote()), raft.Index(m.GetCommit())}
 	}
-	c.writeHard(hardState{hard.term, hard.vote, c.hard.commit})
-	first = c.lastWrite
+	c.writeHardState(hardState{hard.term, hard.vote, c.hard.commit})
+	sendAfter = c.lastWrite
 	if s := m.GetSnapshot(); !etcd.IsEmptySnap(s) {
 		c.install(s)
 	}
@@ -86,12 +95,14 @@ func (c *Core) store(m *pb.Message) (first uint64) {
 		c.storeEntries(m.GetEntries())
 	}
 	if hard.commit > c.hard.commit {
-		c.writeHard(hard)
+		c.writeHardState(hard)
 		c.commits.addWrite(c.lastWrite, hard.commit)
 	}
-	return first
+	return sendAfter
 }
 
+// storeEntries appends list to the in-memory log and writes it to disk, first truncating any entries that it
+// overwrites.
 func (c *Core) storeEntries(list []*pb.Entry) {
 	entries := toEntries(list)
 	before := entries[0].Index - 1
@@ -104,7 +115,7 @@ func (c *Core) storeEntries(list []*pb.Entry) {
 	c.log.addWrite(c.lastWrite, entries[len(entries)-1].Index)
 }
 
-// markDurable records that the writes up to number are durable.
+// markDurable records that all disk writes with sequence numbers up to number are synced, and notifies RawNode.
 func (c *Core) markDurable(number uint64) {
 	c.durableWrite = max(c.durableWrite, number)
 	c.log.markDurable(number)
@@ -121,7 +132,8 @@ func (c *Core) deliverStorageResponses() {
 	}
 }
 
-// Base implements replica.Core.
+// Base implements replica.Core. It returns a checkpoint of the persistent state: the HardState, the snapshot metadata
+// and all later entries.
 func (c *Core) Base() raft.Base {
 	return raft.Base{
 		TermVote: c.hard.record(), Snapshot: c.snapshot, Entries: c.entries(c.snapshot.Last.Index+1, c.Last().Index),

@@ -12,6 +12,7 @@ import (
 // The data of an etcd entry is the request ID followed by the command. A membership change carries both in the
 // context of its ConfChangeV2. Entries therefore convert in both directions without loss.
 
+// encodeCommand returns the payload of an etcd entry: the request ID r as varints, followed by data.
 func encodeCommand(r raft.RequestID, data string) []byte {
 	b := binary.AppendUvarint(nil, uint64(r.Member))
 	b = binary.AppendUvarint(b, uint64(r.Incarnation))
@@ -19,6 +20,7 @@ func encodeCommand(r raft.RequestID, data string) []byte {
 	return append(b, data...)
 }
 
+// decodeCommand splits the payload of an etcd entry into the request ID and the command; see encodeCommand.
 func decodeCommand(b []byte) (r raft.RequestID, data string) {
 	var words [3]uint64
 	for i := range words {

@@ -24,7 +24,7 @@ type followerApplied struct {
 	applied raft.Index
 }
 
-// currentConfiguration returns the configuration in effect.
+// currentConfiguration returns the most recently applied membership configuration.
 func (c *Core) currentConfiguration() *appliedConfiguration {
 	return &c.configurations[len(c.configurations)-1]
 }
@@ -38,8 +38,9 @@ func (c *Core) configurationAt(i raft.Index) int {
 	return k
 }
 
-// change starts a membership change.
-func (c *Core) change(in raft.Change) {
+// changeMembership proposes the first configuration on the way to in.Target. It refuses the request if this member is
+// not the leader, the target is invalid, or the change must wait.
+func (c *Core) changeMembership(in raft.Change) {
 	if !c.requireLeader(in.Request) {
 		return
 	}
@@ -133,7 +134,8 @@ func (c *Core) recordFollowerApplied(from raft.ID, m *raft.AppendEntriesReply) {
 // durableApplied returns the applied index that this member will reach again after a crash.
 func (c *Core) durableApplied() raft.Index { return min(c.applied, c.commits.durable) }
 
-// proposeConfiguration proposes a configuration.
+// proposeConfiguration proposes, on behalf of request, a ConfChangeV2 from the current configuration to the
+// configuration to.
 func (c *Core) proposeConfiguration(request raft.RequestID, to raft.Configuration) {
 	change := confChangeBetween(c.currentConfiguration().Configuration, to)
 	change.Context = encodeCommand(request, to.Encode())
@@ -142,7 +144,7 @@ func (c *Core) proposeConfiguration(request raft.RequestID, to raft.Configuratio
 	c.append(request, &pb.Entry{Type: pb.EntryConfChangeV2.Enum(), Data: data})
 }
 
-// applyChange applies a configuration entry.
+// applyChange applies the committed configuration entry e to RawNode, and makes it the current configuration.
 func (c *Core) applyChange(e *raft.Entry) {
 	to, err := raft.DecodeConfiguration(e.Data)
 	must(err)
@@ -156,15 +158,15 @@ func confChangeBetween(from, to raft.Configuration) *pb.ConfChangeV2 {
 		return &pb.ConfChangeV2{}
 	}
 	change := diffConfigurations(from, leaveJoint(to))
-	if len(change.Changes) == 0 { // only Promoting differs, which etcd's Raft does not track
+	if len(change.Changes) == 0 { // etcd's Raft does not track Promoting, so propose a no-op change
 		learner := pb.ConfChangeAddLearnerNode.Enum()
 		change.Changes = []*pb.ConfChangeSingle{{Type: learner, NodeId: new(uint64(to.Learners[0]))}}
 	}
 	return change
 }
 
-// nextConfiguration returns the next configuration on the path to a target: a joint one if more than one member
-// changes.
+// nextConfiguration returns to if it differs from the configuration from in at most one member, and otherwise the
+// joint configuration of the two.
 func nextConfiguration(from, to raft.Configuration) raft.Configuration {
 	if len(diffConfigurations(from, to).Changes) <= 1 {
 		return to

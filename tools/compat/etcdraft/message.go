@@ -10,14 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// heartbeatMark, as the Sent field of an AppendEntries or its reply, means that it stands for MsgHeartbeat or
-// MsgHeartbeatResp.
+// heartbeatMark is a sentinel for the Sent field of an AppendEntries or its reply. It marks the message as etcd's
+// MsgHeartbeat or MsgHeartbeatResp, for which package raft has no separate types.
 const heartbeatMark = time.Nanosecond
 
 // transferContext marks a MsgVote that results from a leadership transfer.
 const transferContext = "CampaignTransfer"
 
-// toCastaway converts an outgoing message.
+// toCastaway converts m, an outgoing etcd message, to the message type of package raft that the simulated network
+// carries.
 func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	term := raft.Term(m.GetTerm())
 	at := raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetIndex())}
@@ -55,7 +56,8 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	}
 }
 
-// appendReply converts a MsgAppResp. The hint of a rejection goes into Conflict.
+// appendReply converts the MsgAppResp m to an AppendEntriesReply. For a rejection, LogTerm and RejectHint become
+// Conflict.
 func appendReply(m *pb.Message) *raft.AppendEntriesReply {
 	reply := &raft.AppendEntriesReply{Term: raft.Term(m.GetTerm()), Success: !m.GetReject()}
 	if reply.Success {
@@ -67,7 +69,8 @@ func appendReply(m *pb.Message) *raft.AppendEntriesReply {
 	return reply
 }
 
-// toEtcd converts an incoming message other than a snapshot.
+// toEtcd converts m, received from the simulated network, to an etcd message. It panics for snapshots, which need
+// Core.installSnapshot.
 func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	x := &pb.Message{From: new(uint64(from)), To: new(uint64(to)), Term: new(uint64(m.MessageTerm()))}
 	switch m := m.(type) {
@@ -103,6 +106,7 @@ func setTypeAndPosition(x *pb.Message, kind pb.MessageType, at raft.Position) {
 	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(at.Term)), new(uint64(at.Index))
 }
 
+// fillAppend sets the fields of x to the MsgApp or MsgHeartbeat that m represents.
 func fillAppend(x *pb.Message, m *raft.AppendEntries) {
 	x.Commit = new(uint64(m.Commit))
 	if m.Sent == heartbeatMark {
@@ -113,6 +117,7 @@ func fillAppend(x *pb.Message, m *raft.AppendEntries) {
 	x.Entries = fromEntries(m.Entries)
 }
 
+// fillAppendReply sets the fields of x to the MsgAppResp or MsgHeartbeatResp that m represents.
 func fillAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
 	switch {
 	case m.Sent == heartbeatMark:
@@ -125,14 +130,16 @@ func fillAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
 	}
 }
 
-// encodeContext encodes the 8-byte context with which heartbeats confirm reads. It returns nil for 0.
-func encodeContext(name uint64) []byte {
-	if name == 0 {
+// encodeContext encodes id as the 8-byte Context with which etcd's heartbeats confirm ReadIndex requests. It returns
+// nil for 0.
+func encodeContext(id uint64) []byte {
+	if id == 0 {
 		return nil
 	}
-	return binary.BigEndian.AppendUint64(nil, name)
+	return binary.BigEndian.AppendUint64(nil, id)
 }
 
+// decodeContext returns the number in the first 8 bytes of a message's Context, or 0 if context is empty.
 func decodeContext(context []byte) uint64 {
 	if len(context) == 0 {
 		return 0
@@ -140,11 +147,13 @@ func decodeContext(context []byte) uint64 {
 	return binary.BigEndian.Uint64(context)
 }
 
-// encodeRequest packs the ID of a read into 8 bytes, which suffice for a simulated run.
+// encodeRequest packs r into an 8-byte ReadIndex context. It truncates the fields to widths that suffice for a
+// simulated run.
 func encodeRequest(r raft.RequestID) []byte {
 	return encodeContext(uint64(r.Member)<<56 | uint64(r.Incarnation)<<32&(1<<56-1) | r.Sequence&(1<<32-1))
 }
 
+// decodeRequest unpacks the request ID from a ReadIndex context; see encodeRequest.
 func decodeRequest(b []byte) raft.RequestID {
 	x := decodeContext(b)
 	return raft.RequestID{

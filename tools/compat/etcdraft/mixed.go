@@ -10,12 +10,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Between two etcd members, our message types are only containers. A member that runs our core interprets them, so
-// this file bridges the places where the two protocols differ.
+// Two members that run etcd's Raft use package raft's message types only as containers. A member that runs package
+// raft interprets the fields, so this file translates wherever the two protocols differ.
 
+// runsCastaway reports whether member id runs package raft rather than etcd's Raft.
 func (o Options) runsCastaway(id raft.ID) bool { return slices.Contains(o.Castaway, id) }
 
-// receiveFromCastaway handles a message from a member that runs our core.
+// receiveFromCastaway handles m in a mixed cluster, where the sender from runs package raft, and compensates for
+// protocol differences.
 func (c *Core) receiveFromCastaway(from raft.ID, m raft.Message) {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
@@ -25,7 +27,8 @@ func (c *Core) receiveFromCastaway(from raft.ID, m raft.Message) {
 		c.receive(from, m)
 		c.stepHeartbeat(from, m.Term, m.Round, m.Sent)
 	case *raft.AppendEntriesReply:
-		// Our hint is the first index that conflicts, etcd's the last one that may match.
+		// In a rejection, package raft hints at the first conflicting index, but etcd expects the last index that may
+		// match.
 		reply := *m
 		reply.Conflict = raft.Position{Index: max(m.Conflict.Index, 1) - 1}
 		c.receive(from, &reply)
@@ -45,25 +48,29 @@ func (c *Core) receiveFromCastaway(from raft.ID, m raft.Message) {
 	}
 }
 
-// stepHeartbeat makes RawNode echo the Round and Sent of our leader's message. Only MsgHeartbeatResp echoes anything.
+// stepHeartbeat passes RawNode a synthetic MsgHeartbeat with round and sent as its context. A leader that runs package
+// raft needs both values echoed, and etcd echoes a context only in MsgHeartbeatResp.
 func (c *Core) stepHeartbeat(from raft.ID, term raft.Term, round uint64, sent time.Duration) {
 	m := toEtcd(from, c.config.ID, &raft.AppendEntries{Term: term, Sent: heartbeatMark})
 	m.Context = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, round), uint64(sent))
 	c.stepNode(m)
 }
 
-// toCastawayMember converts an outgoing message for a member that runs our core.
+// toCastawayMember converts the outgoing etcd message m for a recipient that runs package raft, whose heartbeats and
+// rejection hints differ from etcd's.
 func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 	converted := c.toCastaway(m)
 	switch x := converted.(type) {
 	case *raft.AppendEntries:
-		// Our follower commits only up to Prev. It is known to have the entry at a heartbeat's commit index.
+		// A follower that runs package raft commits only up to Prev, which etcd's heartbeats lack. etcd caps a
+		// heartbeat's commit index at the follower's match index, so that entry can serve as Prev.
 		if m.GetType() == pb.MsgHeartbeat && x.Commit >= c.First()-1 {
 			x.Prev = c.position(x.Commit)
 		}
 	case *raft.AppendEntriesReply:
 		if m.GetType() == pb.MsgHeartbeatResp {
-			// It says nothing about the log, so it becomes a rejection at index 0, which our leader treats as stale.
+			// MsgHeartbeatResp says nothing about the log. Send it as a rejection at index 0, which a leader that
+			// runs package raft treats as stale.
 			x.Success, x.Match, x.Sent = false, 0, time.Duration(decodeContext(m.Context[8:]))
 		} else if !x.Success {
 			x.Conflict = raft.Position{Index: x.Conflict.Index + 1}

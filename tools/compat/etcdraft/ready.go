@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// processReadys processes Readys until there are none left.
+// processReadys drains RawNode's Ready structs into c.out, and then fails pending reads if the leader has changed.
 func (c *Core) processReadys() {
 	for c.node.HasReady() {
 		ready := c.node.Ready()
@@ -62,6 +62,7 @@ func (c *Core) deferResponses(list []*pb.Message) {
 	}
 }
 
+// send adds m to the output, to be sent once the disk write numbered after is durable, or immediately if after is 0.
 func (c *Core) send(m *pb.Message, after uint64) {
 	if after <= c.durableWrite {
 		after = 0
@@ -73,7 +74,8 @@ func (c *Core) send(m *pb.Message, after uint64) {
 	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: after, Message: convert(m)})
 }
 
-// apply outputs committed entries. Configuration changes take effect here.
+// apply adds the committed entries of the MsgStorageApply m to the output, applies configuration changes, and
+// acknowledges m to RawNode.
 func (c *Core) apply(m *pb.Message) {
 	for _, e := range m.GetEntries() {
 		entry := toEntry(e)
@@ -88,7 +90,7 @@ func (c *Core) apply(m *pb.Message) {
 	}
 }
 
-// releaseReads outputs the reads whose index is confirmed.
+// releaseReads moves the pending reads that list confirms to the output, each with its read index.
 func (c *Core) releaseReads(list []etcd.ReadState) {
 	for _, r := range list {
 		request := decodeRequest(r.RequestCtx)

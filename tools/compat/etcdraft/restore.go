@@ -29,14 +29,15 @@ type Options struct {
 	// LeaseReads allows lease reads (ReadOnlyLeaseBased), which do not account for clock drift.
 	LeaseReads bool
 
-	// Castaway lists the members that run our own core. If there are any, the cluster is mixed.
+	// Castaway lists the members that run package raft instead of etcd's Raft, to form a mixed cluster.
 	Castaway []raft.ID
 }
 
 // errDataLoss is returned for a disk that has lost synced data, which etcd's Raft does not tolerate.
 var errDataLoss = errors.New("etcdraft: the disk has lost synced data")
 
-// Restore starts a member's core from the records on its disk. It is a replica.RestoreFunc.
+// Restore is a replica.RestoreFunc that starts a member's Raft from its WAL: the checkpoint base and the later records
+// in tail.
 func (o Options) Restore(
 	config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation,
 ) (replica.Core, error) {
@@ -61,6 +62,7 @@ func (o Options) Restore(
 	return c, nil
 }
 
+// validate returns an error if config has options or timeouts that the adapter does not support.
 func (o Options) validate(config *raft.Config) error {
 	switch options := config.Options; {
 	case options.CheckQuorum != options.Stickiness:
@@ -85,7 +87,7 @@ func (c *Core) etcdConfig() *etcd.Config {
 		MaxUncommittedEntriesSize: uint64(c.config.MaxUncommittedBytes),
 		DisableProposalForwarding: true, StepDownOnRemoval: c.options.LeaderRemovesItself, Logger: silentLogger,
 	}
-	if c.config.MaxEntries > 1 { // the default of 0 means one entry per message
+	if c.config.MaxEntries > 1 { // otherwise MaxSizePerMsg stays 0, which means one entry per message
 		config.MaxSizePerMsg = uint64(c.config.MaxMessageBytes)
 	}
 	if options.LeaseRead {
@@ -94,7 +96,8 @@ func (c *Core) etcdConfig() *etcd.Config {
 	return config
 }
 
-// replay loads the disk's records into the storage.
+// replay rebuilds the MemoryStorage and HardState from the WAL checkpoint base and the later records in tail. It
+// returns errDataLoss if synced data is missing.
 func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 	if base.Lost != (raft.Position{}) {
 		return errDataLoss
@@ -136,5 +139,5 @@ func (c *Core) truncate(last raft.Index) {
 	must(c.storage.Append(fromEntries(kept)))
 }
 
-// silentLogger discards the log of etcd's Raft, but still panics.
+// silentLogger discards the log output of etcd's Raft. Its Panic methods still panic.
 var silentLogger = &etcd.DefaultLogger{Logger: log.New(io.Discard, "", 0)}

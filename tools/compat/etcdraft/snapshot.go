@@ -12,12 +12,13 @@ import (
 
 type progress = tracker.Progress
 
+// stateNames maps etcd's replication states to the values of raft.FollowerState.State.
 var stateNames = map[tracker.StateType]string{
 	tracker.StateProbe: "probe", tracker.StateReplicate: "replicate", tracker.StateSnapshot: "snapshot",
 }
 
-// The data of an etcd snapshot is only our metadata; the replica transfers the file. It repeats the configuration,
-// because ConfState has no field for learners that await promotion.
+// The Data of a pb.Snapshot holds only an encoded raft.Snapshot, which is metadata; package replica transfers the
+// file. Data includes the configuration, because ConfState has no field for learners that await promotion.
 
 func encodeSnapshot(s *raft.Snapshot) []byte {
 	var b []byte
@@ -43,7 +44,8 @@ func toSnapshot(s *raft.Snapshot) *pb.Snapshot {
 	}}
 }
 
-// snapshotTaken compacts the log.
+// snapshotTaken records that the state machine has saved a snapshot at in.Index, and compacts the log up to
+// KeepEntries before that index.
 func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 	if in.Index > c.applied || in.Index <= c.snapshot.Last.Index {
 		c.out.Ignored = raft.Stale
@@ -68,12 +70,13 @@ type incomingSnapshot struct {
 	message *pb.Message
 }
 
-// installSnapshot saves a received snapshot if it may be needed. RawNode gets the MsgSnap once the file is durable.
+// installSnapshot starts writing the received snapshot m to disk, unless it is stale or a duplicate. RawNode gets the
+// MsgSnap for a new snapshot only once the file is durable.
 func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 	s := toSnapshot(&m.Snapshot)
 	if !m.Snapshot.Members.IsMember(c.config.ID) {
 		// etcd's Raft rejects a snapshot whose configuration lacks the receiver. etcd's server avoids that with a
-		// fresh snapshot for each receiver. New members start as learners, so we add it as one.
+		// fresh snapshot for each receiver. Add the receiver as a learner instead, which is how new members start.
 		state := s.GetMetadata().GetConfState()
 		state.Learners = append(state.Learners, uint64(c.config.ID))
 	}
@@ -92,6 +95,8 @@ func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 	}
 }
 
+// snapshotReceived passes the deferred MsgSnap to RawNode, now that the received snapshot file has been saved. It
+// drops the message if saving failed.
 func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 	x := c.incoming
 	if x == nil || x.Last != in.Snapshot.Last || x.Checksum != in.Snapshot.Checksum {
@@ -104,7 +109,8 @@ func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 	}
 }
 
-// install replaces the log with a snapshot.
+// install replaces the log and configuration with the snapshot s that RawNode has accepted, and tells the replica to
+// load s.
 func (c *Core) install(s *pb.Snapshot) {
 	must(c.storage.ApplySnapshot(s))
 	c.snapshot = decodeSnapshot(s.GetData())

@@ -17,11 +17,12 @@ const (
 	manyKeys = 1_000_000
 	// batch is how many keys one transaction puts.
 	batch = 100
-	// idleTime is how long a server idles before its idle memory is read.
+	// idleTime is how long the benchmark waits after the last put before it measures the server's idle memory.
 	idleTime = 30 * time.Second
 )
 
-// measureLarge fills a server, lets it rest, takes a snapshot, and restarts it.
+// measureLarge writes a million keys to impl, and reports the time taken, the memory used while writing, idling and
+// sending a snapshot, and the restart time.
 func measureLarge(impl implementation) error {
 	dir, err := os.MkdirTemp(".", "serverbench-")
 	if err != nil {
@@ -32,7 +33,7 @@ func measureLarge(impl implementation) error {
 	if err != nil {
 		return err
 	}
-	defer func() { s.kill() }() // s changes at the restart
+	defer func() { s.kill() }() // a closure, because the restart below reassigns s
 	clients, err := s.connect()
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func measureLarge(impl implementation) error {
 	if err := s.process.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	_ = s.wait() // etcd's status says that there was a signal
+	_ = s.wait() // etcd exits with an error status after SIGTERM
 	again, err := launch(impl.command, dir)
 	if err != nil {
 		return err
@@ -90,7 +91,7 @@ func measureLarge(impl implementation) error {
 	return err
 }
 
-// fill puts all keys.
+// fill writes manyKeys keys in batched transactions, using all clients concurrently.
 func fill(clients []*clientv3.Client) error {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -118,7 +119,7 @@ func fill(clients []*clientv3.Client) error {
 	return <-failed
 }
 
-// snapshot reads a snapshot as a client that saves it does.
+// snapshot downloads a snapshot through c, as etcdctl snapshot save does, and discards it.
 func snapshot(c *clientv3.Client) error {
 	r, err := c.Snapshot(context.Background())
 	if err != nil {

@@ -25,18 +25,22 @@ type load struct {
 	do      func(ctx context.Context, c *clientv3.Client, i int64) error
 }
 
+// value is the 256-byte value of every put.
 var value = strings.Repeat("v", 256)
 
+// put sends the i-th request of the Put benchmark, which cycles through 100,000 keys.
 func put(ctx context.Context, c *clientv3.Client, i int64) error {
 	_, err := c.Put(ctx, fmt.Sprintf("key/%08d", i%100_000), value)
 	return err
 }
 
+// get sends the i-th request of the Get benchmark, which cycles through 1,000 keys.
 func get(ctx context.Context, c *clientv3.Client, i int64) error {
 	_, err := c.Get(ctx, fmt.Sprintf("key/%08d", i%1000))
 	return err
 }
 
+// loads lists the throughput benchmarks, each with its number of concurrent clients.
 var loads = []load{
 	{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get},
 }
@@ -70,12 +74,14 @@ type implementation struct {
 	command []string
 }
 
+// report prints one measurement in Go's benchmark format.
 func (i implementation) report(benchmark string, value float64, unit string) {
 	fmt.Printf("Benchmark%s/impl=%s 1 %g %s\n", benchmark, i.name, value, unit)
 }
 
-// measureLoads starts a server with an empty store, and runs each load on it for span.
-func measureLoads(impl implementation, span time.Duration) error {
+// measureLoads starts impl with an empty store, runs each benchmark in loads for the given duration, and prints the
+// results.
+func measureLoads(impl implementation, duration time.Duration) error {
 	dir, err := os.MkdirTemp(".", "serverbench-")
 	if err != nil {
 		return err
@@ -96,7 +102,7 @@ func measureLoads(impl implementation, span time.Duration) error {
 	}
 	impl.report("StartToFirstPut", time.Since(server.began).Seconds(), "sec/op")
 	for _, l := range loads {
-		f, err := l.run(clients, server.process.Pid, span)
+		f, err := l.run(clients, server.process.Pid, duration)
 		if err != nil {
 			return err
 		}
@@ -107,7 +113,9 @@ func measureLoads(impl implementation, span time.Duration) error {
 	return nil
 }
 
-func (l load) run(connections []*clientv3.Client, pid int, span time.Duration) (loadResult, error) {
+// run sends requests from l.clients goroutines over connections for the given duration. It returns the throughput, and
+// the CPU time per request of the server process pid.
+func (l load) run(connections []*clientv3.Client, pid int, duration time.Duration) (loadResult, error) {
 	var done, next atomic.Int64
 	var all sync.WaitGroup
 	before, err := cpuTime(pid)
@@ -115,7 +123,7 @@ func (l load) run(connections []*clientv3.Client, pid int, span time.Duration) (
 		return loadResult{}, err
 	}
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(context.Background(), span)
+	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
 	for i := range l.clients {
 		all.Go(func() {

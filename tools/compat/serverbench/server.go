@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// server is a process that serves at a URL.
+// server is a running etcd or castaway child process, with its client URL and start time.
 type server struct {
 	process *os.Process
 	wait    func() error
@@ -23,7 +23,7 @@ type server struct {
 	began   time.Time
 }
 
-// launch starts a server with its data in a directory, and returns when it listens.
+// launch runs command as a server with its data under dir, and waits until it accepts connections.
 func launch(command []string, dir string) (*server, error) {
 	url, err := freeURL()
 	if err != nil {
@@ -43,6 +43,7 @@ func launch(command []string, dir string) (*server, error) {
 	return s, nil
 }
 
+// freeURL returns a localhost URL with a port that is currently unused.
 func freeURL() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -51,7 +52,8 @@ func freeURL() (string, error) {
 	return "http://" + l.Addr().String(), l.Close()
 }
 
-// awaitListener waits until the server listens. A client that comes too early would wait for a second.
+// awaitListener polls until the server accepts TCP connections. Connecting with gRPC too early would add a second of
+// backoff to the measured startup time.
 func (s *server) awaitListener() error {
 	for ; ; time.Sleep(time.Millisecond) {
 		c, err := net.Dial("tcp", strings.TrimPrefix(s.url, "http://"))
@@ -66,10 +68,10 @@ func (s *server) awaitListener() error {
 
 func (s *server) kill() {
 	_ = s.process.Kill()
-	_ = s.wait() // it was killed
+	_ = s.wait() // the error only reports the kill signal
 }
 
-// connect returns the clients that share the work.
+// connect opens the pool of etcd clients, each with its own gRPC connection, that the benchmark's goroutines share.
 func (s *server) connect() (clients []*clientv3.Client, err error) {
 	for range connections {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.url}, Logger: zap.NewNop()})
@@ -84,7 +86,7 @@ func (s *server) connect() (clients []*clientv3.Client, err error) {
 
 func closeAll(clients []*clientv3.Client) {
 	for _, c := range clients {
-		_ = c.Close() // its work is done
+		_ = c.Close() // the measurement is over, so errors don't matter
 	}
 }
 

@@ -28,10 +28,10 @@ type checkFlags struct {
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newCheck()}
+	return []*cobra.Command{newCheckCommand()}
 }
 
-func newCheck() *cobra.Command {
+func newCheckCommand() *cobra.Command {
 	var flags checkFlags
 	cmd := &cobra.Command{
 		Use:   "check [FILE…]",
@@ -72,6 +72,7 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 	return cmd
 }
 
+// modelNames returns the valid values of --model, starting with the two etcd models.
 func modelNames() []string {
 	names := []string{etcdModel, valuesModel}
 	for _, m := range model.All {
@@ -80,13 +81,14 @@ func modelNames() []string {
 	return names
 }
 
-// The names of the two models with etcd's semantics, with and without revisions.
+// The values of --model for histories of etcd requests, with and without revisions in the responses.
 const (
 	etcdModel   = "etcd"
 	valuesModel = "etcd-no-revisions"
 )
 
-// runCheck checks the files one after the other. The worst result determines the exit status.
+// runCheck checks each history file in args. It returns cli.ErrCheckFailed if any history has a violation, and
+// otherwise cli.ErrUndecided if any is undecided. Invalid input stops it immediately.
 func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if flags.model != "" && !slices.Contains(modelNames(), flags.model) {
 		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))

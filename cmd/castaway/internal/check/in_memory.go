@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkInMemory checks a history that has been read completely.
+// checkInMemory checks the complete history in c.entries and reports the verdict.
 func (c *fileChecker) checkInMemory() error {
 	p, err := c.prepareModel()
 	if err != nil {
@@ -34,18 +34,18 @@ func (c *fileChecker) checkInMemory() error {
 	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(p.Describe)})
 }
 
-// prepareModel finds the model and converts the operations for it. It returns nil for a store
-// with etcd's semantics.
+// prepareModel selects the sequential model, such as a register or a queue, and converts c.entries to its operations.
+// It returns nil for the etcd models, which have their own checker.
 func (c *fileChecker) prepareModel() (model.Prepared, error) {
 	c.entries, c.keyedValues = model.SplitKeys(c.entries)
-	name, guessed, err := c.modelName()
+	name, guessReason, err := c.modelName()
 	if err != nil {
 		return nil, err
 	}
-	if c.keyedValues && guessed != "" {
-		guessed += ", and its values are pairs [key value]"
+	if c.keyedValues && guessReason != "" {
+		guessReason += ", and its values are pairs [key value]"
 	}
-	c.model, c.guessReason = name, guessed
+	c.model, c.guessReason = name, guessReason
 	if name == etcdModel || name == valuesModel {
 		if len(c.flags.initial) > 0 {
 			err = fmt.Errorf("--initial: the model %s always begins with an empty store: omit the flag", name)
@@ -56,11 +56,11 @@ func (c *fileChecker) prepareModel() (model.Prepared, error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown model %q: use --model with one of %s", name, strings.Join(modelNames(), ", "))
 	}
-	p, err := m.Prepare(c.entries, model.Options{Initial: c.initial, Guessed: guessed != ""})
+	p, err := m.Prepare(c.entries, model.Options{Initial: c.initial, Guessed: guessReason != ""})
 	return p, err
 }
 
-// checkStore checks a history of a store with etcd's semantics.
+// checkStore checks c.entries as a history of etcd requests and reports the verdict.
 func (c *fileChecker) checkStore() error {
 	h := make(linearize.History, len(c.entries))
 	for i := range c.entries {
@@ -102,8 +102,8 @@ func notStoreRequestError(e *history.Entry) error {
 		e.F, strings.Join(modelNames()[2:], ", "))}
 }
 
-// loadAppliedLog returns the checker's options including the applied log, and the record for checking further
-// guarantees. The record is nil if the history has no applied log.
+// loadAppliedLog reads the history file's optional list of applied Raft entries, which refer to operations in h. It
+// returns checker options that include the entries, and the input for guarantee.Check, which is nil without them.
 func (c *fileChecker) loadAppliedLog(h linearize.History) (linearize.Options, *guarantee.Record, error) {
 	options := c.options()
 	for _, a := range c.reader.Applied() {
@@ -135,7 +135,7 @@ func (c *fileChecker) loadAppliedLog(h linearize.History) (linearize.Options, *g
 	return options, &guarantee.Record{History: h, Applied: options.Applied}, nil
 }
 
-// clientName returns the name of an operation's client, as in the file.
+// clientName returns the name that the history file gives to the client of operation op, or "" if op is not in memory.
 func (c *fileChecker) clientName(op int) string {
 	if op >= len(c.entries) {
 		return ""
@@ -143,7 +143,8 @@ func (c *fileChecker) clientName(op int) string {
 	return c.entries[op].Name
 }
 
-// timelineBars returns a function that builds the report's timeline, with one bar per operation.
+// timelineBars returns a function that builds the timeline of the HTML report. Operation i becomes a bar labeled
+// describe(i).
 func (c *fileChecker) timelineBars(describe func(int) string) func() []report.Bar {
 	return func() []report.Bar {
 		bars := make([]report.Bar, len(c.entries))
@@ -162,7 +163,8 @@ func (c *fileChecker) timelineBars(describe func(int) string) func() []report.Ba
 	}
 }
 
-// describeOperation describes operation i for an explanation, using the client name from the file.
+// describeOperation combines description with the client name and times of operation i, for display in the explanation
+// of a violation.
 func (c *fileChecker) describeOperation(i int, description string) linearize.CoreOperation {
 	e := &c.entries[i]
 	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Description: description}

@@ -18,8 +18,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
-// maxInMemoryOps is the maximum number of operations in memory. A longer history is checked while
-// it is read.
+// maxInMemoryOps is the number of operations at which castaway check stops loading a history and switches to a
+// streaming checker.
 var maxInMemoryOps = 100_000
 
 // fileChecker reads and checks one history file.
@@ -44,7 +44,8 @@ type fileChecker struct {
 	deadline time.Time
 }
 
-// checkFile reads and checks the file, or the standard input for "-".
+// checkFile checks the history in the file or directory c.name, or in stdin if the name is "-", and reports the
+// verdict.
 func (c *fileChecker) checkFile(stdin io.Reader) error {
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
@@ -77,8 +78,8 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 	return c.readAndCheck()
 }
 
-// rejectPartialReport returns an error if name is one client's file in an etcd report. Without the other clients'
-// writes, its reads would look like violations.
+// rejectPartialReport returns an error if name is a single client's file from a report of etcd's robustness tests.
+// Without the other clients' writes, that client's reads would look like violations.
 func rejectPartialReport(name string) error {
 	report := filepath.Dir(filepath.Dir(name))
 	parts, err := filepath.Glob(filepath.Join(report, "client-*", "operations.json"))
@@ -99,13 +100,14 @@ func (c *fileChecker) checkEtcdReport() (err error) {
 	return c.readAndCheck()
 }
 
+// setDeadline starts the --timeout period for this file, if the flag is set.
 func (c *fileChecker) setDeadline() {
 	if c.flags.timeout > 0 {
 		c.deadline = time.Now().Add(c.flags.timeout)
 	}
 }
 
-// readAndCheck reads and checks the history. A long one is checked while it is read.
+// readAndCheck reads the history from c.reader and checks it: in memory if it is short, and otherwise as a stream.
 func (c *fileChecker) readAndCheck() error {
 	for e, err := range c.reader.All() {
 		switch {
@@ -115,7 +117,7 @@ func (c *fileChecker) readAndCheck() error {
 			return c.reportTimeout("while reading the history")
 		}
 		c.entries = append(c.entries, *e)
-		// porcupine needs the whole history.
+		// Switch to streaming for a long history, except with porcupine, which needs all operations in memory.
 		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker {
 			return c.checkStreaming()
 		}
@@ -126,7 +128,8 @@ func (c *fileChecker) readAndCheck() error {
 	return c.checkInMemory()
 }
 
-// reportTimeout reports the verdict undecided because --timeout has expired.
+// reportTimeout reports an undecided verdict because --timeout has expired. when is a phrase for the message, such as
+// "before checking began".
 func (c *fileChecker) reportTimeout(when string) error {
 	reason := "the time limit was reached " + when + ": use a longer --timeout"
 	return c.reportVerdict(linearize.Verdict{Reason: reason}, nil)
@@ -137,6 +140,7 @@ func (c *fileChecker) hasTimeLeft() bool {
 	return c.ctx.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline))
 }
 
+// options returns checker options that enforce --steps and --timeout, and update the progress bar.
 func (c *fileChecker) options() linearize.Options {
 	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.WatchEvents(), Poll: func(steps int64) bool {
 		c.progress.ShowSteps(steps)
@@ -144,9 +148,9 @@ func (c *fileChecker) options() linearize.Options {
 	}}
 }
 
-// modelName returns the model of --model, or the one that the history names, or one that
-// fits it. In the last case, guessed is the reason.
-func (c *fileChecker) modelName() (name, guessed string, err error) {
+// modelName returns the name of the sequential model from --model, or else from the history file. If neither names a
+// model, it is inferred from the operations, and guessReason explains the choice.
+func (c *fileChecker) modelName() (name, guessReason string, err error) {
 	for _, name := range []string{c.flags.model, c.reader.Model()} {
 		if name != "" {
 			return name, "", nil
@@ -155,7 +159,7 @@ func (c *fileChecker) modelName() (name, guessed string, err error) {
 	return model.Guess(c.entries)
 }
 
-// historyError adds the file's name to an error in a history.
+// historyError prefixes err, an error in the history file name, with the file name and, if known, the line number.
 func historyError(name string, err error) error {
 	var problem *history.Error
 	if errors.As(err, &problem) {

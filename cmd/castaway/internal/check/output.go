@@ -13,19 +13,19 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// reportData is a verdict with the data for a report.
+// reportData holds what is needed to print a verdict and to render its HTML report.
 type reportData struct {
 	linearize.Explanation
 	// clientName returns the name of an operation's client, or "" if the operation is no longer in memory.
 	clientName func(op int) string
-	// bars returns the operations that are still in memory.
+	// bars returns the timeline of the HTML report, with one bar for each operation that is still in memory.
 	bars func() []report.Bar
-	// visualize, if not nil, writes the report.
+	// visualize, if not nil, writes porcupine's HTML visualization, which replaces the default report.
 	visualize func(io.Writer) error
 }
 
-// reportVerdict prints a verdict and returns the error for the exit status. If e is nil, no
-// operations are in memory.
+// reportVerdict prints v and writes the HTML report, if requested. It returns nil, cli.ErrCheckFailed or
+// cli.ErrUndecided according to the verdict. e may be nil if no details are available.
 func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 	c.progress.Clear()
 	if e == nil {
@@ -63,6 +63,7 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 	}
 }
 
+// print writes the verdict e to the standard output, as text or with --json as JSON.
 func (c *fileChecker) print(e *linearize.Explanation) error {
 	if c.flags.json {
 		encoder := json.NewEncoder(c.out)
@@ -82,7 +83,8 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 // operationRefPattern matches a reference to an operation and its client number in a checker's message.
 var operationRefPattern = regexp.MustCompile(`operation (\d+) \(client -?\d+:`)
 
-// insertClientNames replaces the numbers of clients in a reason by their names.
+// insertClientNames replaces the client numbers in reason, a checker's message, with the names that client returns for
+// the operations.
 func insertClientNames(reason string, client func(op int) string) string {
 	return operationRefPattern.ReplaceAllStringFunc(reason, func(match string) string {
 		number, _ := strconv.Atoi(operationRefPattern.FindStringSubmatch(match)[1])
@@ -93,7 +95,7 @@ func insertClientNames(reason string, client func(op int) string) string {
 	})
 }
 
-// writeReport writes the HTML page.
+// writeReport writes the HTML report of a verdict to the file named by --report.
 func (c *fileChecker) writeReport(e *reportData) error {
 	var html bytes.Buffer
 	if err := c.renderReport(&html, e); err != nil {
@@ -102,6 +104,8 @@ func (c *fileChecker) writeReport(e *reportData) error {
 	return cli.WriteFile(c.flags.report, html.Bytes(), 0o666)
 }
 
+// renderReport writes the HTML report to out: porcupine's visualization if e has one, and otherwise a timeline of the
+// history.
 func (c *fileChecker) renderReport(out io.Writer, e *reportData) error {
 	if e.visualize != nil {
 		return e.visualize(out)

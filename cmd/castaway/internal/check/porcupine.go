@@ -21,7 +21,8 @@ const (
 	porcupineChecker = "porcupine"
 )
 
-// checkWithPorcupine prints the verdict of porcupine alone. describe formats an operation.
+// checkWithPorcupine checks the history with porcupine only, and reports the verdict. describe(i) formats operation i
+// for the report.
 func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe func(int) string) error {
 	v := checker.Check(c.options())
 	if v.Err != nil {
@@ -43,8 +44,8 @@ func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe f
 	return c.reportVerdict(v, e)
 }
 
-// visualize writes porcupine's own page. It repeats the search, which is known to end, this time
-// recording the partial linearizations.
+// visualize writes porcupine's HTML visualization of the partitioned history to w. It reruns the check to collect
+// partial linearizations, and needs no timeout because the first check terminated.
 func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [][]porcupine.Operation) error {
 	assignRows(partitions)
 	for _, ops := range partitions {
@@ -54,14 +55,14 @@ func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [
 	}
 	m := withStepLock(model)
 	m.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return partitions }
-	// The page inserts states and metadata as HTML, and operations as text.
+	// porcupine's visualization inserts states and metadata as raw HTML, so they must be escaped here.
 	m.DescribeState = func(state any) string { return html.EscapeString(model.DescribeState(state)) }
 	_, info := porcupine.CheckOperationsVerbose(m, slices.Concat(partitions...), 0)
 	return porcupine.Visualize(m, info, w)
 }
 
-// assignRows numbers the clients from 0, as the page requires. An operation that never returns gets
-// a row of its own, because its client may have continued.
+// assignRows renumbers ClientId consecutively from 0, because porcupine's visualization uses it as the row number. An
+// operation that never returned gets its own row, so that it does not overlap its client's later operations.
 func assignRows(partitions [][]porcupine.Operation) {
 	byClient := map[int][]*porcupine.Operation{}
 	var open [][]*porcupine.Operation

@@ -11,7 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkStreaming checks a long history while it reads the rest.
+// checkStreaming checks a history that is too long to keep in memory: first c.entries, and then each further operation
+// as it is read.
 func (c *fileChecker) checkStreaming() error {
 	s, err := c.newStream()
 	if err != nil {
@@ -66,7 +67,7 @@ func (c *fileChecker) checkStreaming() error {
 	})
 }
 
-// newStream returns a checker that has received the operations read so far.
+// newStream returns a streaming checker to which the operations in c.entries have already been added.
 func (c *fileChecker) newStream() (model.Stream, error) {
 	p, err := c.prepareModel()
 	if err != nil {
@@ -84,10 +85,10 @@ func (c *fileChecker) newStream() (model.Stream, error) {
 	return s, nil
 }
 
-// storeStream adapts kvcheck.Stream to the interface of the models.
+// storeStream adapts kvcheck.Stream, the streaming checker for etcd requests, to the model.Stream interface.
 type storeStream struct{ *kvcheck.Stream }
 
-// Add checks the next operation.
+// Add passes the operation e to the checker, and reports whether the caller should continue with further operations.
 func (s storeStream) Add(e *history.Entry) (bool, error) {
 	if e.Request == nil {
 		return false, notStoreRequestError(e)
@@ -99,10 +100,12 @@ func (s storeStream) Add(e *history.Entry) (bool, error) {
 	return more, err
 }
 
-// Finish returns the verdict. There is no explanation besides its reason.
+// Finish returns the verdict. The Contradiction is always empty, because the conflicting operations are no longer in
+// memory.
 func (s storeStream) Finish() (linearize.Verdict, linearize.Contradiction) {
 	return s.Stream.Finish(), linearize.Contradiction{}
 }
 
-// AroundViolation returns nothing, because the operations are no longer in memory.
+// AroundViolation implements model.Stream. It returns nil, because this checker does not retain the operations near a
+// violation.
 func (s storeStream) AroundViolation() []linearize.CoreOperation { return nil }

@@ -28,11 +28,13 @@ var (
 	ErrUndecided   = errors.New("undecided")
 )
 
+// failureError wraps an error that should exit with StatusFailed instead of StatusBadInput; see Failure.
 type failureError struct{ error }
 
 func (f failureError) Unwrap() error { return f.error }
 
-// Failure marks an error as not caused by the input, so that it leads to StatusFailed. Failure(nil) is nil.
+// Failure marks err as caused by the environment rather than by invalid input, so that the process exits with
+// StatusFailed. Failure(nil) is nil.
 func Failure(err error) error {
 	if err == nil {
 		return nil
@@ -75,8 +77,8 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	return StatusBadInput
 }
 
-// executeAndRecover runs a command. A panic becomes a failure, because Go's exit status for it would mean
-// invalid input.
+// executeAndRecover runs root and converts a panic to a Failure. An unrecovered panic would exit with status 2, which
+// castaway reserves for invalid input.
 func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -88,7 +90,7 @@ func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	return root.ExecuteContext(ctx)
 }
 
-// Version returns the module's version. It contains the commit if the build knows it.
+// Version returns the main module's version from the build information, or "(devel)" if there is none.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok || info.Main.Version == "" {

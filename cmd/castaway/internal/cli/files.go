@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// ReadScenario reads a scenario. Its errors begin with FILE:LINE:COLUMN.
+// ReadScenario parses the scenario file name, or stdin if name is "-". Syntax errors begin with FILE:LINE:COLUMN.
 func ReadScenario(name string, stdin io.Reader) (*scenario.Scenario, error) {
 	in := stdin
 	if name != "-" {
@@ -55,7 +55,7 @@ func DisplayName(name string) string {
 	return name
 }
 
-// WriteFile does the same as os.WriteFile, but a signal does not interrupt it.
+// WriteFile is like os.WriteFile, but delays an exit on SIGINT or SIGTERM briefly, so that the write can finish.
 func WriteFile(name string, data []byte, perm fs.FileMode) error {
 	exitMu.RLock()
 	defer exitMu.RUnlock()

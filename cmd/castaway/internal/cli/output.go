@@ -15,11 +15,11 @@ type Output struct {
 	// buffered is set if lines are collected until the buffer is full or Flush is called.
 	buffered bool
 	buffer   []byte
-	// err is the first error of a write. Nothing is written after it.
+	// err is the first write error. Once it is set, all further output is discarded.
 	err error
 }
 
-// Buffered returns w with a buffer. The caller must call Flush at the end.
+// Buffered returns an Output that buffers writes to w. The caller must call Flush when done.
 func Buffered(w io.Writer) *Output {
 	o, ok := w.(*Output)
 	if !ok {
@@ -48,7 +48,7 @@ func (o *Output) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Flush writes the rest of the buffer and returns the first error of all writes.
+// Flush writes all buffered data, including a partial line, and returns the first write error so far.
 func (o *Output) Flush() error {
 	exitMu.RLock()
 	defer exitMu.RUnlock()
@@ -59,7 +59,7 @@ func (o *Output) Flush() error {
 // writeLines writes the complete lines in the buffer.
 func (o *Output) writeLines() { o.write(bytes.LastIndexByte(o.buffer, '\n') + 1) }
 
-// write writes the first n bytes of the buffer.
+// write writes the first n buffered bytes to o.dst and removes them from the buffer. Any error is stored in o.err.
 func (o *Output) write(n int) {
 	if n > 0 && o.err == nil {
 		_, o.err = o.dst.Write(o.buffer[:n])

@@ -23,7 +23,7 @@ type Progress struct {
 	phase string
 }
 
-// NewProgress returns a progress that shows nothing unless out is a terminal.
+// NewProgress returns a Progress that draws on out. It is disabled if quiet is set or out is not a terminal.
 func NewProgress(out io.Writer, quiet bool) *Progress {
 	file, ok := out.(*os.File)
 	if quiet || !ok || !term.IsTerminal(int(file.Fd())) {
@@ -32,7 +32,8 @@ func NewProgress(out io.Writer, quiet bool) *Progress {
 	return &Progress{out: out, started: time.Now()}
 }
 
-// Reader returns a reader that counts the bytes read from in. A negative size is unknown.
+// Reader wraps in so that reading advances the progress bar. size is the total number of bytes, or negative if
+// unknown.
 func (p *Progress) Reader(in io.Reader, size int64) io.Reader {
 	if p.out == nil {
 		return in
@@ -40,6 +41,7 @@ func (p *Progress) Reader(in io.Reader, size int64) io.Reader {
 	return &countingReader{in: in, progress: p, size: size}
 }
 
+// countingReader is an io.Reader that reports the number of bytes read to a progress bar.
 type countingReader struct {
 	in         io.Reader
 	progress   *Progress
@@ -53,9 +55,10 @@ func (r *countingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// ShowSteps shows the steps of a search. Their total number is unknown.
+// ShowSteps displays how many steps the linearizability checker has taken so far.
 func (p *Progress) ShowSteps(steps int64) { p.set("searching", steps, -1) }
 
+// set displays the progress n out of total (negative if unknown), and starts a new bar if phase has changed.
 func (p *Progress) set(phase string, n, total int64) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
@@ -71,7 +74,7 @@ func (p *Progress) set(phase string, n, total int64) {
 	p.bar.Set64(n) //nolint:errcheck // without a terminal there is nothing to show
 }
 
-// ShowStatus replaces the status line.
+// ShowStatus displays text next to a spinner, replacing the previous status or progress bar.
 func (p *Progress) ShowStatus(text string) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
@@ -84,8 +87,8 @@ func (p *Progress) ShowStatus(text string) {
 	p.bar.Describe(text)
 }
 
-// newBar returns a bar that changes only when its methods are called. By default, a goroutine
-// turns the spinner of a bar without a known end, and races with Clear.
+// newBar returns a progress bar that counts up to total, or a spinner if total is -1. The library's background
+// animation is disabled, because it races with Clear.
 func (p *Progress) newBar(total int64, options ...progressbar.Option) *progressbar.ProgressBar {
 	return progressbar.NewOptions64(total, append(options,
 		progressbar.OptionSetSpinnerChangeInterval(0),
@@ -94,12 +97,12 @@ func (p *Progress) newBar(total int64, options ...progressbar.Option) *progressb
 		progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true))...)
 }
 
-// Clear removes the bar.
+// Clear erases the progress bar from the terminal, so that other output can be printed.
 func (p *Progress) Clear() {
 	if p.bar == nil {
 		return
 	}
 	p.bar.Clear()           //nolint:errcheck // without a terminal there is nothing to show
-	fmt.Fprint(p.out, "\r") //nolint:errcheck // as above
+	fmt.Fprint(p.out, "\r") //nolint:errcheck // progress output is best effort
 	p.bar, p.phase = nil, ""
 }

@@ -13,22 +13,23 @@ import (
 // for SIGTERM.
 const statusSignal = 128
 
-// exitGracePeriod is how long a signal waits for a write to finish. The write may block forever if no
-// process reads the pipe.
+// exitGracePeriod is how long the signal handler waits for writes in progress before it exits. The wait is bounded
+// because a write to a full pipe may block forever.
 const exitGracePeriod = 50 * time.Millisecond
 
-// exitMu is locked forever when a signal ends the process. Writes that must be complete hold
-// the read lock.
+// exitMu keeps the signal handler from exiting in the middle of a write. Writers hold the read lock. The handler takes
+// the write lock and never releases it.
 var exitMu sync.RWMutex
 
+// gracefulShutdown is set if the first signal should cancel the command's context instead of exiting.
 var gracefulShutdown atomic.Bool
 
 // SetGracefulShutdown sets whether the first SIGINT or SIGTERM cancels the command's context instead of ending the
 // process, and returns the previous setting. A second signal always ends the process.
 func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabled) }
 
-// exitOnSignal makes SIGINT and SIGTERM end the process at any time, because reads and simulated
-// runs can't be canceled. It first writes the lines that out has buffered.
+// exitOnSignal installs a handler for SIGINT and SIGTERM that flushes the complete lines in out and exits. After
+// SetGracefulShutdown(true), the first signal only calls cancel.
 func exitOnSignal(cancel func(), out *Output) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)

@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
-func newBugs() *cobra.Command {
+func newBugsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bugs",
 		Short: "List known bugs of Raft and etcd",
@@ -33,11 +33,11 @@ each one violates. The line "bug NAME" in a scenario plants one.`,
 			return nil
 		},
 	}
-	cmd.AddCommand(newShowBug(), newChallenge())
+	cmd.AddCommand(newShowBugCommand(), newChallengeCommand())
 	return cmd
 }
 
-func newShowBug() *cobra.Command {
+func newShowBugCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show NAME",
 		Short:   "Describe a bug, and print a scenario that shows it",
@@ -54,7 +54,8 @@ func newShowBug() *cobra.Command {
 	}
 }
 
-func newChallenge() *cobra.Command {
+// newChallengeCommand returns castaway bugs challenge, which prints an exercise scenario with a hidden bug.
+func newChallengeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "challenge NAME",
 		Short: "Print an exercise: a cluster with a hidden bug",
@@ -84,7 +85,7 @@ func findBug(name string) (bugs.Bug, error) {
 	return b, nil
 }
 
-// formatBug returns a scenario that shows the bug. Its comments describe the bug.
+// formatBug returns the example scenario that reproduces b, preceded by comments that describe the bug.
 func formatBug(b *bugs.Bug) string {
 	var text strings.Builder
 	line := func(label, value string) {

@@ -29,7 +29,7 @@ type campaignDir struct {
 	path     string
 	stderr   io.Writer
 	fileLock *flock.Flock
-	// write writes a file completely or not at all.
+	// write writes a file atomically. It is a field so that tests can inject errors.
 	write func(name string, data []byte) error
 }
 
@@ -38,6 +38,7 @@ const (
 	foundDir  = "found"
 )
 
+// openDirectory opens the campaign directory at path, creating it if necessary. Warnings are written to stderr.
 func openDirectory(path string, stderr io.Writer) (*campaignDir, error) {
 	for _, sub := range []string{corpusDir, foundDir} {
 		if err := os.MkdirAll(filepath.Join(path, sub), 0o755); err != nil {
@@ -47,6 +48,7 @@ func openDirectory(path string, stderr io.Writer) (*campaignDir, error) {
 	return &campaignDir{path: path, stderr: stderr, write: cli.WriteFileAtomic}, nil
 }
 
+// shardFile returns the name of the file in which shard s saves its state.
 func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
 
 // lock keeps other processes from using the directory until unlock is called or the process ends. Where directories
@@ -62,8 +64,8 @@ func (d *campaignDir) lock() error {
 
 func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases the lock in any case
 
-// resume continues each shard where it stopped. A new shard starts with the corpus of the
-// others.
+// resume restores each shard in list from its saved state. A shard without saved state starts from the directory's
+// shared corpus.
 func (d *campaignDir) resume(list []*campaign.Campaign) error {
 	for _, c := range list {
 		saved, err := d.loadState(c)
@@ -82,7 +84,8 @@ func (d *campaignDir) resume(list []*campaign.Campaign) error {
 	return nil
 }
 
-// loadState returns the saved state of a shard, nil if there is none. It sets damaged files aside.
+// loadState reads the saved state of shard c. It returns nil if the file is missing or corrupt, and renames a corrupt
+// file to *.broken.
 func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	name := filepath.Join(d.path, shardFile(c.Shard))
 	saved, err := readState(name)
@@ -100,7 +103,7 @@ func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	return saved, nil
 }
 
-// restore continues a shard from its saved state.
+// restore loads saved into shard c, together with the corpus files that saved refers to.
 func (d *campaignDir) restore(c *campaign.Campaign, saved *campaign.State) error {
 	err := c.Restore(saved, func(digest string) (*fuzz.Case, error) {
 		return d.readCase(filepath.Join(d.path, corpusDir, digest+".scenario"))
@@ -111,7 +114,7 @@ func (d *campaignDir) restore(c *campaign.Campaign, saved *campaign.State) error
 	return err
 }
 
-// loadCorpus adds all runs of the corpus to a new shard.
+// loadCorpus seeds the new shard c by running every scenario in the corpus directory.
 func (d *campaignDir) loadCorpus(c *campaign.Campaign) error {
 	files, err := filepath.Glob(filepath.Join(d.path, corpusDir, "*.scenario"))
 	if err != nil {
@@ -134,8 +137,8 @@ func (d *campaignDir) loadCorpus(c *campaign.Campaign) error {
 	return nil
 }
 
-// readCase reads a run of the corpus. It returns nil if the file is missing or damaged, and
-// sets a damaged one aside.
+// readCase parses the corpus file name. It returns nil if the file is missing or corrupt, and renames a corrupt file
+// to *.broken.
 func (d *campaignDir) readCase(name string) (*fuzz.Case, error) {
 	text, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -152,7 +155,7 @@ func (d *campaignDir) readCase(name string) (*fuzz.Case, error) {
 	return &x, nil
 }
 
-// quarantine renames a damaged file, and prints the reason and the consequence.
+// quarantine renames the corrupt file name to name.broken, and prints a warning that includes cause and consequence.
 func (d *campaignDir) quarantine(name string, cause error, consequence string) error {
 	aside := name + ".broken"
 	if err := os.Rename(name, aside); err != nil {
@@ -166,9 +169,10 @@ func (d *campaignDir) warn(format string, args ...any) {
 	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // nowhere to report it
 }
 
-// errDamaged means that a file does not contain what castaway has written.
+// errDamaged indicates that a shard's state file can't be parsed or fails validation.
 var errDamaged = errors.New("the file is damaged")
 
+// readState reads and validates the shard state file name. If the contents are invalid, the error wraps errDamaged.
 func readState(name string) (*campaign.State, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -184,7 +188,7 @@ func readState(name string) (*campaign.State, error) {
 	return &saved, nil
 }
 
-// save writes the state of a shard, after the corpus that the state refers to.
+// save persists shard c. The corpus is written first, so that the state file never refers to a missing scenario.
 func (d *campaignDir) save(c *campaign.Campaign) error {
 	if err := d.saveCorpus(c); err != nil {
 		return err
@@ -196,7 +200,7 @@ func (d *campaignDir) save(c *campaign.Campaign) error {
 	return d.write(filepath.Join(d.path, shardFile(c.Shard)), append(data, '\n'))
 }
 
-// saveCorpus writes the runs of a shard's corpus that have no file yet.
+// saveCorpus writes a scenario file for each corpus entry of c that does not have one yet.
 func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 	for i := range c.Corpus {
 		kept := &c.Corpus[i]
@@ -231,7 +235,7 @@ func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign
 	return others
 }
 
-// saveFinding writes a case that violated a property, and returns the file's name without its
+// saveFinding writes x as an annotated scenario to found/LABEL-DIGEST.scenario, and returns that path without the
 // extension.
 func (d *campaignDir) saveFinding(x *fuzz.Case, label string) (name string, err error) {
 	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])

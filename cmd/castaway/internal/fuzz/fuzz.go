@@ -34,10 +34,10 @@ const maxJobs = 1024
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newFuzz(), newBugs()}
+	return []*cobra.Command{newFuzzCommand(), newBugsCommand()}
 }
 
-func newFuzz() *cobra.Command {
+func newFuzzCommand() *cobra.Command {
 	var flags fuzzFlags
 	cmd := &cobra.Command{
 		Use:   "fuzz",
@@ -72,7 +72,7 @@ invalid input.`,
 		"also check every `n`-th run with porcupine; 0 for none")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
-	cmd.AddCommand(newFuzzMerge(), newFuzzShrink(), newFuzzScore())
+	cmd.AddCommand(newFuzzMergeCommand(), newFuzzShrinkCommand(), newFuzzScoreCommand())
 	return cmd
 }
 
@@ -83,7 +83,7 @@ func profileNames() (names []string) {
 	return names
 }
 
-// runFuzz runs the jobs, shows their progress, and prints a summary.
+// runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	debug.SetGCPercent(fuzzGCPercent)
 	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), flags)
@@ -141,18 +141,19 @@ func (f *fuzzFlags) validate() error {
 	return nil
 }
 
-// parseShard reads i/n.
-func parseShard(text string) (part, parts int, err error) {
+// parseShard parses a --shard value of the form "index/count", where 0 <= index < count.
+func parseShard(text string) (index, count int, err error) {
 	i, n, _ := strings.Cut(text, "/")
-	part, err1 := strconv.Atoi(i)
-	parts, err2 := strconv.Atoi(n)
-	if err1 != nil || err2 != nil || part < 0 || part >= parts {
+	index, err1 := strconv.Atoi(i)
+	count, err2 := strconv.Atoi(n)
+	if err1 != nil || err2 != nil || index < 0 || index >= count {
 		return 0, 0, fmt.Errorf("--shard: expected i/n with i from 0 to n-1, such as 0/4, found %q", text)
 	}
-	return part, parts, nil
+	return index, count, nil
 }
 
-// openCampaigns creates or resumes one campaign for each job.
+// openCampaigns creates or resumes one campaign shard per --jobs. It also returns the locked --out directory, or nil
+// without that flag.
 func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *campaignDir, error) {
 	if err := flags.validate(); err != nil {
 		return nil, nil, err
@@ -185,8 +186,8 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 	return list, dir, err
 }
 
-// finish prints the results of this invocation and the totals of the directory. It returns cli.ErrCheckFailed
-// if the search failed.
+// finish prints the final summary. It returns cli.ErrCheckFailed if a property was violated unexpectedly, or if the
+// bug named by --bug was not found.
 func (s *search) finish(campaigns []*campaign.Campaign) error {
 	var total campaign.Total
 	for _, c := range campaigns {
@@ -214,10 +215,12 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 // jsonSummary is the output of castaway fuzz --json.
 type jsonSummary struct {
 	*campaign.Total
-	// Invocation holds the results of this invocation only.
+	// Invocation holds the results of this process alone, excluding earlier runs of a resumed campaign.
 	Invocation invocationSummary `json:"this_call"`
 }
 
+// invocationSummary is the part of the JSON summary that covers only this process, not earlier runs of a resumed
+// campaign.
 type invocationSummary struct {
 	Runs       int               `json:"runs"`
 	Simulated  int64             `json:"simulated_seconds"`
@@ -227,6 +230,7 @@ type invocationSummary struct {
 	Found      []reportedFinding `json:"found"`
 }
 
+// printSummary prints the campaign's total and the statistics of this process, as text or JSON.
 func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
 	this := invocationSummary{

@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
-func newFuzzMerge() *cobra.Command {
+func newFuzzMergeCommand() *cobra.Command {
 	var asJSON bool
 	var into string
 	cmd := &cobra.Command{
@@ -43,7 +43,8 @@ func newFuzzMerge() *cobra.Command {
 	return cmd
 }
 
-// merge adds up all shards in the given directories.
+// merge returns the combined statistics of all campaign shards saved in dirs. If into is not "", it also copies their
+// corpora and failing cases to that directory.
 func merge(dirs []string, into string) (*campaign.Total, error) {
 	var total campaign.Total
 	seen := map[string]string{}
@@ -61,15 +62,15 @@ func merge(dirs []string, into string) (*campaign.Total, error) {
 				return nil, err
 			}
 		}
-		if err := copyAll(dir, into); err != nil {
+		if err := copyCampaignFiles(dir, into); err != nil {
 			return nil, cli.Failure(err)
 		}
 	}
 	return &total, nil
 }
 
-// mergeShard adds one shard to the total. It returns an error if the same shard was added
-// before.
+// mergeShard adds the shard state in the file name to total. seen maps the shards added so far to their files, so that
+// duplicates are rejected.
 func mergeShard(total *campaign.Total, name string, seen map[string]string) error {
 	saved, err := readState(name)
 	if errors.Is(err, errDamaged) {
@@ -86,8 +87,9 @@ func mergeShard(total *campaign.Total, name string, seen map[string]string) erro
 	return total.Add(saved)
 }
 
-// copyAll copies the corpus and the findings to another directory, unless into is empty.
-func copyAll(dir, into string) error {
+// copyCampaignFiles copies the corpus and the failing cases from the campaign directory dir to the directory into. It
+// does nothing if into is "".
+func copyCampaignFiles(dir, into string) error {
 	if into == "" {
 		return nil
 	}

@@ -19,15 +19,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
-// scoreCommand measures how well the search finds the bugs of the catalogue.
+// scoreCommand implements castaway fuzz score, which measures how quickly the fuzzer finds each known bug.
 type scoreCommand struct {
 	starts, maxShrinkRuns int
 	bug                   string
-	// limit bounds the CPU time of each search.
+	// limit is the maximum CPU time for each attempt to find a bug.
 	limit time.Duration
 }
 
-func newFuzzScore() *cobra.Command {
+func newFuzzScoreCommand() *cobra.Command {
 	var s scoreCommand
 	cmd := &cobra.Command{
 		Use:   "score",
@@ -57,20 +57,21 @@ passes without the bug. A bug is skipped if its first three searches fail.`,
 	return cmd
 }
 
-// fuzzGCPercent is the garbage collector's target percentage. The heap is small and its objects
-// are short-lived, so that collecting rarely is faster.
+// fuzzGCPercent is the GOGC value for fuzzing. The live heap is small, so collecting less often saves CPU time at
+// little cost in memory.
 const fuzzGCPercent = 400
 
 // bugScore collects the results of all searches for one bug.
 type bugScore struct {
 	searches    int
 	runs, lines []int
-	// violations counts the findings by property.
+	// violations counts the successful searches by the property that was violated.
 	violations    map[string]int
 	seconds       []float64
 	shrinkSeconds []float64
 }
 
+// printTable searches for each selected bug, and prints the results as a Markdown table with one row per bug.
 func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 	debug.SetGCPercent(fuzzGCPercent)
 	out := cmd.OutOrStdout()
@@ -99,7 +100,8 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 	return nil
 }
 
-// searchOnce searches for a bug from a cold start.
+// searchOnce fuzzes with bug b injected, starting from seed and an empty corpus, until b is found or s.limit expires.
+// It adds the measurements to result.
 func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) error {
 	result.searches++
 	profile, _ := generate.FindProfile("everything")
@@ -124,7 +126,7 @@ func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) er
 	return nil
 }
 
-// shrink measures the size of a shrunk finding.
+// shrink minimizes the failing run f, and adds the scenario's final line count and the CPU time used to result.
 func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
 	if s.maxShrinkRuns == 0 {
 		return
@@ -138,6 +140,7 @@ func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
 	result.shrinkSeconds = append(result.shrinkSeconds, (cputime.Used() - began).Seconds())
 }
 
+// print writes the Markdown table row for bug b to out.
 func (r *bugScore) print(out io.Writer, b *bugs.Bug) error {
 	line := fmt.Sprintf("| %s | %s | %d of %d | ",
 		b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches)
@@ -165,7 +168,7 @@ func (r *bugScore) mostViolated() (top string) {
 	return top
 }
 
-// median returns the median of a list, the lower one of two.
+// median returns the median of list, or the lower of the two middle values if its length is even.
 func median[T int | float64](list []T) T {
 	list = slices.Sorted(slices.Values(list))
 	return list[(len(list)-1)/2]

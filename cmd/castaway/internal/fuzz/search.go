@@ -16,29 +16,30 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// search coordinates the parallel jobs of one invocation.
+// search holds the counters and output that the parallel jobs of one castaway fuzz process share.
 type search struct {
 	flags       *fuzzFlags
 	dir         *campaignDir
 	out, stderr io.Writer
 	progress    *cli.Progress
 	started     time.Time
-	// interrupted reports whether the user stopped the search. The end of --for does not count.
+	// interrupted reports whether a signal stopped the search, as opposed to the --for time limit.
 	interrupted func() bool
 
 	mu sync.Mutex
-	// runs and simulated are totals over all jobs of this invocation. features is the highest coverage of any job.
+	// runs and simulated are the run count and simulated time of all jobs in this process. features is the largest
+	// Coverage.Size of any job.
 	runs, features int
 	simulated      unit.Time
-	// found counts the findings. reported lists those that were shrunk and printed.
+	// found counts the runs that violated a property. reported lists the violations that were shrunk and printed.
 	found    int
 	reported []reportedFinding
 	// castawayBug is set after a panic or a checker disagreement, which fails the command even if a bug was
-	// planted.
+	// injected.
 	castawayBug bool
 }
 
-// reportedFinding is a finding in the JSON summary.
+// reportedFinding describes a property violation and its shrunk scenario in the output of castaway fuzz --json.
 type reportedFinding struct {
 	Property string `json:"property"`
 	Detail   string `json:"detail"`
@@ -52,13 +53,13 @@ type reportedFinding struct {
 }
 
 const (
-	// maxShrunk is how many findings of one property each shard shrinks, and maxSaved how many
-	// it saves unshrunk.
+	// For each violated property, a shard saves the first maxSaved failing runs, and shrinks the first maxShrunk.
 	maxShrunk = 3
 	maxSaved  = 20
 )
 
-// run runs all jobs until the time is over or one of them fails.
+// run runs each campaign shard in its own goroutine, until --seeds runs are done or ctx is canceled. An error in any
+// shard calls cancel.
 func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.Campaign) error {
 	shares := splitRuns(s.flags.runs, campaigns)
 	errs := make([]error, len(campaigns))
@@ -74,9 +75,8 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 	return errors.Join(errs...)
 }
 
-// splitRuns returns how many runs each job makes, or negative numbers if there is no limit.
-// Each run goes to the job that has made the fewest, so that the totals do not depend on the
-// number of invocations.
+// splitRuns divides runs among the campaigns and returns each campaign's share, or -1 for each if runs is 0
+// (unlimited). Campaigns with fewer past runs are served first, so that resuming does not change the distribution.
 func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 	shares := make([]int, len(campaigns))
 	if runs == 0 {
@@ -97,7 +97,8 @@ func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 	return shares
 }
 
-// runJob executes one job's share of the runs, and always saves its state before returning.
+// runJob executes share runs of c (unlimited if negative), reports violations, and saves c periodically and on return.
+// It calls cancel once the injected bug is found.
 func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
@@ -126,7 +127,7 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 			saved = time.Now()
 			err = s.save(c)
 		case s.dir != nil && len(c.Corpus) != kept:
-			err = s.dir.saveCorpus(c) // at once, because there is no time for many files after an interrupt
+			err = s.dir.saveCorpus(c) // save new entries now, so that little is left to write after an interrupt
 		}
 		if err != nil {
 			break // the deferred save tries again and reports the error
@@ -135,6 +136,7 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 	return nil
 }
 
+// save persists shard c in the --out directory, if there is one.
 func (s *search) save(c *campaign.Campaign) error {
 	if s.dir == nil {
 		return nil
@@ -146,7 +148,7 @@ func (s *search) save(c *campaign.Campaign) error {
 	return nil
 }
 
-// countRun adds a run to the totals.
+// countRun adds a finished run of c, with the given simulated duration, to the totals on the status line.
 func (s *search) countRun(c *campaign.Campaign, simulated unit.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -165,8 +167,8 @@ func (s *search) status() string {
 		s.runs, float64(s.runs)/seconds, time.Duration(s.simulated).Round(time.Second), s.features, s.found)
 }
 
-// acceptFinding counts a finding and reports whether to report it. With a planted bug it must be a
-// finding of that bug, or a bug in Castaway.
+// acceptFinding counts the failing run f and reports whether it should be saved and shown. It rejects violations
+// unrelated to the injected bug, except bugs in Castaway, and all but the first maxSaved per property.
 func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
 	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.IsCausedBy(&b) {
 		return false
@@ -214,8 +216,8 @@ func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error 
 	return s.printFinding(f, &t, x.Runs)
 }
 
-// reportUndecided says why a run is undecided and saves it, so that it can be checked with a larger
-// budget.
+// reportUndecided warns that the checker gave up on the run f and, with --out, saves the run so that it can be checked
+// with a larger budget.
 func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) error {
 	if c.Undecided > maxSaved || c.Bug != "" {
 		return nil
@@ -236,25 +238,26 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 	return cli.Failure(err)
 }
 
-// printFinding prints a shrunk finding, unless the JSON summary will contain it.
-func (s *search) printFinding(f *campaign.Finding, t *reportedFinding, runs int) error {
+// printFinding records shrunk, the minimized form of f, for the summary, and prints it unless --json is set. runs is
+// the number of runs spent on shrinking.
+func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, runs int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reported = append(s.reported, *t)
+	s.reported = append(s.reported, *shrunk)
 	if s.flags.json {
 		return nil
 	}
 	s.progress.Clear()
 	text := fmt.Sprintf("%s was violated in run %d of shard %d/%d; shrunk to %d lines in %d runs:\n\n%s\n",
-		t.Property, f.Run, t.Shard, t.Shards, t.Lines, runs, t.Scenario)
-	if t.Property == fuzz.NoPanic {
+		shrunk.Property, f.Run, shrunk.Shard, shrunk.Shards, shrunk.Lines, runs, shrunk.Scenario)
+	if shrunk.Property == fuzz.NoPanic {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
 	}
-	if t.Property == fuzz.CheckersAgree {
+	if shrunk.Property == fuzz.CheckersAgree {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
 	}
-	if t.File != "" {
-		text = fmt.Sprintf("%s%s\n\n", text, t.File)
+	if shrunk.File != "" {
+		text = fmt.Sprintf("%s%s\n\n", text, shrunk.File)
 	}
 	if _, err := io.WriteString(s.out, text); err != nil {
 		io.WriteString(s.stderr, text) //nolint:errcheck // the error says enough
@@ -263,7 +266,8 @@ func (s *search) printFinding(f *campaign.Finding, t *reportedFinding, runs int)
 	return nil
 }
 
-// printUnsaved prints a finding that can't be saved, to stderr if stdout fails too.
+// printUnsaved prints the scenario of the failing run f, so that it is not lost after saving it failed with cause. It
+// returns an error that wraps cause.
 func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

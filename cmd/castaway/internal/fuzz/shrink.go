@@ -25,7 +25,7 @@ type shrinkFlags struct {
 	quiet   bool
 }
 
-func newFuzzShrink() *cobra.Command {
+func newFuzzShrinkCommand() *cobra.Command {
 	var flags shrinkFlags
 	cmd := &cobra.Command{
 		Use:   "shrink FILE",
@@ -70,7 +70,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	s.Progress = func(s *shrink.Shrinker) {
 		if name != "" && time.Since(saved) > time.Second {
 			saved = time.Now()
-			// The final write reports any error.
+			// This checkpoint is best effort. writeShrunk writes the same file at the end, and reports any error.
 			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated()))
 		}
 	}
@@ -79,7 +79,8 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	return writeShrunk(cmd, s, name)
 }
 
-// outputBase returns the name of the output files without their extension, "" for no output files.
+// outputBase returns the path, without extension, for the shrunk scenario and report of the input file. It returns ""
+// if no files should be written.
 func (f *shrinkFlags) outputBase(file string) string {
 	switch {
 	case f.out == "-" || f.out == "" && file == "-":
@@ -90,7 +91,8 @@ func (f *shrinkFlags) outputBase(file string) string {
 	return strings.TrimSuffix(file, ".scenario") + "-shrunk"
 }
 
-// readFailingCase reads a scenario that violates a property.
+// readFailingCase reads the scenario in file (stdin for "-") and runs it. It returns an error if the run violates no
+// property.
 func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
 	s, err := cli.ReadScenario(file, stdin)
 	if err != nil {
@@ -112,7 +114,8 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 	return c, o, nil
 }
 
-// writeShrunk prints the smallest scenario, and writes it to a file together with its report.
+// writeShrunk prints s.Best as an annotated scenario and, unless name is "", writes name.scenario and the report
+// name.html.
 func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
 	text := s.Best.Annotated()
 	_, failed := io.WriteString(cmd.OutOrStdout(), text)
@@ -150,7 +153,8 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	return file.Bytes(), err
 }
 
-// saveReport writes the HTML report of a case next to its scenario. A run that panics has none.
+// saveReport renders the HTML report of the failing case c, and saves it as name.html using write. It does nothing if
+// the run panicked.
 func saveReport(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
 	if o.Property == fuzz.NoPanic {
 		return nil

@@ -22,15 +22,16 @@ type clusterOptions struct {
 	port     uint16
 	seed     string
 	duration time.Duration
-	// save and record name the files for the run and for its history, "" if there are none.
+	// save is the output file for the run's scenario, and record is the output file for the client history. Either
+	// may be "".
 	save, record string
-	// playground also serves the playground. noOpen suppresses opening it in a browser.
+	// playground is set to also serve the browser UI. noOpen suppresses opening it in a browser.
 	playground, noOpen bool
-	// bug is planted in the cluster, "" for none.
+	// bug names the bug that the scenario file injects into the cluster, or is "".
 	bug string
 }
 
-func newCluster() *cobra.Command {
+func newClusterCommand() *cobra.Command {
 	var o clusterOptions
 	cmd := &cobra.Command{
 		Use:   "cluster [FILE]",
@@ -78,14 +79,15 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 	return cmd
 }
 
-// config returns the configuration of the cluster.
+// config returns the simulator configuration from the scenario file in args, or else from --members, with --seed
+// applied.
 func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config, error) {
 	if o.members < 1 || o.members > action.MaxMembers {
 		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d",
 			action.MaxMembers, o.members)
 	}
 	c := raftsim.DefaultConfig(o.members)
-	// Every scenario has the console client.
+	// Parsing a scenario always adds the console client, so add it here too, or a saved run would replay differently.
 	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}}
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)

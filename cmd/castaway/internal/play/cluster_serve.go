@@ -25,7 +25,7 @@ import (
 	"github.com/castaway-kv/castaway/web"
 )
 
-// servedCluster is a simulated cluster with its endpoints on this machine.
+// servedCluster is a simulated cluster that serves etcd's API on localhost, with one TCP port per member.
 type servedCluster struct {
 	cluster *simserver.Cluster
 	members int
@@ -33,14 +33,14 @@ type servedCluster struct {
 	serving sync.WaitGroup
 
 	mu sync.Mutex
-	// out is written to by the cluster, the console and the command.
+	// out is the standard output. mu serializes writes from the simulator, console and main goroutines.
 	out io.Writer
-	// clients counts the connections so far.
+	// clients is the number of client connections accepted so far, including closed connections.
 	clients int
 }
 
-// run serves the cluster until the context is canceled, the user quits, or --for expires. Then it checks the
-// run.
+// run serves a simulated cluster and executes the commands read from console, until ctx is canceled, the user quits or
+// --for expires. It then checks the client history.
 func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console io.Reader, out io.Writer) error {
 	world, err := raftsim.New(config)
 	if err != nil {
@@ -83,7 +83,7 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 	return o.finish(s)
 }
 
-// openPlayground serves the playground for the cluster and opens it.
+// openPlayground starts serving the browser UI for s, prints its URL, and opens a browser unless --no-open is set.
 func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) error {
 	assets, built := web.Page()
 	if !built {
@@ -104,6 +104,7 @@ func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) e
 	return nil
 }
 
+// forever is an effectively unlimited duration, with headroom against overflow.
 const forever = time.Duration(1<<62 - 1)
 
 func (s *servedCluster) printf(format string, args ...any) {
@@ -129,7 +130,8 @@ func (s *servedCluster) printEvent(e *trace.Event) {
 	}
 }
 
-// listen opens an endpoint for each member and returns their URLs.
+// listen serves the members on consecutive localhost ports starting at port, or on free ports if port is 0, and
+// returns their URLs.
 func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string, err error) {
 	for i := range s.members {
 		address := "127.0.0.1:0"
@@ -146,7 +148,7 @@ func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string,
 	return urls, nil
 }
 
-// nextClientName names a new connection.
+// nextClientName returns the simulator's client name for a new connection: c1, c2 and so on.
 func (s *servedCluster) nextClientName() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,6 +156,7 @@ func (s *servedCluster) nextClientName() string {
 	return fmt.Sprint("c", s.clients)
 }
 
+// countClients returns the number of client connections accepted so far.
 func (s *servedCluster) countClients() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -184,10 +187,11 @@ func (s *servedCluster) runConsole(console io.Reader, quit func()) {
 	}
 }
 
-// hasStarted reports whether simulated time has advanced. A scenario can't describe a run of length 0.
+// hasStarted reports whether simulated time in w is past zero. Until then, the run can't be written as a scenario.
 func hasStarted(w *raftsim.World) bool { return w.Now() > 0 }
 
-// parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
+// parseAction parses text, such as "crash S2", in the context of the current run of c, so that it can refer to members
+// and clients that were added since the start.
 func parseAction(c *simserver.Cluster, text string) (a action.Action, err error) {
 	var now string
 	c.Observe(func(w *raftsim.World) { now, err = simserver.ScenarioSince(w, w.Now(), "") })
@@ -200,7 +204,7 @@ func parseAction(c *simserver.Cluster, text string) (a action.Action, err error)
 	}
 	next, err := run.WithAction(run.Length(), text)
 	if problem, ok := errors.AsType[*scenario.Error](err); ok {
-		return nil, errors.New(problem.Text) // there is only one line
+		return nil, errors.New(problem.Text) // omit the line number, because the user typed a single line
 	}
 	if err != nil {
 		return nil, err
@@ -220,7 +224,8 @@ const clusterHelp = `  isolate leader, partition S1 | S2       partition the net
   status, quit
 `
 
-// formatMembers describes the members, a line each.
+// formatMembers returns the output of the console's status command: one line per member, with its role, term and
+// revision.
 func formatMembers(w *raftsim.World) string {
 	var text strings.Builder
 	for _, id := range w.MemberIDs() {
@@ -239,7 +244,7 @@ func formatMembers(w *raftsim.World) string {
 	return text.String()
 }
 
-// stop ends the endpoints and the cluster.
+// stop shuts down the simulation and its listeners, and waits for the playground's HTTP server to exit.
 func (s *servedCluster) stop() {
 	s.cluster.Close()
 	for _, p := range s.ports {
@@ -248,7 +253,7 @@ func (s *servedCluster) stop() {
 	s.serving.Wait()
 }
 
-// finish checks the run, and writes the files for --save and --record.
+// finish checks the client history of s, prints the verdict, and writes the files for --save and --record.
 func (o *clusterOptions) finish(s *servedCluster) (err error) {
 	s.cluster.Observe(func(w *raftsim.World) {
 		v := check.Run(w)

@@ -19,25 +19,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// liveAPI is the HTTP API through which the playground follows a cluster and injects faults. Every request needs
-// the token.
+// liveAPI is the HTTP API through which the playground displays a running castaway cluster and injects faults. Every
+// request must carry the bearer token.
 type liveAPI struct {
 	cluster *simserver.Cluster
-	// bug is planted in the cluster, "" for none.
+	// bug names the bug that is injected into the cluster, or is "".
 	bug   string
 	token string
 }
 
-// liveUpdate contains what the playground needs to replay the next part of the run locally.
+// liveUpdate is the response to GET /live: the actions since the last poll, which the browser replays in its own
+// simulator.
 type liveUpdate struct {
 	// Run is a scenario with the actions applied to the cluster. It ends at Until, in simulated nanoseconds.
 	Run   string `json:"run"`
 	Until int64  `json:"until"`
-	// Hash covers all events up to Until.
+	// Hash is the hash of all events up to Until. The browser compares it with the hash of its own replay.
 	Hash string `json:"hash"`
 }
 
-// servePlayground serves the playground for a cluster until the context ends, and returns its address.
+// servePlayground serves the browser UI in assets and the liveAPI until ctx is canceled, on port if it is free. It
+// returns the URL, including the access token. bug names the cluster's injected bug, or is "".
 func (s *servedCluster) servePlayground(ctx context.Context, assets fs.FS, port uint16, bug string) (string, error) {
 	site, err := newSite(assets, nil)
 	if err != nil {
@@ -68,14 +70,15 @@ func (l *liveAPI) handler() http.Handler {
 	return mux
 }
 
-// authorize rejects cross-site requests and those without the token. The handler's errors are shown to the user.
+// authorize wraps handle to reject cross-site requests and requests without the bearer token. An error from handle
+// becomes a 400 response.
 func (l *liveAPI) authorize(handle func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range securityHeaders {
 			w.Header().Set(name, value)
 		}
 		w.Header().Set("Cache-Control", "no-store")
-		site := r.Header.Get("Sec-Fetch-Site") // programs other than browsers do not send it
+		site := r.Header.Get("Sec-Fetch-Site") // empty for clients that are not browsers
 		authorized := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+l.token)) == 1
 		if !authorized || site != "" && site != "same-origin" {
 			http.Error(w, "this cluster can be seen only at the address that castaway cluster has printed",
@@ -88,7 +91,8 @@ func (l *liveAPI) authorize(handle func(http.ResponseWriter, *http.Request) erro
 	})
 }
 
-// handleUpdate responds with the part of the run since the time in the parameter "after".
+// handleUpdate responds with a liveUpdate that has the actions since the query parameter "after", in simulated
+// nanoseconds.
 func (l *liveAPI) handleUpdate(w http.ResponseWriter, r *http.Request) error {
 	after, err := strconv.ParseInt(r.FormValue("after"), 10, 64)
 	if err != nil {
@@ -110,7 +114,7 @@ func (l *liveAPI) handleUpdate(w http.ResponseWriter, r *http.Request) error {
 	return json.NewEncoder(w).Encode(p)
 }
 
-// handleAction executes the action in the request body.
+// handleAction parses the request body as a scenario action, such as "crash S2", and applies it to the cluster.
 func (l *liveAPI) handleAction(w http.ResponseWriter, r *http.Request) error {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, scenario.MaxBytes))
 	if err != nil {

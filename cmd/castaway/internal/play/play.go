@@ -41,10 +41,10 @@ type playgroundServer struct {
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newPlay(), newCluster()}
+	return []*cobra.Command{newPlayCommand(), newClusterCommand()}
 }
 
-func newPlay() *cobra.Command {
+func newPlayCommand() *cobra.Command {
 	var p playgroundServer
 	cmd := &cobra.Command{
 		Use:   "play [FILE]",
@@ -78,7 +78,7 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 	return cmd
 }
 
-// play serves until the context ends.
+// play serves the playground until ctx is canceled. It prints the URL, and opens a browser unless --no-open is set.
 func (p *playgroundServer) play(ctx context.Context) error {
 	handler, err := newSite(p.assets, p.run)
 	if err != nil {
@@ -151,11 +151,11 @@ func openBrowser(url string) {
 		return
 	}
 	if cmd.Start() == nil {
-		go cmd.Wait() //nolint:errcheck // see above
+		go cmd.Wait() //nolint:errcheck // only reaps the child process
 	}
 }
 
-// HasPlayground reports whether the playground is built in. If not, help does not offer it.
+// HasPlayground reports whether the playground's web assets are embedded in this binary.
 func HasPlayground() bool {
 	_, built := web.Page()
 	return built

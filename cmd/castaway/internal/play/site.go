@@ -33,14 +33,14 @@ var contentTypes = map[string]string{
 	".woff2":       "font/woff2",
 }
 
-// encodings lists the precompressed variants that the build creates, the best first.
+// encodings lists the content encodings and file suffixes of precompressed assets, in order of preference.
 var encodings = []struct{ name, suffix string }{
 	{"br", ".br"},
 	{"gzip", ".gz"},
 }
 
-// securityHeaders are sent with every response. They allow the engine's worker to run only its own script and the
-// engine, and to connect only to this server.
+// securityHeaders are sent with every response. They restrict the simulator's web worker to scripts, WebAssembly and
+// connections from this origin.
 var securityHeaders = map[string]string{
 	"Content-Security-Policy": "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; " +
 		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -54,19 +54,19 @@ var securityHeaders = map[string]string{
 // inline scripts and styles, is in the HTML itself.
 const pagePolicy = "frame-ancestors 'self' http://localhost:* http://127.0.0.1:*"
 
-// runFile is where the scenario of `castaway play FILE` is served.
+// runFile is the URL path at which `castaway play FILE` serves the scenario in FILE.
 const runFile = "run.scenario"
 
-// encodedFile is a file in one encoding.
+// encodedFile is the body and ETag of a static file in one HTTP content encoding.
 type encodedFile struct {
-	encoding string // "" for the file itself
+	encoding string // the Content-Encoding, or "" if body is uncompressed
 	etag     string
 	body     []byte
 }
 
 // staticSite serves files from memory.
 type staticSite struct {
-	// variants maps each path to its encodings, the best first and the uncompressed file last.
+	// variants maps each URL path to the file's encodings, in order of preference, with the uncompressed file last.
 	variants map[string][]encodedFile
 }
 
@@ -85,7 +85,8 @@ func newSite(assets fs.FS, run *scenario.Scenario) (http.Handler, error) {
 	return s, err
 }
 
-// add adds a file with its encodings, which have no paths of their own.
+// add loads the file name from assets, together with its precompressed variants. If name is itself such a variant, add
+// does nothing.
 func (s *staticSite) add(assets fs.FS, name string) error {
 	for _, e := range encodings {
 		if plain, ok := strings.CutSuffix(name, e.suffix); ok {
@@ -155,8 +156,8 @@ func cacheControl(name string) string {
 	return "no-cache"
 }
 
-// negotiateEncoding returns the first variant that the client accepts. The last one is always
-// accepted.
+// negotiateEncoding returns the first of variants that the Accept-Encoding header accept allows. It falls back to the
+// last variant, which is uncompressed.
 func negotiateEncoding(variants []encodedFile, accept string) encodedFile {
 	last := len(variants) - 1
 	for _, v := range variants[:last] {
@@ -193,6 +194,7 @@ func requireLocalHost(next http.Handler) http.Handler {
 	})
 }
 
+// isLocal reports whether host, with an optional port, is "localhost" or a loopback address.
 func isLocal(host string) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {

@@ -29,8 +29,10 @@ var eventFilters = map[string]func(*trace.Event) bool{
 	"told":      isPrinted, // the old name of "printed"
 }
 
+// eventFilterNames lists the values of --only that the help text shows, without deprecated aliases.
 var eventFilterNames = []string{"elections", "responses", "applied", "printed"}
 
+// endsOperation reports whether e ends a client request, with a response, a refusal or an unknown outcome.
 func endsOperation(e *trace.Event) bool {
 	return e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown
 }
@@ -41,7 +43,7 @@ func isPrinted(e *trace.Event) bool {
 	return ok
 }
 
-func newDiff() *cobra.Command {
+func newDiffCommand() *cobra.Command {
 	var filterName string
 	cmd := &cobra.Command{
 		Use:   "diff LEFT RIGHT",
@@ -86,7 +88,8 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 	return cmd
 }
 
-// describeDifference describes the first difference between two runs.
+// describeDifference simulates left and right up to the time until, and describes the first event in which they
+// differ, among the events that pass filter (all if nil). If they differ, it also returns cli.ErrCheckFailed.
 func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bool, until unit.Time) (string, error) {
 	d, differ, err := timeline.FirstDifference(left, right, filter, until, maxDiffEvents)
 	switch {

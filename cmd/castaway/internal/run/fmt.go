@@ -16,7 +16,7 @@ type formatter struct {
 	list, write bool
 }
 
-func newFmt() *cobra.Command {
+func newFmtCommand() *cobra.Command {
 	var f formatter
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
@@ -43,6 +43,8 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 	return cmd
 }
 
+// format formats the scenario file name, or in if name is "-". Like gofmt, it prints the result to out unless -l or -w
+// is set.
 func (f *formatter) format(name string, in io.Reader, out io.Writer) error {
 	if f.write && name == "-" {
 		return fmt.Errorf("-w: the standard input can't be written: omit -w, or name a file")
@@ -66,7 +68,7 @@ func (f *formatter) format(name string, in io.Reader, out io.Writer) error {
 	return cli.Failure(err)
 }
 
-// rewrite writes a scenario in canonical form, unless the file is already in that form.
+// rewrite overwrites the file name with the canonical form of s, unless the file is already canonical.
 func rewrite(name string, s *scenario.Scenario) error {
 	if s.Format() == s.String() {
 		return nil

@@ -17,10 +17,10 @@ import (
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
-// maxSubmissionLength is the maximum length of a run that is graded.
+// maxSubmissionLength is the longest simulated duration that castaway grade accepts in a student's submission.
 const maxSubmissionLength = 10 * 60 * unit.Second
 
-func newGrade() *cobra.Command {
+func newGradeCommand() *cobra.Command {
 	var g grader
 	cmd := &cobra.Command{
 		Use:   "grade LESSON SUBMISSION…",
@@ -71,7 +71,8 @@ invalid input.`,
 	return cmd
 }
 
-// openLesson reads a lesson, or the scenario of a file.
+// openLesson returns the scenario of the built-in lesson with the given name or number, or reads the file name if it
+// ends in .scenario.
 func openLesson(name string) (*scenario.Scenario, error) {
 	if !strings.HasSuffix(name, ".scenario") {
 		l, err := lessons.Find(name)
@@ -87,7 +88,8 @@ func openLesson(name string) (*scenario.Scenario, error) {
 	return s, err
 }
 
-// grader compares runs with a lesson.
+// grader implements castaway grade: it replays students' submissions and reports, as CSV, which goals of a lesson they
+// reach.
 type grader struct {
 	lesson            *scenario.Scenario
 	seedFromID, links bool
@@ -95,19 +97,20 @@ type grader struct {
 	table             *csv.Writer
 }
 
-// lessonOf returns the variant of the lesson that is assigned to a student.
-func (g *grader) lessonOf(id string) *scenario.Scenario {
+// assignedScenario returns the scenario assigned to student id: the lesson, with a seed derived from id if
+// --seed-from-id is set.
+func (g *grader) assignedScenario(id string) *scenario.Scenario {
 	if g.seedFromID {
 		return lessons.ForStudent(g.lesson, id)
 	}
 	return g.lesson
 }
 
-// printLinks prints for each ID the link to the student's run.
+// printLinks writes a CSV row for each student in ids, with the playground link to that student's assignment.
 func (g *grader) printLinks(ids []string) error {
 	g.writeRow("id", "link")
 	for _, id := range ids {
-		l, err := link.Make(g.lessonOf(id), cli.Version())
+		l, err := link.Make(g.assignedScenario(id), cli.Version())
 		if err != nil {
 			return err
 		}
@@ -117,8 +120,9 @@ func (g *grader) printLinks(ids []string) error {
 }
 
 // writeRow writes a CSV row. The caller checks g.table.Error at the end.
-func (g *grader) writeRow(cells ...string) { g.table.Write(cells) } //nolint:errcheck // see above
+func (g *grader) writeRow(cells ...string) { g.table.Write(cells) } //nolint:errcheck // the error is sticky
 
+// grade replays the submissions in the files or directories in paths, and writes one CSV row per submission.
 func (g *grader) grade(paths []string) error {
 	list, err := collectSubmissions(paths)
 	if err != nil {
@@ -152,7 +156,7 @@ type gradeResult struct {
 // gradeSubmission replays a submitted run and counts the goals that it reaches.
 func (g *grader) gradeSubmission(s *submission) gradeResult {
 	run, marks := s.run.Scenario, link.NewReplay(s.run)
-	if reason := lessons.Mismatch(g.lessonOf(s.id), run); reason != "" {
+	if reason := lessons.Mismatch(g.assignedScenario(s.id), run); reason != "" {
 		return gradeResult{reason: reason}
 	}
 	if run.Length() > maxSubmissionLength {

@@ -51,10 +51,11 @@ func collectSubmissions(paths []string) ([]submission, error) {
 	return list, nil
 }
 
-// linkPattern finds a link, with the address before it.
+// linkPattern matches a playground URL whose fragment (#s=…) encodes a scenario.
 var linkPattern = regexp.MustCompile(`[^\s,;"']*#s=[^\s,;"'&]+`)
 
-// readSubmissions reads the runs in a file. If there are several, each line begins with an ID.
+// readSubmissions reads the scenario or links in file as submissions by student id. If the file has several links, the
+// text before each link on its line overrides id.
 func readSubmissions(file, id string) []submission {
 	text, err := readText(file)
 	if err != nil {
@@ -82,7 +83,8 @@ func readSubmissions(file, id string) []submission {
 	return list
 }
 
-// readText reads a file up to just past the maximum size of a scenario.
+// readText returns at most scenario.MaxBytes+1 bytes of file, which is enough for the parser to detect an oversized
+// file.
 func readText(file string) (string, error) {
 	in, err := os.Open(file)
 	if err != nil {

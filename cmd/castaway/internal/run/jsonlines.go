@@ -35,6 +35,7 @@ func (j *jsonPrinter) writeLine(line any) {
 	}
 }
 
+// scenarioLine is the first line of castaway run --json. It describes the scenario that is run.
 type scenarioLine struct {
 	Type    string   `json:"type"`
 	Text    string   `json:"text"`
@@ -43,6 +44,7 @@ type scenarioLine struct {
 	Clients []string `json:"clients"`
 }
 
+// begin implements printer by writing a scenarioLine for s.
 func (j *jsonPrinter) begin(s *scenario.Scenario) {
 	c := s.Config()
 	line := scenarioLine{Type: "scenario", Text: s.String(), Seed: strconv.FormatUint(c.Seed, 10), Members: c.Members}
@@ -52,6 +54,7 @@ func (j *jsonPrinter) begin(s *scenario.Scenario) {
 	j.writeLine(line)
 }
 
+// eventLine is a trace.Event in the output of castaway run --json.
 type eventLine struct {
 	Type     string `json:"type"`
 	Time     int64  `json:"time"`
@@ -73,6 +76,7 @@ type eventLine struct {
 	Text     string `json:"text,omitempty"`
 }
 
+// event implements printer by writing an eventLine for e.
 func (j *jsonPrinter) event(e *trace.Event) {
 	line := eventLine{
 		Type: "event", Time: int64(e.Time), Kind: e.Kind.String(),
@@ -96,6 +100,7 @@ func (j *jsonPrinter) event(e *trace.Event) {
 	j.writeLine(line)
 }
 
+// expectationLine is the result of one of the scenario's expect statements in the output of castaway run --json.
 type expectationLine struct {
 	Type  string `json:"type"`
 	Text  string `json:"text"`
@@ -103,6 +108,7 @@ type expectationLine struct {
 	Found string `json:"found"`
 }
 
+// resultLine is the last line of castaway run --json. It holds the verdict and the hash of the run.
 type resultLine struct {
 	Type       string `json:"type"`
 	OK         bool   `json:"ok"`
@@ -116,7 +122,8 @@ type resultLine struct {
 	CrossCheck crossCheckResult `json:"cross_check"`
 }
 
-// crossCheckResult holds the results of both checkers on the history, and porcupine's steps.
+// crossCheckResult is the JSON form of the verdicts of our linearizability checker and of porcupine, with porcupine's
+// step count.
 type crossCheckResult struct {
 	Agreement string `json:"agreement"`
 	Castaway  string `json:"castaway"`
@@ -124,6 +131,7 @@ type crossCheckResult struct {
 	Steps     int64  `json:"steps"`
 }
 
+// end implements printer by writing the client history, the results of expectations, and the verdict.
 func (j *jsonPrinter) end(r *scenario.Result) error {
 	if j.err == nil {
 		j.err = check.WriteHistory(r.World, j.out)
@@ -142,6 +150,7 @@ func (j *jsonPrinter) end(r *scenario.Result) error {
 	return j.err
 }
 
+// memberName returns the display name of member id, such as "S1", or "" if id is 0.
 func memberName(id raft.ID) string {
 	if id == 0 {
 		return ""

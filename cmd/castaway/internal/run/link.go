@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
-func newLink() *cobra.Command {
+func newLinkCommand() *cobra.Command {
 	var base string
 	cmd := &cobra.Command{
 		Use:   "link FILE",
@@ -47,7 +47,7 @@ input.`,
 	return cmd
 }
 
-func newOpen() *cobra.Command {
+func newOpenCommand() *cobra.Command {
 	var text bool
 	var reportPath string
 	cmd := &cobra.Command{
@@ -79,7 +79,7 @@ invalid input.`,
 	return cmd
 }
 
-// parseLink reads a link. Its errors fit on one line.
+// parseLink decodes the scenario in a playground URL or URL fragment. If text is "-", the URL is read from stdin.
 func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 	if text == "-" {
 		all, err := io.ReadAll(io.LimitReader(stdin, link.MaxText+1))
@@ -99,7 +99,8 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 	return l, nil
 }
 
-// replayLink runs the scenario of a link.
+// replayLink runs and prints the scenario in l, and returns cli.ErrCheckFailed if a check fails or the run's hashes
+// differ from the hashes in l. It writes an HTML report if reportPath is not "".
 func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	marks := link.NewReplay(l)
 	r := &runOutput{
@@ -118,12 +119,13 @@ func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	return nil
 }
 
-// replayPrinter prints a run, and the result of comparing it with the link.
+// replayPrinter is a textPrinter that also reports whether the run matched the hashes stored in its playground link.
 type replayPrinter struct {
 	textPrinter
 	marks *link.Replay
 }
 
+// end prints the verdict, followed by whether the run matched the hashes in the link.
 func (r *replayPrinter) end(result *scenario.Result) error {
 	err := r.textPrinter.end(result)
 	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Describe("castaway "+cli.Version()))

@@ -93,7 +93,7 @@ func formatOperation(t rapid.TB, op linearize.Operation) string {
 func commandRunner(t *testing.T, args ...string) func([]byte) (int, string) {
 	return func(input []byte) (int, string) {
 		var out bytes.Buffer
-		status := cli.Execute(t.Context(), newRoot(), args, bytes.NewReader(input), &out, &out)
+		status := cli.Execute(t.Context(), newRootCommand(), args, bytes.NewReader(input), &out, &out)
 		return status, out.String()
 	}
 }
@@ -184,7 +184,7 @@ func TestRoundTripOfDeepestTransaction(t *testing.T) {
 	checkRoundTrips(t, &c, commandRunner(t, "check", "--quiet"))
 }
 
-func newRoot() *cobra.Command {
+func newRootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "castaway"}
 	root.AddCommand(checkcmd.Commands()...)
 	return root

@@ -21,16 +21,18 @@ import (
 type printer interface {
 	begin(*scenario.Scenario)
 	event(*trace.Event)
-	// end prints the result. It returns the first error of all output.
+	// end prints the result of the run. It returns the first write error since begin.
 	end(*scenario.Result) error
 }
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newRun(), newLink(), newOpen(), newDiff(), newFmt(), newGrade()}
+	return []*cobra.Command{
+		newRunCommand(), newLinkCommand(), newOpenCommand(), newDiffCommand(), newFmtCommand(), newGradeCommand(),
+	}
 }
 
-func newRun() *cobra.Command {
+func newRunCommand() *cobra.Command {
 	var seed, reportPath string
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -78,11 +80,12 @@ type runOutput struct {
 	out *cli.Output
 	// name is the scenario's file name. reportPath is the value of --report.
 	name, reportPath string
-	// observers are called after every event.
+	// observers are called after every step of the simulator.
 	observers []func(*raftsim.World)
 }
 
-// execute runs a scenario, prints it, and writes its report if one was requested.
+// execute simulates s, prints its events and verdict through r, and writes the HTML report if requested. It returns
+// cli.ErrCheckFailed if a check or an expectation fails.
 func execute(s *scenario.Scenario, r *runOutput) error {
 	r.begin(s)
 	recorder, marker := report.New(), link.NewMarker(s)
@@ -112,7 +115,8 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	return nil
 }
 
-// writeReport writes the HTML report.
+// writeReport writes the HTML report of the finished run to r.reportPath. marks are the run's intermediate hashes, for
+// the report's replay link.
 func (r *runOutput) writeReport(
 	recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result,
 ) error {

@@ -14,12 +14,14 @@ import (
 type textPrinter struct {
 	out   io.Writer
 	lines repeatFolder
-	// captions that have not been printed yet.
+	// captions holds the scenario's timed narration lines that have not been printed yet.
 	captions []scenario.Caption
 }
 
+// begin implements printer. It prints nothing, and only loads the captions of sc.
 func (s *textPrinter) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
 
+// event implements printer. It prints e as a sentence, unless e is a routine event that has none.
 func (s *textPrinter) event(e *trace.Event) {
 	if text, ok := e.Sentence(); ok {
 		s.printCaptions(e.Time)
@@ -27,7 +29,7 @@ func (s *textPrinter) event(e *trace.Event) {
 	}
 }
 
-// printCaptions prints the captions up to a time.
+// printCaptions prints the scenario's pending narration lines (captions) whose time is at or before until.
 func (s *textPrinter) printCaptions(until unit.Time) {
 	for len(s.captions) > 0 && s.captions[0].At <= until {
 		c := s.captions[0]
@@ -36,6 +38,7 @@ func (s *textPrinter) printCaptions(until unit.Time) {
 	}
 }
 
+// end implements printer by flushing pending lines and printing the verdict.
 func (s *textPrinter) end(r *scenario.Result) error {
 	s.printCaptions(unit.MaxDuration)
 	s.lines.flush()
@@ -49,8 +52,9 @@ type repeatFolder struct {
 	out io.Writer
 	// printed holds the most recently printed lines, newest first.
 	printed []traceLine
-	// period is the number of lines in the repeating group, or 0. repetitions counts its complete repetitions,
-	// lastComplete holds the latest one, and partial the one in progress.
+	// period is the number of lines in the group that is currently repeating, or 0 if nothing repeats. repetitions
+	// counts the complete repeats. lastComplete and partial buffer the last complete repeat and the unfinished
+	// repeat.
 	period                int
 	repetitions           int
 	lastComplete, partial []traceLine
@@ -62,12 +66,13 @@ type traceLine struct {
 	text string
 }
 
-// maxGroupLines limits the size of a repeating group, because each new line is compared with that many earlier
-// ones.
+// maxGroupLines is the longest repeating group of trace lines that repeatFolder detects. It bounds the comparisons per
+// line.
 const maxGroupLines = 20
 
+// addLine prints text with the timestamp at, or buffers it if it may be part of a repeating group of lines.
 func (f *repeatFolder) addLine(at unit.Time, text string) {
-	if f.period > 0 && !f.repeats(text) {
+	if f.period > 0 && !f.continuesRepeat(text) {
 		f.flush()
 	}
 	if f.period == 0 {
@@ -82,12 +87,12 @@ func (f *repeatFolder) addLine(at unit.Time, text string) {
 	}
 }
 
-// repeats reports whether a line continues the group that repeats.
-func (f *repeatFolder) repeats(text string) bool {
+// continuesRepeat reports whether text is the next expected line of the group that is currently repeating.
+func (f *repeatFolder) continuesRepeat(text string) bool {
 	return f.printed[f.period-1-len(f.partial)].text == text
 }
 
-// flush prints what has been held back.
+// flush prints the buffered lines. A group that repeated more than once is replaced by a count.
 func (f *repeatFolder) flush() {
 	last, partial := f.lastComplete, f.partial
 	switch {

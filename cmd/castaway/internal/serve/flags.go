@@ -34,11 +34,12 @@ type serveOptions struct {
 	logLevel, logFormat                    string
 	tlsFlags
 
-	// Derived from the flags by resolve.
+	// The following fields are parsed from the flags by serveOptions.resolve.
 	clientURLs, metricsURLs []*url.URL
 	compaction              server.Compaction
 }
 
+// addTo registers the flags of castaway serve in f, bound to the fields of o.
 func (o *serveOptions) addTo(f *pflag.FlagSet) {
 	f.BoolVar(&o.version, "version", false, "print the version of etcd whose API is served, and exit")
 	f.BoolVar(&o.memory, "memory", false, "keep data only in memory, and lose it when the server stops")
@@ -126,7 +127,7 @@ func setFromEnvironment(f *pflag.FlagSet) (err error) {
 	return err
 }
 
-// setFromFile sets flags from a file in etcd's format: names and values in YAML.
+// setFromFile sets the flags in f from name, an etcd-style YAML configuration file whose keys are flag names.
 func setFromFile(f *pflag.FlagSet, name string) error {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -142,7 +143,7 @@ func setFromFile(f *pflag.FlagSet, name string) error {
 			return fmt.Errorf("%s: castaway has no setting %q", name, key)
 		}
 		if n, isInt := value.(int); isInt && flag.Value.Type() == "duration" {
-			value = time.Duration(n) // etcd's files have nanoseconds
+			value = time.Duration(n) // in etcd's configuration files, integer durations are nanoseconds
 		}
 		if err := f.Set(key, fmt.Sprint(value)); err != nil {
 			return fmt.Errorf("%s: %s: %w", name, key, err)
@@ -151,6 +152,7 @@ func setFromFile(f *pflag.FlagSet, name string) error {
 	return nil
 }
 
+// parseURLs parses texts as http, https, unix or unixs URLs. flag is the flag's name, for error messages.
 func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
 	for _, text := range texts {
 		u, err := url.Parse(text)
@@ -163,7 +165,8 @@ func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
 	return urls, nil
 }
 
-// newLogger returns the log of the server.
+// newLogger returns a logger that writes text to w if format is "console", and otherwise JSON. An unknown level means
+// info.
 func newLogger(w io.Writer, level, format string) *slog.Logger {
 	var minLevel slog.Level
 	if err := minLevel.UnmarshalText([]byte(level)); err != nil {

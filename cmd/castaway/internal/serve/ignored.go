@@ -67,6 +67,7 @@ var ignoredFlags = []struct {
 	},
 }
 
+// addIgnoredFlags registers, as hidden flags in f, the etcd flags that are accepted but have no effect.
 func addIgnoredFlags(f *pflag.FlagSet) {
 	for _, group := range ignoredFlags {
 		for _, name := range group.values {

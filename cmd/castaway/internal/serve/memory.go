@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// relaxGC makes collections rare while the store is loaded, when almost every allocation stays live. paceGC takes over
-// once the server is ready.
+// relaxGC raises the GC target while the store is loaded at startup, when almost every allocation stays live. It does
+// nothing if GOGC is set.
 func relaxGC() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
@@ -29,7 +29,7 @@ func paceGC(ctx context.Context) {
 	for {
 		metrics.Read(heap)
 		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
-		garbage := min(max(total-allocated, 6<<20), 128<<20) // about one collection a second
+		garbage := min(max(total-allocated, 6<<20), 128<<20) // bytes allocated in the last second, clamped
 		allocated = total
 		if p := min(max(100*garbage/max(live, 1), 30), 400); p != percent {
 			percent = p

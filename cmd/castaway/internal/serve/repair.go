@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-func newRepair() *cobra.Command {
+func newRepairCommand() *cobra.Command {
 	var yes bool
 	var backup string
 	cmd := &cobra.Command{
@@ -38,6 +38,8 @@ Exit status: 0 if the directory is now intact, 1 if not.`,
 	return cmd
 }
 
+// repair rolls the damaged data directory dir back to its last intact state, and keeps a copy in backup (a default
+// path if ""). Unless yes is set, it first reads a confirmation from in.
 func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err error) {
 	r, err := server.PlanRepair(dir)
 	if err != nil {
@@ -75,7 +77,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 	return err
 }
 
-func newVerify() *cobra.Command {
+func newVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",
 		Short: "Check the data directory of a stopped server",

@@ -24,10 +24,10 @@ type restoreOptions struct {
 	bump    uint64
 }
 
-// maxRevisionBump keeps revisions far from an overflow.
+// maxRevisionBump is the largest value of --bump-revision, which keeps revisions far from overflowing int64.
 const maxRevisionBump = 1_000_000_000_000_000
 
-func newRestore() *cobra.Command {
+func newRestoreCommand() *cobra.Command {
 	var o restoreOptions
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -59,6 +59,7 @@ input.`,
 	return cmd
 }
 
+// restore creates the data directory from the snapshot in file, and prints a summary to out.
 func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if o.bump > maxRevisionBump {
 		return fmt.Errorf("--bump-revision: expected at most %d, found %d", uint64(maxRevisionBump), o.bump)
@@ -85,7 +86,7 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	return err
 }
 
-// snapshotError adds the file and the next step to an error of etcddb.Load.
+// snapshotError wraps err, an error from etcddb.Load, with the snapshot's file name and advice for the user.
 func snapshotError(file string, err error) error {
 	advice := "etcdctl make-mirror copies the keys without a file"
 	switch {

@@ -31,10 +31,10 @@ import (
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newServe(), newVerify(), newRepair(), newRestore()}
+	return []*cobra.Command{newServeCommand(), newVerifyCommand(), newRepairCommand(), newRestoreCommand()}
 }
 
-func newServe() *cobra.Command {
+func newServeCommand() *cobra.Command {
 	var o serveOptions
 	cmd := &cobra.Command{
 		Use:   "serve",
@@ -70,7 +70,7 @@ Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for invalid input
 	return cmd
 }
 
-// serve opens the node and serves it until the context ends.
+// serve opens the data directory and serves etcd's API until ctx is canceled, or the node or a listener fails.
 func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if err := o.rejectEtcdDir(); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	case <-ctx.Done():
 		log.Info("stopping")
 		err = nil
-	case <-node.Stopped(): // Close returns the cause
+	case <-node.Stopped(): // the node failed; node.Close below returns the cause
 	case err = <-failed:
 	}
 	stopBackground()
@@ -151,14 +151,15 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	return errors.Join(err, node.Close())
 }
 
-func (o *serveOptions) nodeConfig(synced func(seconds float64)) server.Config {
+// nodeConfig converts the flags to a server.Config. onSync is called with the duration of each disk sync.
+func (o *serveOptions) nodeConfig(onSync func(seconds float64)) server.Config {
 	limits := server.Limits{Limits: kv.Limits{TxnOps: o.txnOps, RequestBytes: o.requestBytes}, Quota: o.quota}
-	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, OnSync: synced}
+	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, OnSync: onSync}
 	if o.memory {
 		c.Dir = ""
 	}
 	if o.v2 {
-		c.ElectionTimeout = time.Second / 2 // v2 needs leases of one second
+		c.ElectionTimeout = time.Second / 2 // lowers the minimum lease TTL to one second, which v2 TTLs need
 	}
 	return c
 }
@@ -176,7 +177,8 @@ func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) 
 	return h, h.Run
 }
 
-// withRecorder wraps the node in a recorder if --record is set. The returned function closes the recorder.
+// withRecorder returns a backend that writes all requests to node and their responses to the --record file, and a
+// function that closes the file. Without --record, the backend is node itself.
 func (o *serveOptions) withRecorder(node *server.Node, log *slog.Logger) (server.Backend, func(), error) {
 	if o.record == "" {
 		return node, func() {}, nil
@@ -190,7 +192,7 @@ func (o *serveOptions) withRecorder(node *server.Node, log *slog.Logger) (server
 	return r, func() { _ = r.Close() }, nil
 }
 
-// rejectEtcdDir refuses a data directory of etcd.
+// rejectEtcdDir returns an error if --data-dir was created by etcd, whose on-disk format differs from ours.
 func (o *serveOptions) rejectEtcdDir() error {
 	if _, err := os.Stat(filepath.Join(o.dataDir, "member")); errors.Is(err, fs.ErrNotExist) || o.memory {
 		return nil
@@ -206,7 +208,7 @@ type listener struct {
 	url *url.URL
 }
 
-// tlsConfig returns the TLS configuration for the listener, nil if its URL asks for none.
+// tlsConfig returns c if the listener's URL scheme is https or unixs, and otherwise nil.
 func (l *listener) tlsConfig(c *tls.Config) *tls.Config {
 	if l.url.Scheme == "https" || l.url.Scheme == "unixs" {
 		return c
@@ -226,7 +228,7 @@ func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error)
 		l, err := config.Listen(ctx, network, address)
 		if err != nil {
 			for _, other := range all {
-				_ = other.Close() // the first error counts
+				_ = other.Close() // report the Listen error instead
 			}
 			return nil, fmt.Errorf("can't listen at %v: %w; choose another address with --listen-client-urls", u, err)
 		}
@@ -242,9 +244,9 @@ func removeStaleSocket(ctx context.Context, path string) {
 	}
 	var dialer net.Dialer
 	if c, err := dialer.DialContext(ctx, "unix", path); err == nil {
-		_ = c.Close() // nothing was sent
+		_ = c.Close() // another server is listening, so keep its socket
 	} else if errors.Is(err, syscall.ECONNREFUSED) {
-		_ = os.Remove(path) // otherwise listening fails
+		_ = os.Remove(path) // if this fails, Listen reports the problem
 	}
 }
 

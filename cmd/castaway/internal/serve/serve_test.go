@@ -37,7 +37,7 @@ func startServe(t *testing.T, args ...string) testServer {
 	log, out := io.Pipe()
 	status := make(chan int, 1)
 	go func() {
-		status <- cli.Execute(ctx, newRoot(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), strings.NewReader(""), io.Discard, out)
+		status <- cli.Execute(ctx, newRootCommand(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), strings.NewReader(""), io.Discard, out)
 		_ = out.Close() // it never fails
 	}()
 	lines, rest := bufio.NewReader(log), make(chan string, 1)
@@ -121,14 +121,14 @@ func TestServeRecord(t *testing.T) {
 		}
 	}
 	var out, problems bytes.Buffer
-	if status := cli.Execute(t.Context(), newRoot(), []string{"check", record}, nil, &out, &problems); status != cli.StatusOK || !strings.Contains(out.String(), "linearizable (5 operations") {
+	if status := cli.Execute(t.Context(), newRootCommand(), []string{"check", record}, nil, &out, &problems); status != cli.StatusOK || !strings.Contains(out.String(), "linearizable (5 operations") {
 		t.Errorf("exit status %d: %s%s", status, &out, &problems)
 	}
 	if err := os.Truncate(record, 0); err != nil {
 		t.Fatal(err)
 	}
 	problems.Reset()
-	if status := cli.Execute(t.Context(), newRoot(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), nil, io.Discard, &problems); status == cli.StatusOK ||
+	if status := cli.Execute(t.Context(), newRootCommand(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), nil, io.Discard, &problems); status == cli.StatusOK ||
 		!strings.Contains(problems.String(), "a history begins with an empty store") {
 		t.Errorf("with a file that lacks the beginning: exit status %d: %s", status, &problems)
 	}
@@ -185,7 +185,7 @@ func TestServeIgnoredFlags(t *testing.T) {
 	}
 }
 
-func newRoot() *cobra.Command {
+func newRootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "castaway"}
 	root.AddCommand(append(Commands(), check.Commands()...)...)
 	return root

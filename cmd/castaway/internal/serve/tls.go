@@ -17,12 +17,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// tlsFlags are the flags for TLS.
+// tlsFlags holds the flags of castaway serve that configure TLS for client connections.
 type tlsFlags struct {
 	cert, key, ca    string
 	clientAuth, auto bool
 }
 
+// addTo registers the TLS flags in f, bound to the fields of c.
 func (c *tlsFlags) addTo(f *pflag.FlagSet) {
 	f.StringVar(&c.cert, "cert-file", "", "`file` with the server's certificate, for https URLs")
 	f.StringVar(&c.key, "key-file", "", "`file` with the key of the certificate")
