@@ -10,19 +10,18 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
 )
 
-// yieldInterval is the number of steps after which other goroutines can run and the caller can
-// stop the search. In a browser all goroutines share one thread, and a search is never
-// preempted.
+// yieldInterval is the number of steps after which other goroutines can run and the caller can stop the search. In a
+// browser all goroutines share one thread, and a search is never preempted.
 const yieldInterval = 1024
 
 // modelChecker holds the state of one call of CheckModel.
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// historyIndices maps indices in history to those in the whole history, if this is a window of a stream;
-	// otherwise it is nil.
+	// historyIndices maps indices in history to indices in the whole history, if history is only the part that a
+	// ModelStream has buffered. Otherwise it is nil.
 	historyIndices []int
-	// maxSteps is the budget, and steps the part of it that is used.
+	// maxSteps is the budget in model steps, and steps the number taken so far.
 	maxSteps, steps int64
 	poll            func(steps int64) bool
 	// stopped is set when the budget is used up or poll cancels the check.
@@ -31,12 +30,12 @@ type modelChecker[S, I, O any] struct {
 	relaxed []bool
 	// resultOnly is set if the caller needs neither the linearization nor the reason.
 	resultOnly bool
-	// maxConfigs is the number of configurations at which a sweep gives up.
+	// maxConfigs is the number of possible states (configurations) above which a sweep gives up.
 	maxConfigs int
 }
 
-// defaultMaxConfigs limits the configurations of a sweep. It is enough for about five concurrent writes of different
-// values.
+// defaultMaxConfigs limits the possible states (configurations) that a sweep tracks at once. It is enough for about
+// five concurrent writes of different values.
 const defaultMaxConfigs = 512
 
 func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelChecker[S, I, O] {
@@ -49,12 +48,12 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 	return mc
 }
 
-// segment is the rest of a partition after a sweep has given up: the operations since its last single configuration,
-// the state at that time, and the linearization that led there.
+// segment is the unchecked suffix of a partition's history, which the sweep algorithm gave up on because too many
+// operations are concurrent. start is the state before the suffix, and before the linearization that led to start.
 type segment[S any] struct {
 	start  S
 	before *orderList
-	// ops are in the order of their calls, those without a response last.
+	// ops are indices into the history. Operations without a response come last.
 	ops []int
 	// partitionSize is the number of operations in the whole partition.
 	partitionSize int
@@ -62,8 +61,8 @@ type segment[S any] struct {
 	feasible func(S) bool
 }
 
-// run sweeps each partition, and then searches those with too many concurrent operations for a sweep. The same
-// history takes the same steps on every machine.
+// run checks the history and stores the result in v. It checks each partition in one pass (a sweep), or by a search
+// if too many operations are concurrent. The same history takes the same steps on every machine.
 func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	v.recordAlgorithm(Sweep)
 	parts := mc.partitions()
@@ -73,7 +72,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
 		if s.stuck != nil && feasible != nil {
-			// The predicate rejects states because of later responses. Sweep again without it, to blame the right
+			// feasible rejects states because of later responses. Sweep again without it, to blame the right
 			// operation.
 			if again := mc.sweepPartition(part, nil); again.stuck != nil {
 				s = again
@@ -82,7 +81,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 		switch {
 		case s.stuck != nil:
 			var possible []S
-			if !mc.resultOnly { // only the reason needs them
+			if !mc.resultOnly { // the states are needed only for Verdict.Reason
 				possible = mc.possibleStates(part, s.stuck.index)
 			}
 			s.reportViolation(v, possible)
@@ -96,7 +95,8 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	mc.searchSegments(v, unfinished, orders)
 }
 
-// sweepPartition runs a sweep over one partition.
+// sweepPartition checks the operations at the history indices in part in time order, and returns the finished sweep,
+// which holds the result. feasible, if not nil, prunes states (see Model.Feasible).
 func (mc *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) bool) *sweep[S, I, O] {
 	s := newSweep(mc, mc.InitialState(mc.history[part[0]].Input), feasible)
 	for _, i := range mc.sortedByCall(part) {
@@ -108,6 +108,7 @@ func (mc *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) boo
 	return s
 }
 
+// sweepOp returns operation i of the history in the form that sweep.add takes.
 func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
 	t := sweepOp[I, O]{Event: &mc.history[i], index: i}
 	if mc.hasResponse(i) {
@@ -123,14 +124,14 @@ var rationales = [...]string{
 	Porcupine:    "many operations are concurrent",
 }
 
-// recordAlgorithm records that an algorithm contributed to the verdict. Of several, the most expensive one is reported.
-func (v *Verdict) recordAlgorithm(mc Algorithm) {
-	if mc > v.Algorithm {
-		v.Algorithm, v.Rationale = mc, rationales[mc]
+// recordAlgorithm records that algorithm contributed to the verdict. v keeps the most expensive algorithm used.
+func (v *Verdict) recordAlgorithm(algorithm Algorithm) {
+	if algorithm > v.Algorithm {
+		v.Algorithm, v.Rationale = algorithm, rationales[algorithm]
 	}
 }
 
-// sortedByCall returns the operations sorted by call time. It does not modify its argument.
+// sortedByCall returns the history indices in part, sorted by call time. It does not modify part.
 func (mc *modelChecker[S, I, O]) sortedByCall(part []int) []int {
 	order := func(a, b int) int { return cmp.Compare(mc.history[a].Call, mc.history[b].Call) }
 	if slices.IsSortedFunc(part, order) {
@@ -141,16 +142,16 @@ func (mc *modelChecker[S, I, O]) sortedByCall(part []int) []int {
 	return sorted
 }
 
-// Step limits for the rounds of a search. Each segment gets few steps at first and more later, so that an obvious
-// violation is found before a difficult segment uses up the budget.
+// Step limits for the rounds of the depth-first search. Each partition gets few steps at first and more later, so
+// that an obvious violation is found before a difficult partition uses up the budget.
 const (
 	quickStepsPerOp   = 48 // for the quickSearch before the first round
 	firstRoundSteps   = 4096
 	roundGrowthFactor = 16
 )
 
-// searchSegments linearizes the segments that the sweeps gave up on, and sets the verdict. orders holds the
-// linearizations of the other partitions.
+// searchSegments searches for linearizations of the unfinished partitions, in rounds with growing step limits, and
+// stores the overall result in v. orders holds the linearizations of the finished partitions.
 func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
 	outOfMemory := false
 	for share := int64(0); len(unfinished) > 0; share = max(firstRoundSteps, share*roundGrowthFactor) {
@@ -212,18 +213,18 @@ func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segmen
 	}
 }
 
-// searchSegment searches for a linearization of a segment within share steps. If share is 0 it uses quickSearch, whose
-// steps are cheaper because it does not test which operations with an unknown outcome are needed.
-func (mc *modelChecker[S, I, O]) searchSegment(part segment[S], share int64) (*modelSearch[S, I, O], bool) {
-	if share == 0 {
+// searchSegment searches for a linearization of part within maxSteps, and reports whether it found one. If maxSteps
+// is 0, it runs the cheaper quickSearch for a few steps per operation instead of porcupine.
+func (mc *modelChecker[S, I, O]) searchSegment(part segment[S], maxSteps int64) (*modelSearch[S, I, O], bool) {
+	if maxSteps == 0 {
 		s := newModelSearch(mc, part, int64(quickStepsPerOp*len(part.ops)))
 		return s, s.runQuick()
 	}
-	s := newModelSearch(mc, part, share)
+	s := newModelSearch(mc, part, maxSteps)
 	return s, s.runPorcupine()
 }
 
-// partitions groups the operations to check by partition. It omits refused operations, and reads with an unknown
+// partitions groups the history's indices by Model.Partition. It omits refused operations, and reads with an unknown
 // outcome.
 func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	var parts [][]int
@@ -250,8 +251,8 @@ func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	return parts
 }
 
-// mergeOrders merges the linearizations of the partitions into one. An operation's linearization point is the latest
-// call among it and its predecessors in its partition.
+// mergeOrders merges the partitions' linearizations (lists of history indices) into one that respects real time. Each
+// operation takes effect at the latest call time up to its position in its own list.
 func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	if len(orders) == 1 {
 		return orders[0]
@@ -306,7 +307,7 @@ func (mc *modelChecker[S, I, O]) hash(state S) uint64 {
 	return mc.Hash(state)
 }
 
-// feasibleFunc returns the predicate of Model.Feasible for a partition, or nil.
+// feasibleFunc returns the predicate of Model.Feasible for the operations at the history indices in part, or nil.
 func (mc *modelChecker[S, I, O]) feasibleFunc(part []int) func(S) bool {
 	if mc.Feasible == nil {
 		return nil
@@ -329,12 +330,12 @@ func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
 	return math.MaxInt64
 }
 
-// hasResponse reports whether operation i has a response that has not been relaxed.
+// hasResponse reports whether operation i has a response that must be checked. The minimizer ignores some responses.
 func (mc *modelChecker[S, I, O]) hasResponse(i int) bool {
 	return mc.history[i].Outcome == Answered && (mc.relaxed == nil || !mc.relaxed[i])
 }
 
-// describeOp describes an operation for a verdict's reason.
+// describeOp formats operation i with its index, client, input and output, for Verdict.Reason.
 func (mc *modelChecker[S, I, O]) describeOp(i int) string {
 	op, number := &mc.history[i], i
 	if mc.historyIndices != nil {

@@ -59,10 +59,9 @@
 // their first return or their last call, whichever is earlier, satisfies all these constraints if any order does.
 // One pass over the result then either confirms it or finds the violation, in O(n log n) time overall.
 //
-// A write with an unknown outcome is included only if its value was observed. A failed compare-and-swap identifies
-// no write, and is inserted into the finished order. If it fits nowhere, another order might have room for it, so
-// the segment goes to the search. The same happens if observed values repeat, unless one of them was never
-// written.
+// A write with an unknown outcome is included only if its value was observed. A failed compare-and-swap identifies no
+// write, and is inserted into the finished order. If it fits nowhere, another order might have room for it, so the
+// segment goes to the search. The same happens if observed values repeat, unless one of them was never written.
 //
 // # Depth-first search
 //
@@ -83,12 +82,11 @@
 // its outcome becomes unknown. That only adds possible linearizations, so a violation that survives is caused by
 // the remaining responses.
 //
-// [FindModelCore] first finds the shortest violating prefix of the history by binary search. It then relaxes
-// halves, quarters and finally single operations, and keeps each relaxation that preserves the violation, as in
-// delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Because
-// relaxation is monotonic, one pass over single operations leaves a minimal core. In the example above, the core
-// is write 1 and the two reads. The response to write 2 is not needed, because the first read proves that it took
-// effect.
+// [FindModelCore] first finds the shortest violating prefix of the history by binary search. It then relaxes halves,
+// quarters and finally single operations, and keeps each relaxation that preserves the violation, as in delta debugging
+// (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Because relaxation is monotonic,
+// one pass over single operations leaves a minimal core. In the example above, the core is write 1 and the two reads.
+// The response to write 2 is not needed, because the first read proves that it took effect.
 //
 // [porcupine]: https://github.com/anishathalye/porcupine
 package linearize

@@ -10,7 +10,7 @@ type Explanation struct {
 	Result    string `json:"result"`
 	Algorithm string `json:"judge"`
 	Rationale string `json:"why"`
-	// Operations counts the checked operations. Refused and Serializable count the skipped ones.
+	// Operations counts the checked operations. Refused requests and serializable reads are counted, but not checked.
 	Operations   int   `json:"operations"`
 	Refused      int   `json:"refused,omitempty"`
 	Serializable int   `json:"serializable,omitempty"`
@@ -27,8 +27,7 @@ type Explanation struct {
 	Minimal       bool            `json:"minimal,omitempty"`
 	// Hints suggest changes of the input that would make the violation disappear.
 	Hints []string `json:"hints,omitempty"`
-	// ValuesResult is the result of checking a violation again while ignoring revisions. It is empty if that was not
-	// done.
+	// ValuesResult is the result of rechecking a violating history while ignoring revisions, or "" if not rechecked.
 	ValuesResult string `json:"values,omitempty"`
 	// Guarantees holds the results of guarantee.Check, if it was run.
 	Guarantees []Property `json:"beyond,omitempty"`
@@ -46,7 +45,8 @@ type CoreOperation struct {
 	Description string `json:"words"`
 }
 
-// NewExplanation explains a verdict and its contradiction. describe returns operation i of the history.
+// NewExplanation prepares verdict v and its contradicting operations c for display. describe returns operation i of
+// the history.
 func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperation) Explanation {
 	e := Explanation{
 		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale,
@@ -103,7 +103,7 @@ func (e Explanation) String() string {
 	return b.String()
 }
 
-// FormatModel returns the model's name and, if it was guessed, the reason.
+// FormatModel returns the model's name and, if the model was inferred from the history, why it was chosen.
 func (e Explanation) FormatModel() string {
 	if e.GuessReason == "" {
 		return e.Model
@@ -111,7 +111,7 @@ func (e Explanation) FormatModel() string {
 	return fmt.Sprintf("%s, guessed because %s", e.Model, e.GuessReason)
 }
 
-// CoreHeading returns the sentence that introduces the core.
+// CoreHeading returns the sentence that introduces the list of contradicting operations (e.Core).
 func (e Explanation) CoreHeading() string {
 	switch {
 	case !e.Minimal && len(e.Core) > 1:
@@ -129,8 +129,7 @@ func (e Explanation) CoreHeading() string {
 		"without any one of them, the others fit"
 }
 
-// String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at
-// revision 2`.
+// String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at revision 2`.
 func (w CoreOperation) String() string {
 	until := "on, without a response"
 	if w.Return > 0 {
@@ -139,7 +138,7 @@ func (w CoreOperation) String() string {
 	return fmt.Sprintf("operation %d of client %s, from %d %s: %s", w.Op, w.Client, w.Call, until, w.Description)
 }
 
-// ExplainModel explains a verdict of CheckModel, with the operations that FindModelCore finds.
+// ExplainModel prepares verdict v of CheckModel for display. For a violation, it finds the contradicting operations.
 func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Explanation {
 	return NewExplanation(v, FindModelCore(m, history, v, opts), func(i int) CoreOperation {
 		op := &history[i]

@@ -14,12 +14,11 @@ import (
 type Outcome uint8
 
 const (
-	// Answered: the operation took effect, and the response says how.
+	// Answered means that the operation took effect and the client received its response.
 	Answered Outcome = iota + 1
-	// Refused: the store reported that the operation has not taken effect and never will.
+	// Refused means that the store returned a definite error: the operation has not taken effect and never will.
 	Refused
-	// Unknown: there was no response. The operation may have taken effect at any time after
-	// its call, may still do so, or never will.
+	// Unknown means that no response arrived. The operation may take effect at any time after its call, or never.
 	Unknown
 )
 
@@ -53,14 +52,12 @@ type Operation struct {
 	Outcome      Outcome
 	// Response is set if and only if the outcome is Answered.
 	Response kv.Response
-	// Err is the definite error of a Refused operation. For an Unknown one it may say why
-	// there was no response.
+	// Err is the definite error of a Refused operation. For an Unknown one it may say why there was no response.
 	Err error
 }
 
-// History contains all operations of the clients of a store, in any order. The store must
-// have been empty (at revision 1, without keys) at the beginning. Operations are identified
-// by their index.
+// History contains all operations of the clients of a store, in any order. The store must have been empty (at revision
+// 1, without keys) at the beginning. Operations are identified by their index.
 type History []Operation
 
 // Describe formats operation i with its index, client, request and response.
@@ -81,7 +78,7 @@ func (op *Operation) Describe() string {
 	return format.Shorten(op.Request.String()) + ": " + response
 }
 
-// LacksRevisions reports whether there are responses, but none with a revision.
+// LacksRevisions reports whether h has at least one response, and no response has a header revision.
 func (h History) LacksRevisions() bool {
 	responses := false
 	for i := range h {

@@ -4,20 +4,19 @@ import "slices"
 
 // Limits of FindModelCore.
 const (
-	// coreTrialSteps limits each check of a reduced history, unless the verdict itself took more steps. maxCoreSteps
-	// limits all of them together.
+	// coreTrialSteps limits the steps for one check of a reduced history, unless the original check took more.
+	// maxCoreSteps limits the total over all reduced histories.
 	coreTrialSteps = 20_000
 	maxCoreSteps   = 1_500_000
-	// maxCoreSize is the size of the largest core that is still easy to read.
+	// maxCoreSize is the largest set of contradicting operations that is reported. More would be hard to read.
 	maxCoreSize = 6
 	// maxCoreCandidates is the largest number of responses that are minimized one by one.
 	maxCoreCandidates = 400
 )
 
-// FindModelCore returns, for a violation, operations whose responses contradict each other even if the outcomes of all
-// others were unknown. If that set is too large or too expensive to find, it returns what led to the violation: the
-// operation that can't be linearized, the last one after which it would have been valid, and the one that made it
-// invalid.
+// FindModelCore returns, for a violation v, operations whose responses contradict each other even if all other
+// outcomes were unknown. If that set is too large or too expensive to find, it returns the operation that can't be
+// linearized, and the writes that began and ended the last state in which its response would have been valid.
 func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Contradiction {
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
@@ -44,8 +43,8 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	return found
 }
 
-// suspectOperations returns the violation's conflict, plus up to two operations of the longest partial linearization:
-// the last one that produced a state in which the stuck operation is valid, and the one that ended that state.
+// suspectOperations returns the history indices of the likely causes of violation v: v.Conflict, and the operations
+// in v.Order that began and ended the last state in which the response of v.Conflict[0] would have been valid.
 func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
 	stuck := &history[v.Conflict[0]]
 	state := m.InitialState(stuck.Input)
@@ -89,10 +88,11 @@ type modelMinimizer[S, I, O any] struct {
 	// stepsLeft is the remaining budget, and stepsPerTrial the limit for one check.
 	stepsLeft, stepsPerTrial int64
 	poll                     func(int64) bool
-	// minimal is set if no check of the latest pass was undecided.
+	// minimal is set if every remaining response was shown to be necessary, without running out of budget.
 	minimal bool
 }
 
+// indexedEvent is an operation with its index in the original history.
 type indexedEvent[I, O any] struct {
 	Event[I, O]
 	index int
@@ -111,8 +111,8 @@ func partitionContaining[S, I, O any](m Model[S, I, O], history []Event[I, O], i
 	return ops
 }
 
-// shortestViolatingPrefix returns the shortest prefix in time that is not linearizable. Operations that are in flight
-// at its end get an unknown outcome.
+// shortestViolatingPrefix truncates ops at the earliest time at which they are not linearizable. conflict holds the
+// history indices of the operations that the verdict blamed, and provides the first guess.
 func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
 	ops []indexedEvent[I, O], conflict []int,
 ) []indexedEvent[I, O] {
@@ -147,6 +147,7 @@ func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
 	return truncateAt(ops, returns[high])
 }
 
+// truncateAt returns ops as they were known at time end: later calls are dropped, and pending ones become Unknown.
 func truncateAt[I, O any](ops []indexedEvent[I, O], end int64) []indexedEvent[I, O] {
 	var truncated []indexedEvent[I, O]
 	for _, op := range ops {
@@ -161,8 +162,8 @@ func truncateAt[I, O any](ops []indexedEvent[I, O], end int64) []indexedEvent[I,
 	return truncated
 }
 
-// isViolation reports whether ops is not linearizable when the relaxed responses are ignored. It returns false if the
-// budget runs out.
+// isViolation reports whether ops is not linearizable even if the response of each ops[i] with relaxed[i] is ignored.
+// It returns false if the budget runs out.
 func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], relaxed []bool) bool {
 	if c.stepsLeft <= 0 {
 		return false
@@ -182,8 +183,8 @@ func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], relaxed 
 	return v.Result == Violation
 }
 
-// minimize discards as many responses as it can while the violation remains. It first tries all but the suspects at
-// once, then halves, quarters, and so on down to single ones.
+// minimize ignores as many responses as it can while the violation remains. It first tries to keep only the responses
+// at the history indices in suspects, and then drops halves, quarters, and so on down to single responses.
 func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	c.relaxed = make([]bool, len(c.ops))
 	var kept, others []int
@@ -216,8 +217,8 @@ func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	}
 }
 
-// relaxChunks tries to drop the responses of each chunk of operations. It returns the operations
-// that keep theirs.
+// relaxChunks splits kept (indices into c.ops) into chunks of the given size, and ignores the responses of each chunk
+// that the violation does not depend on. It returns the indices whose responses are still needed.
 func (c *modelMinimizer[S, I, O]) relaxChunks(kept []int, size int) []int {
 	var stay []int
 	for chunk := range slices.Chunk(kept, max(1, size)) {

@@ -9,15 +9,13 @@ type Model[S, I, O any] struct {
 	// set.
 	Init          S
 	InitPartition func(part string) S
-	// Step returns the state after an operation, and whether the operation can have had the
-	// output out. A nil out means that the outcome is unknown, so that every output is
-	// allowed. Step then returns false if the operation can't have happened at all in this
-	// state, such as the acquisition of a lock that is held.
+	// Step returns the state after an operation, and whether the operation can have had the output out. A nil out means
+	// that the outcome is unknown, so that every output is allowed. Step then returns false if the operation can't have
+	// happened at all in this state, such as the acquisition of a lock that is held.
 	Step func(state S, in I, out *O) (next S, ok bool)
 	// Equal compares states. If it is nil, == is used, and S must be comparable.
 	Equal func(a, b S) bool
-	// Hash returns equal numbers for equal states. It may be nil, but makes searches
-	// faster.
+	// Hash returns equal numbers for equal states. It may be nil, but makes searches faster.
 	Hash func(S) uint64
 	// Partition, if not nil, names the independent part of the state that an operation accesses, such as a key. Each
 	// partition is checked separately, which gives the same verdict much faster.
@@ -28,9 +26,9 @@ type Model[S, I, O any] struct {
 	// Feasible, if not nil, receives all operations of a partition and returns a predicate on states, or nil. The
 	// predicate may reject a state that can't lead to the later responses, which prunes the search.
 	Feasible func([]Event[I, O]) func(S) bool
-	// Access, if not nil, means that the state is a register. It returns what an operation
-	// does to it; out is nil as for Step. Value returns the value of a state, if it is
-	// known. If all written values differ, no search is needed.
+	// Access, if not nil, declares the state to be a register, and returns the values that an operation reads and
+	// writes; out is nil as for Step. Value returns the register's value in a state, if known. With both, a history
+	// whose written values are unique needs no search.
 	Access func(in I, out *O) Access
 	Value  func(S) (value any, known bool)
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
@@ -70,8 +68,7 @@ type Event[I, O any] struct {
 	Output O
 }
 
-// DefaultModelSteps returns the budget for a history of n operations: about a second for
-// small ones.
+// DefaultModelSteps returns the default step budget of CheckModel for n operations: about a second if n is small.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
 // CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps and
@@ -98,6 +95,7 @@ func ValidateEvents[I, O any](history []Event[I, O]) error {
 	return nil
 }
 
+// validate checks that op has an outcome and does not return before its call. i is its index, for the error.
 func (op *Event[I, O]) validate(i int) error {
 	switch {
 	case op.Outcome < Answered || op.Outcome > Unknown:

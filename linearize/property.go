@@ -16,11 +16,11 @@ const PropertyLinearizability PropertyName = "Linearizability"
 type PropertyResult uint8
 
 const (
-	// NotChecked: there was nothing to check, or data was missing. It is not a pass.
+	// NotChecked means that there was nothing to check, or that data was missing. It is not a pass.
 	NotChecked PropertyResult = iota
-	// Holds: everything that was checked is correct.
+	// Holds means that the check found no counterexample.
 	Holds
-	// Violated: the check found a counterexample.
+	// Violated means that the check found a counterexample.
 	Violated
 )
 

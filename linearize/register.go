@@ -24,15 +24,15 @@ type Access struct {
 type registerChecker struct {
 	ops     []registerOp
 	writers map[any][]*registerOp // by the value written
-	// groups lists all value groups. byValue indexes those whose value was observed.
-	groups     []*valueGroup
-	byValue    map[any]*valueGroup
-	mismatches []*registerOp
-	order      []*registerOp
+	// groups lists each write with the reads of its value. byValue indexes the groups whose value was read.
+	groups      []*valueGroup
+	byValue     map[any]*valueGroup
+	failedSwaps []*registerOp
+	order       []*registerOp
 }
 
-// registerOp is an operation on the register. If its outcome is unknown, it never returns. The initial value counts as
-// written by operation −1 before all others.
+// registerOp is an operation on the register, with its history index and its call and return times. ret is MaxInt64
+// if the outcome is unknown. The initial value is modeled as a write with index −1 that precedes all operations.
 type registerOp struct {
 	Access
 	index       int
@@ -44,12 +44,12 @@ type registerOp struct {
 type valueGroup struct {
 	writer *registerOp
 	reads  []*registerOp
-	// next is the group of the compare-and-swap that replaced this value, or nil.
+	// next is the valueGroup of the value that replaced this one by a compare-and-swap, or nil.
 	next *valueGroup
 }
 
-// valueBlock is a chain of value groups linked by compare-and-swaps. Its operations are adjacent in every
-// linearization.
+// valueBlock is a write, the chain of compare-and-swaps that build on it, and all reads of their values. These
+// operations are adjacent in every linearization.
 type valueBlock struct {
 	ops                       []*registerOp
 	firstToReturn, lastCalled *registerOp
@@ -61,8 +61,8 @@ type registerViolation struct {
 	conflict []*registerOp
 }
 
-// checkRegister returns a linearization of a segment, or the reason why there is none. It returns neither if it can't
-// decide.
+// checkRegister checks part without a search, if the model is a register whose written values are unique. It returns
+// a linearization (as history indices) or a violation, or neither if it can't decide.
 func checkRegister[S, I, O any](
 	mc *modelChecker[S, I, O], part segment[S],
 ) (order []int, violation *registerViolation) {
@@ -106,7 +106,8 @@ func checkRegister[S, I, O any](
 	return order, nil
 }
 
-// check builds a linearization in r.order, unless it finds a violation or can't decide.
+// check builds a linearization in r.order, unless it finds a violation or can't decide. start writes the initial
+// value.
 func (r *registerChecker) check(start *registerOp) (decided bool, violation *registerViolation) {
 	if decided, violation = r.groupByValue(start); !decided || violation != nil {
 		return decided, violation
@@ -121,10 +122,11 @@ func (r *registerChecker) check(start *registerOp) (decided bool, violation *reg
 	if violation != nil {
 		return true, violation
 	}
-	return r.insertMismatches(), nil
+	return r.insertFailedSwaps(), nil
 }
 
-// groupByValue groups the operations by value, and finds the writer of each value.
+// groupByValue groups each read with the write of its value; start writes the initial value. A value that was read
+// but never written is a violation. decided is false if a value that was read has several writers.
 func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violation *registerViolation) {
 	var readers []*registerOp
 	for n := range r.ops {
@@ -134,7 +136,7 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 		}
 		switch {
 		case a.Mismatch:
-			r.mismatches = append(r.mismatches, a)
+			r.failedSwaps = append(r.failedSwaps, a)
 			continue
 		case a.Writes:
 			r.writers[a.Written] = append(r.writers[a.Written], a)
@@ -150,7 +152,7 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 		c, writers := r.byValue[a.Read], r.writers[a.Read]
 		switch {
 		case len(writers) > 1 || len(writers) == 1 && c != nil && c.writer == start:
-			decided = false // the writer is ambiguous; continue, because another value may have none
+			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
 		case c == nil && len(writers) == 0:
 			return true, &registerViolation{fmt.Sprintf("found %v, which no operation wrote", a.Read), []*registerOp{a}}
@@ -159,7 +161,7 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 			c = r.newGroup(w)
 			r.byValue[a.Read] = c
 			if !w.hasResponse && w.Reads {
-				readers = append(readers, w) // it took effect, so its comparison succeeded
+				readers = append(readers, w) // the compare-and-swap took effect, so it also read
 			}
 		}
 		if !a.Writes {
@@ -172,19 +174,21 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 	for n := range r.ops {
 		a := &r.ops[n]
 		if a.hasResponse && a.Writes && (r.byValue[a.Written] == nil || r.byValue[a.Written].writer != a) {
-			r.newGroup(a) // no operation found its value
+			r.newGroup(a) // no operation read the written value
 		}
 	}
 	return true, nil
 }
 
+// newGroup adds a valueGroup, still without reads, for the value that writer wrote.
 func (r *registerChecker) newGroup(writer *registerOp) *valueGroup {
 	c := &valueGroup{writer: writer}
 	r.groups = append(r.groups, c)
 	return c
 }
 
-// linkGroups links each group that starts with a compare-and-swap to the group whose value it replaced.
+// linkGroups links each value to the value that replaced it by a compare-and-swap. It returns a violation if the same
+// value was replaced twice.
 func (r *registerChecker) linkGroups() *registerViolation {
 	for _, c := range r.groups {
 		if !c.writer.Reads {
@@ -201,7 +205,8 @@ func (r *registerChecker) linkGroups() *registerViolation {
 	return nil
 }
 
-// sortedBlocks returns the blocks in an order that is valid if any is. A cycle of compare-and-swaps is a violation.
+// sortedBlocks collects the operations that must be adjacent into blocks, and sorts the blocks so that they respect
+// real time if any order does. A cycle of compare-and-swaps is a violation.
 func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 	blocks := make([]valueBlock, 0, len(r.groups))
 	unreached := make(map[*valueGroup]bool, len(r.groups))
@@ -230,7 +235,7 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 		}
 	}
 	slices.SortStableFunc(blocks, func(a, b valueBlock) int {
-		// On a tie, a block that fits into one instant comes first.
+		// On a tie, prefer the block whose operations can all take effect at the same instant.
 		return cmp.Or(cmp.Compare(a.sortTime(), b.sortTime()), a.tieBreak()-b.tieBreak())
 	})
 	return blocks, nil
@@ -246,7 +251,7 @@ func (b *valueBlock) add(a *registerOp) {
 	}
 }
 
-// sortTime returns the earlier of the block's first return and its last call.
+// sortTime returns b's sort key: the earlier of the first return and the last call among its operations.
 func (b *valueBlock) sortTime() int64 { return min(b.firstToReturn.ret, b.lastCalled.call) }
 
 // tieBreak returns 0 if all operations of the block can take effect at one instant, and 1 otherwise.
@@ -289,19 +294,19 @@ func realTimeViolation(a *valueBlock, late *registerOp, b *valueBlock, early *re
 	return m
 }
 
-// insertMismatches inserts each failed compare-and-swap at a position where the register differs from the expected
-// value. It returns false if there is no such position.
-func (r *registerChecker) insertMismatches() bool {
-	if len(r.mismatches) == 0 {
+// insertFailedSwaps inserts each failed compare-and-swap into r.order at a position where the register differs from
+// the expected value. It returns false if one of them has no such position.
+func (r *registerChecker) insertFailedSwaps() bool {
+	if len(r.failedSwaps) == 0 {
 		return true
 	}
-	slices.SortFunc(r.mismatches, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
+	slices.SortFunc(r.failedSwaps, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
 	places := newInsertionIndex(r.order)
-	at := make(map[*registerOp]int, len(r.mismatches))
-	byReturn := slices.Clone(r.mismatches)
+	at := make(map[*registerOp]int, len(r.failedSwaps))
+	byReturn := slices.Clone(r.failedSwaps)
 	slices.SortFunc(byReturn, func(a, b *registerOp) int { return cmp.Compare(a.ret, b.ret) })
-	floor := 0 // the highest position among the mismatches that returned earlier
-	for _, a := range r.mismatches {
+	floor := 0 // the highest position of a failed compare-and-swap that has already returned
+	for _, a := range r.failedSwaps {
 		for len(byReturn) > 0 && byReturn[0].ret < a.call {
 			floor, byReturn = max(floor, at[byReturn[0]]), byReturn[1:]
 		}
@@ -314,8 +319,8 @@ func (r *registerChecker) insertMismatches() bool {
 		}
 		at[a] = place
 	}
-	slices.SortStableFunc(r.mismatches, func(a, b *registerOp) int { return at[a] - at[b] })
-	order, remaining := make([]*registerOp, 0, len(r.order)+len(r.mismatches)), r.mismatches
+	slices.SortStableFunc(r.failedSwaps, func(a, b *registerOp) int { return at[a] - at[b] })
+	order, remaining := make([]*registerOp, 0, len(r.order)+len(r.failedSwaps)), r.failedSwaps
 	for n, a := range r.order {
 		for ; len(remaining) > 0 && at[remaining[0]] == n; remaining = remaining[1:] {
 			order = append(order, remaining[0])
@@ -326,17 +331,18 @@ func (r *registerChecker) insertMismatches() bool {
 	return true
 }
 
-// insertionIndex indexes the positions at which an operation can be inserted into an order. Position n is before the
-// n-th operation.
+// insertionIndex finds the positions at which an operation can be inserted into a linearization without violating
+// real-time order. Position n is before the n-th operation.
 type insertionIndex struct {
 	// values holds the register's value at each position, and nextChange the next position with a different value.
 	values     []any
 	nextChange []int
-	// byReturn holds lower bounds, sorted by return time. byCall holds upper bounds, sorted by call time.
+	// byReturn holds lower bounds on the insertion position, by return time; byCall holds upper bounds, by call time.
 	byReturn, byCall []positionBound
 }
 
-// positionBound is the bound on insertion positions that a call or return at some time imposes.
+// positionBound is the first position in a linearization that is open to operations called after time, or the last
+// position that is open to operations that returned before time.
 type positionBound struct {
 	time     int64
 	position int
@@ -374,9 +380,9 @@ func newInsertionIndex(order []*registerOp) *insertionIndex {
 	return p
 }
 
-// minPosition returns the first position after all operations that returned before a time.
-func (p *insertionIndex) minPosition(moment int64) int {
-	k, _ := slices.BinarySearchFunc(p.byReturn, moment, func(e positionBound, m int64) int {
+// minPosition returns the first position in the linearization after all operations that returned before callTime.
+func (p *insertionIndex) minPosition(callTime int64) int {
+	k, _ := slices.BinarySearchFunc(p.byReturn, callTime, func(e positionBound, m int64) int {
 		return cmp.Compare(e.time, m)
 	})
 	if k == 0 {
@@ -385,9 +391,9 @@ func (p *insertionIndex) minPosition(moment int64) int {
 	return p.byReturn[k-1].position
 }
 
-// maxPosition returns the last position before all operations that were called after a time.
-func (p *insertionIndex) maxPosition(moment int64) int {
-	k, _ := slices.BinarySearchFunc(p.byCall, moment+1, func(e positionBound, m int64) int {
+// maxPosition returns the last position in the linearization before all operations called after returnTime.
+func (p *insertionIndex) maxPosition(returnTime int64) int {
+	k, _ := slices.BinarySearchFunc(p.byCall, returnTime+1, func(e positionBound, m int64) int {
 		return cmp.Compare(e.time, m)
 	})
 	if k == len(p.byCall) {

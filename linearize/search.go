@@ -12,15 +12,15 @@ import (
 // searchNodeBytes is the approximate size of a searchNode, including its entry in the cache of visited states.
 const searchNodeBytes = 256
 
-// modelSearch searches for a linearization of a segment, with porcupine or quickSearch. Porcupine runs it in one
-// goroutine while the caller waits, so the fields need no lock.
+// modelSearch is a depth-first search, by porcupine or quickSearch, for a linearization of the unchecked suffix of a
+// partition. Porcupine runs it in one goroutine while the caller waits, so the fields need no lock.
 //
 // The fields searchNode.closed and duplicates, and the method dependsOnLast, prune equivalent orders. See
 // "Depth-first search" in the package documentation.
 type modelSearch[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	segment[S]
-	// completed counts the operations of the segment that have a response.
+	// completed is the number of operations with a response, all of which the search must linearize.
 	completed int32
 	deepest   *searchNode[S]
 	arena     []searchNode[S]
@@ -34,20 +34,22 @@ type modelSearch[S, I, O any] struct {
 	duplicates map[int]duplicateBits
 }
 
-// duplicateBits holds the bits in searchNode.usedUnknown of an operation and of its previous duplicate, or 0 if there
-// is none.
+// duplicateBits forces identical operations with an unknown outcome into call order. own is an operation's bit in
+// searchNode.usedUnknown, and previous the bit of the preceding identical operation, or 0 if there is none.
 type duplicateBits struct{ own, previous uint64 }
 
 // searchNode is a partial linearization and the state that it leads to.
 type searchNode[S any] struct {
 	state  S
 	parent *searchNode[S]
-	// placed counts the linearized operations, and completed counts those among them that have a response.
-	placed, completed int32
-	// last is the index of the last operation. noEffect is set if its outcome is unknown and it changed nothing.
+	// linearized counts the operations linearized so far, and completed counts those that have a response.
+	linearized, completed int32
+	// last is the history index of the operation that was linearized last. noEffect is set if that operation has an
+	// unknown outcome and changed nothing.
 	last     int32
 	noEffect bool
-	// lastUnknown is set if the last operation's outcome is unknown, so that the next operation must depend on it.
+	// lastUnknown is set if the operation linearized last has an unknown outcome. To prune the search, only
+	// operations that depend on its effect may follow.
 	lastUnknown bool
 	// usedUnknown has a bit for each linearized operation with an unknown outcome.
 	usedUnknown uint64
@@ -68,11 +70,13 @@ func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], part segment[S], max
 	return s
 }
 
-// longestLength returns the length of the longest partial linearization, including the operations before the segment.
-func (s *modelSearch[S, I, O]) longestLength() int { return int(s.before.length() + s.deepest.placed) }
+// longestLength returns the length of the longest partial linearization found, counted from the partition's start.
+func (s *modelSearch[S, I, O]) longestLength() int {
+	return int(s.before.length() + s.deepest.linearized)
+}
 
-// newNode allocates a child node from the arena.
-func (s *modelSearch[S, I, O]) newNode(state S, before *searchNode[S], last int) *searchNode[S] {
+// newNode allocates the child of parent in which operation last (a history index) has led to state.
+func (s *modelSearch[S, I, O]) newNode(state S, parent *searchNode[S], last int) *searchNode[S] {
 	if len(s.arena) == 0 {
 		s.arena = make([]searchNode[S], min(max(32, len(s.ops)), 4096))
 	}
@@ -80,21 +84,20 @@ func (s *modelSearch[S, I, O]) newNode(state S, before *searchNode[S], last int)
 	s.arena = s.arena[1:]
 	*p = searchNode[S]{
 		state:       state,
-		parent:      before,
-		placed:      before.placed + 1,
-		completed:   before.completed,
+		parent:      parent,
+		linearized:  parent.linearized + 1,
+		completed:   parent.completed,
 		last:        int32(last),
-		usedUnknown: before.usedUnknown,
+		usedUnknown: parent.usedUnknown,
 	}
-	if p.placed > s.deepest.placed {
+	if p.linearized > s.deepest.linearized {
 		s.deepest = p
 	}
 	s.bytesLeft -= s.bytesPerNode
 	return p
 }
 
-// runPorcupine reports whether porcupine finds an order. The result is meaningless if the search was
-// stopped.
+// runPorcupine reports whether porcupine finds a linearization. The result is meaningless if s.stopped is set.
 func (s *modelSearch[S, I, O]) runPorcupine() bool {
 	start := s.deepest
 	s.duplicates = s.findDuplicates()
@@ -127,7 +130,8 @@ func (s *modelSearch[S, I, O]) equivalent(a, b *searchNode[S]) bool {
 	return !a.lastUnknown || a.last == b.last && s.equal(a.parent.state, b.parent.state)
 }
 
-// step appends operation i to a partial linearization. It returns nil if the model or a pruning rule rejects it.
+// step appends operation i to the partial linearization from. It returns nil if the model or a pruning rule rejects
+// i.
 func (s *modelSearch[S, I, O]) step(from *searchNode[S], i int) *searchNode[S] {
 	if !s.takeStep() || from.closed {
 		return nil
@@ -148,8 +152,8 @@ func (s *modelSearch[S, I, O]) step(from *searchNode[S], i int) *searchNode[S] {
 	return next
 }
 
-// stepUnknown appends an operation with an unknown outcome. It must change the state, unless all responses are already
-// placed: then it counts as never having taken effect.
+// stepUnknown is step for an operation i with an unknown outcome. It returns nil if i would not change the state. But
+// once all operations with a response are linearized, it accepts i as never having taken effect.
 func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNode[S] {
 	if from.completed == s.completed {
 		next := s.newNode(from.state, from, i)
@@ -171,8 +175,8 @@ func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNo
 	return next
 }
 
-// dependsOnLast reports whether operation i, which leads from a node to state, depends on the node's last operation,
-// whose outcome is unknown. It does if omitting that operation, or swapping the two, gives a different result.
+// dependsOnLast reports whether operation i, which turns from.state into state, depends on the preceding operation,
+// from.last: whether both omitting from.last and swapping the two operations would change the result.
 func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int) bool {
 	op := &s.history[i]
 	var out *O
@@ -187,8 +191,7 @@ func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int
 		return false
 	}
 	if out == nil && !s.calledBefore(i, int(from.last)) {
-		// If two operations with an unknown outcome can be swapped, the one called first comes
-		// first.
+		// If two operations with an unknown outcome can be swapped, the one called first comes first.
 		return true
 	}
 	after, ok := s.Step(without, s.history[from.last].Input, nil)
@@ -201,7 +204,8 @@ func (s *modelSearch[S, I, O]) calledBefore(a, b int) bool {
 	return callA < callB || callA == callB && a < b
 }
 
-// findDuplicates assigns bits to the first 64 operations with an unknown outcome, in call order.
+// findDuplicates links operations with an unknown outcome and identical inputs, so that the search tries them only in
+// call order. The result is keyed by history index, and covers the first 64 operations with an unknown outcome.
 func (s *modelSearch[S, I, O]) findDuplicates() map[int]duplicateBits {
 	duplicates := map[int]duplicateBits{}
 	latest := map[string]uint64{}
@@ -230,8 +234,8 @@ func (s *modelSearch[S, I, O]) takeStep() bool {
 // order returns the longest linearization found, as indices into the history. It omits operations that never took
 // effect.
 func (s *modelSearch[S, I, O]) order() []int {
-	order := make([]int, 0, s.deepest.placed)
-	for p := s.deepest; p.placed > 0; p = p.parent {
+	order := make([]int, 0, s.deepest.linearized)
+	for p := s.deepest; p.linearized > 0; p = p.parent {
 		if !p.noEffect {
 			order = append(order, int(p.last))
 		}
@@ -240,10 +244,11 @@ func (s *modelSearch[S, I, O]) order() []int {
 	return append(s.before.order(), order...)
 }
 
-// explain says where the longest order ends, and which operation can't follow.
+// explain returns Verdict.Reason and Verdict.Conflict for a failed search. It blames the first operation to return
+// among those that are missing from the longest partial linearization.
 func (s *modelSearch[S, I, O]) explain() (string, []int) {
-	placed := make(map[int]bool, s.deepest.placed)
-	for p := s.deepest; p.placed > 0; p = p.parent {
+	placed := make(map[int]bool, s.deepest.linearized)
+	for p := s.deepest; p.linearized > 0; p = p.parent {
 		placed[int(p.last)] = true
 	}
 	stuck := -1

@@ -9,51 +9,51 @@ import (
 )
 
 // quickSearch is a cheaper version of porcupine's memoized depth-first search, which runs first because most
-// histories are easy. Calls and returns form a linked list, ordered by time. Placing an operation unlinks its events,
+// histories are easy. Calls and returns form a linked list, ordered by time. Linearizing an operation unlinks both,
 // and reaching a return means that the search must backtrack.
 //
 // It exists for long histories. Porcupine stores a bit for every operation with every state, which is quadratic, and
 // exceeds budget.MaxSearchBytes for repeatedValues in package model's BenchmarkRegister.
 //
-// An operation with an unknown outcome has no return. It can be placed anywhere after its call,
+// An operation with an unknown outcome has no return. It can be linearized anywhere after its call,
 // or never, and it may change nothing.
 type quickSearch[S, I, O any] struct {
 	*modelSearch[S, I, O]
-	// next and prev link the list. 2n is the call of the n-th operation and 2n+1 its
-	// return. The last element is the head.
+	// next and prev form a doubly linked list of calls and returns. Element 2n is the call of ops[n], and 2n+1 its
+	// return. The last element is the list's head.
 	next, prev []int32
-	// placed is the bit set of linearized operations, and hash is its Zobrist hash. All words before low are full,
-	// and all from high on are empty.
-	placed    []uint64
-	low, high int
-	hash      uint64
-	// seen holds the visited states, bits their sets of placed operations, and table is a hash index into seen.
+	// linearized is the bit set of linearized operations, and hash is its Zobrist hash. The words before index low
+	// are all ones, and the words from index high on are zero.
+	linearized []uint64
+	low, high  int
+	hash       uint64
+	// seen holds the visited states, bits their sets of linearized operations, and table is a hash index into seen.
 	seen  []visitedState[S]
 	bits  []uint64
 	table []int32
 }
 
-// visitedState is a state with its set of placed operations: all before word low, plus those in
-// quickSearch.bits[from:to]. Its size depends on the number of concurrent operations, not on the length of the
-// history.
+// visitedState is a memoized state with its bit set of linearized operations. To stay small for long histories, the
+// set is stored as low words of implicit ones, followed by quickSearch.bits[from:to].
 type visitedState[S any] struct {
 	hash          uint64
 	state         S
 	low, from, to int32
 }
 
-// runQuick reports whether a quickSearch finds an order. The result is meaningless if the
-// search was stopped.
+// runQuick reports whether a quickSearch finds a linearization. The result is meaningless if s.stopped is set.
 func (s *modelSearch[S, I, O]) runQuick() bool {
-	q := &quickSearch[S, I, O]{modelSearch: s, placed: make([]uint64, (len(s.ops)+63)/64), table: make([]int32, 512)}
+	q := &quickSearch[S, I, O]{
+		modelSearch: s, linearized: make([]uint64, (len(s.ops)+63)/64), table: make([]int32, 512),
+	}
 	s.bytesPerNode = searchNodeBytes
 	q.buildEventList()
 	head := int32(2 * len(s.ops))
 	at := s.deepest
-	stack := make([]int32, 0, len(s.ops)) // the operations placed
+	stack := make([]int32, 0, len(s.ops)) // the linearized operations, as indices into s.ops
 	for e := q.next[head]; at.completed < s.completed; {
 		if e != head && e&1 == 0 && !at.closed {
-			if next := q.place(at, e/2); next != nil {
+			if next := q.linearize(at, e/2); next != nil {
 				stack = append(stack, e/2)
 				at, e = next, q.next[head]
 				continue
@@ -69,11 +69,11 @@ func (s *modelSearch[S, I, O]) runQuick() bool {
 		}
 		n := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		q.togglePlaced(n)
+		q.toggleLinearized(n)
 		q.relink(n)
 		at, e = at.parent, q.next[2*n]
 	}
-	s.deepest = at // another order may have more operations with an unknown outcome
+	s.deepest = at // a dead end may have been deeper, with more operations of unknown outcome
 	return true
 }
 
@@ -106,9 +106,9 @@ func (q *quickSearch[S, I, O]) buildEventList() {
 	q.next[last], q.prev[2*len(q.ops)] = int32(2*len(q.ops)), last
 }
 
-// place linearizes the segment's n-th operation. It returns nil if the model rejects it or the result was visited
-// before.
-func (q *quickSearch[S, I, O]) place(from *searchNode[S], n int32) *searchNode[S] {
+// linearize appends operation q.ops[n] to the partial linearization from. It returns nil if the model rejects the
+// operation, or if the resulting node was visited before.
+func (q *quickSearch[S, I, O]) linearize(from *searchNode[S], n int32) *searchNode[S] {
 	if !q.takeStep() {
 		return nil
 	}
@@ -126,9 +126,9 @@ func (q *quickSearch[S, I, O]) place(from *searchNode[S], n int32) *searchNode[S
 	if !ok || q.feasible != nil && !q.feasible(state) {
 		return nil
 	}
-	q.togglePlaced(n)
+	q.toggleLinearized(n)
 	if !q.markVisited(state) {
-		q.togglePlaced(n)
+		q.toggleLinearized(n)
 		return nil
 	}
 	if known && q.ReadOnly != nil && q.ReadOnly(op.Input, out) {
@@ -143,34 +143,35 @@ func (q *quickSearch[S, I, O]) place(from *searchNode[S], n int32) *searchNode[S
 	return next
 }
 
-// togglePlaced marks an operation as placed, or as not placed.
-func (q *quickSearch[S, I, O]) togglePlaced(n int32) {
+// toggleLinearized flips the bit of q.ops[n] in the set of linearized operations, and updates the set's hash.
+func (q *quickSearch[S, I, O]) toggleLinearized(n int32) {
 	word := int(n / 64)
-	q.placed[word] ^= 1 << (n % 64)
+	q.linearized[word] ^= 1 << (n % 64)
 	q.hash ^= mix.Bits(uint64(n) + 1)
 	q.low, q.high = min(q.low, word), max(q.high, word+1)
-	for q.low < q.high && q.placed[q.low] == math.MaxUint64 {
+	for q.low < q.high && q.linearized[q.low] == math.MaxUint64 {
 		q.low++
 	}
-	for q.high > q.low && q.placed[q.high-1] == 0 {
+	for q.high > q.low && q.linearized[q.high-1] == 0 {
 		q.high--
 	}
 }
 
-// unlink removes an operation's events from the list. relink undoes that, and must be called in reverse order.
+// unlink removes the call and return of q.ops[n] from the linked list of events.
 func (q *quickSearch[S, I, O]) unlink(n int32) {
 	for e := 2 * n; e <= q.lastEvent(n); e++ {
 		q.next[q.prev[e]], q.prev[q.next[e]] = q.next[e], q.prev[e]
 	}
 }
 
+// relink restores the call and return of q.ops[n] to the event list. Unlinks must be undone in reverse order.
 func (q *quickSearch[S, I, O]) relink(n int32) {
 	for e := q.lastEvent(n); e >= 2*n; e-- {
 		q.next[q.prev[e]], q.prev[q.next[e]] = e, e
 	}
 }
 
-// lastEvent returns an operation's last event.
+// lastEvent returns the event list index of the return of q.ops[n], or of its call if it has no response.
 func (q *quickSearch[S, I, O]) lastEvent(n int32) int32 {
 	if q.hasResponse(q.ops[n]) {
 		return 2*n + 1
@@ -178,7 +179,7 @@ func (q *quickSearch[S, I, O]) lastEvent(n int32) int32 {
 	return 2 * n
 }
 
-// markVisited remembers a state with its placed operations, and reports whether it is new.
+// markVisited memoizes state with the current set of linearized operations, and reports whether the pair is new.
 func (q *quickSearch[S, I, O]) markVisited(state S) bool {
 	hash := q.hash
 	if q.Hash != nil {
@@ -187,7 +188,7 @@ func (q *quickSearch[S, I, O]) markVisited(state S) bool {
 	if 2*len(q.seen) >= len(q.table) {
 		q.growTable()
 	}
-	placed := q.placed[q.low:q.high]
+	placed := q.linearized[q.low:q.high]
 	slot := hash & uint64(len(q.table)-1)
 	for ; q.table[slot] != 0; slot = (slot + 1) & uint64(len(q.table)-1) {
 		r := &q.seen[q.table[slot]-1]
@@ -204,6 +205,7 @@ func (q *quickSearch[S, I, O]) markVisited(state S) bool {
 	return true
 }
 
+// growTable quadruples the hash table of visited states.
 func (q *quickSearch[S, I, O]) growTable() {
 	q.table = make([]int32, 4*len(q.table))
 	for k := range q.seen {

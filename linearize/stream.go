@@ -14,13 +14,13 @@ import (
 type ModelStream[S, I, O any] struct {
 	checker *modelChecker[S, I, O]
 	opts    Options
-	// partitions is sorted by first operation, and byName indexes it.
+	// partitions lists the model's partitions in order of first use, and byName indexes them by Model.Partition.
 	partitions []*streamPartition[S, I, O]
 	byName     map[string]*streamPartition[S, I, O]
 	// lastCall is the latest call time, and count the number of operations so far.
 	lastCall int64
 	count    int
-	// buffered counts the operations that are kept for a search. windowSize is a field so that tests can lower it.
+	// buffered counts the operations kept for the search in Finish. windowSize is defaultWindowSize, except in tests.
 	buffered, windowSize int
 	// violated is the partition with a violation, or nil.
 	violated *streamPartition[S, I, O]
@@ -29,7 +29,8 @@ type ModelStream[S, I, O any] struct {
 	lastWindow []sweepOp[I, O]
 }
 
-// streamPartition is the sweep of one partition, with its latest operations in two windows.
+// streamPartition checks one partition of a ModelStream. older and newer hold its last two batches of operations,
+// which are kept to explain a violation.
 type streamPartition[S, I, O any] struct {
 	*sweep[S, I, O]
 	older, newer opWindow[S, I, O]
@@ -42,10 +43,11 @@ type opWindow[S, I, O any] struct {
 }
 
 const (
-	// defaultWindowSize is the number of operations after which a window ends, as soon as the sweep has a single
-	// configuration.
+	// defaultWindowSize is the minimum number of operations in a batch that is kept to explain a violation. The batch
+	// ends at the next point where only one state is possible.
 	defaultWindowSize = 2000
-	// maxBufferedOps limits the operations that are kept for a search.
+	// maxBufferedOps limits the operations that are kept for the search in Finish. Beyond it, the result is
+	// Undecided.
 	maxBufferedOps = 2_000_000
 )
 
@@ -65,8 +67,8 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	}
 }
 
-// Add checks one more operation. It returns false when further operations can't change the
-// result. An error says that the operation can't be part of a history, or is ErrNotInCallOrder.
+// Add checks op, the next operation in call order. more is false when further operations can't change the result. It
+// returns an error if op is malformed or out of order (ErrNotInCallOrder).
 func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if err := op.validate(s.count); err != nil {
 		return false, err
@@ -149,7 +151,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	return s.verdict, Contradiction{}
 }
 
-// mergedWindows returns both windows as one.
+// mergedWindows returns the partition's recent operations, p.older and p.newer, without duplicates.
 func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	if len(p.older.ops) == 0 {
 		return p.newer
@@ -161,10 +163,10 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	return opWindow[S, I, O]{p.older.start, all}
 }
 
-// checkWindow checks a window as a separate history.
+// checkWindow checks the operations in w, starting from w.start. The results use indices into the whole history.
 func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
 	m := s.checker.Model
-	m.Init, m.InitPartition, m.Feasible = w.start, nil, nil // they would need all operations
+	m.Init, m.InitPartition, m.Feasible = w.start, nil, nil // Feasible would need the whole history
 	history, numbers := make([]Event[I, O], len(w.ops)), make([]int, len(w.ops))
 	s.lastWindow = w.ops
 	for k, t := range w.ops {

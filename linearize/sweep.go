@@ -10,34 +10,34 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
-// sweep checks one partition in real-time order, by tracking every possible configuration. See "The sweep" in the
-// package documentation.
+// sweep checks one partition in a single pass in time order, by tracking every possible combination of state and
+// linearized pending operations (configuration). See "The sweep" in the package documentation.
 type sweep[S, I, O any] struct {
 	*modelChecker[S, I, O]
-	// configs holds the current configurations. next is a buffer for their successors.
+	// configs holds the states that are possible at the current time. next is a buffer for their successors.
 	configs, next []configuration[S]
-	// inFlight holds the operations in flight that will get a response, one per slot. usedSlots has a bit for each
-	// occupied slot, and readOnlySlots one for each slot whose operation changes nothing.
+	// inFlight holds the pending operations that will get a response. usedSlots has a bit for each occupied element
+	// (slot) of inFlight, and readOnlySlots a bit for each slot with a read-only operation.
 	inFlight                 [64]sweepOp[I, O]
 	usedSlots, readOnlySlots uint64
 	unknown                  []*unknownClass[I, O]
 	unknownByInput           map[any]*unknownClass[I, O]
 	unknownByWritten         map[any][]*unknownClass[I, O]
 
-	// checkpoint is the last single configuration, and sinceCheckpoint holds the operations with a response that have
-	// not taken effect in it. If the sweep gives up, a search continues from there.
+	// checkpoint is from the last time that only one state was possible. sinceCheckpoint holds the operations with a
+	// response that were not linearized by then. If the sweep gives up, a depth-first search continues from there.
 	checkpoint      configuration[S]
 	sinceCheckpoint []sweepOp[I, O]
 	gaveUp          bool
 
 	feasible func(S) bool
-	// stuck is the operation that is valid in no configuration, or nil.
+	// stuck is the operation whose response matches no possible state, which is a violation, or nil.
 	stuck *sweepOp[I, O]
 	// count is the number of operations so far.
 	count int
 
-	// probe is the index of an operation that is treated as a no-op, or −1. The states in which it could take effect
-	// are collected in probeStates, to explain a violation.
+	// probe is the history index of the operation whose violation is being explained, or −1. It is treated as a
+	// no-op, and probeStates collects the states that it could have observed.
 	probe       int
 	probeStates []S
 }
@@ -50,32 +50,34 @@ type sweepOp[I, O any] struct {
 	out   *O
 }
 
-// configuration is a possible state, together with the unfinished operations that have already taken effect in it.
+// configuration is a possible state of the model, with the set of pending operations that have taken effect in it.
 type configuration[S any] struct {
 	state S
 	hash  uint64
-	// placed has a bit for the slot of each operation in flight that has taken effect. placedUnknown holds the sorted
-	// indices of the operations with an unknown outcome that have taken effect since the checkpoint.
-	placed        uint64
-	placedUnknown []int32
-	last          *orderList
-	// probeState is the 1-based index in sweep.probeStates of the state in which the probe took effect, or 0.
+	// linearized has a bit for each element of sweep.inFlight that has taken effect. linearizedUnknown holds the
+	// sorted history indices of the operations with an unknown outcome that have taken effect since sweep.checkpoint.
+	linearized        uint64
+	linearizedUnknown []int32
+	last              *orderList
+	// probeState is the 1-based index in sweep.probeStates of the state that operation sweep.probe observed, or 0.
 	probeState int
 }
 
-// orderList is a linearization as a linked list, last operation first, so that configurations can share prefixes.
+// orderList is a linearization as a linked list, last operation first, so that linearizations can share prefixes.
 type orderList struct {
 	prev  *orderList
 	index int32
 	count int32
 }
 
-// unknownClass holds equivalent operations with an unknown outcome. It is enough to try them in call order.
+// unknownClass groups operations with an unknown outcome that would have the same effect. Being interchangeable, they
+// need only be tried in call order.
 type unknownClass[I, O any] struct {
 	ops    []sweepOp[I, O]
 	access Access
 }
 
+// newSweep returns a one-pass checker for a partition in state start. feasible, if not nil, prunes states.
 func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
 	s := &sweep[S, I, O]{modelChecker: mc, feasible: feasible, probe: -1}
 	s.checkpoint = configuration[S]{state: start, hash: mc.hash(start)}
@@ -106,13 +108,13 @@ func (s *sweep[S, I, O]) add(t sweepOp[I, O]) bool {
 	if t.index != s.probe && s.ReadOnly != nil && s.ReadOnly(t.Input, t.out) {
 		s.readOnlySlots |= 1 << slot
 		for k := range s.configs {
-			s.placeReads(&s.configs[k])
+			s.linearizeReads(&s.configs[k])
 		}
 	}
 	return true
 }
 
-// addUnknown adds an operation with an unknown outcome to its class.
+// addUnknown records t, whose outcome is unknown, grouped with earlier operations that would have the same effect.
 func (s *sweep[S, I, O]) addUnknown(t sweepOp[I, O]) {
 	if s.unknownByInput == nil {
 		s.unknownByInput, s.unknownByWritten = map[any]*unknownClass[I, O]{}, map[any][]*unknownClass[I, O]{}
@@ -137,12 +139,11 @@ func (s *sweep[S, I, O]) addUnknown(t sweepOp[I, O]) {
 	c.ops = append(c.ops, t)
 }
 
-// finish checks the operations still in flight at the end. It returns false if there is a
-// violation.
+// finish checks the operations still in flight at the end. It returns false if there is a violation.
 func (s *sweep[S, I, O]) finish() bool { return s.advanceTo(math.MaxInt64) }
 
-// advanceTo processes, in order, all returns before a time. It returns false if there is a violation.
-func (s *sweep[S, I, O]) advanceTo(moment int64) bool {
+// advanceTo processes, in time order, all returns before time until. It returns false if there is a violation.
+func (s *sweep[S, I, O]) advanceTo(until int64) bool {
 	for s.stuck == nil && s.usedSlots != 0 {
 		first := bits.TrailingZeros64(s.usedSlots)
 		for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
@@ -150,7 +151,7 @@ func (s *sweep[S, I, O]) advanceTo(moment int64) bool {
 				first = slot
 			}
 		}
-		if s.inFlight[first].Return >= moment && moment != math.MaxInt64 {
+		if s.inFlight[first].Return >= until && until != math.MaxInt64 {
 			break
 		}
 		s.processReturn(first)
@@ -158,8 +159,8 @@ func (s *sweep[S, I, O]) advanceTo(moment int64) bool {
 	return s.stuck == nil
 }
 
-// processReturn replaces the configurations by those in which the slot's operation has taken
-// effect.
+// processReturn handles the return of s.inFlight[slot]. It linearizes that operation in every possible state, if
+// necessary after other pending operations, and sets s.stuck if no state allows its response.
 func (s *sweep[S, I, O]) processReturn(slot int) {
 	bit, op := uint64(1)<<slot, s.inFlight[slot]
 	s.next = s.next[:0]
@@ -170,21 +171,21 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			return
 		}
 		from := s.configs[k]
-		if from.placed&bit != 0 {
-			from.placed &^= bit
+		if from.linearized&bit != 0 {
+			from.linearized &^= bit
 			s.next = s.appendIfNew(s.next, &from)
 			continue
 		}
-		if after, ok := s.place(&from, &op, bit); ok {
-			after.placed &^= bit
+		if after, ok := s.linearize(&from, &op, bit); ok {
+			after.linearized &^= bit
 			s.next = s.appendIfNew(s.next, &after)
 			if s.readOnlySlots&bit != 0 {
 				continue // the other operations in flight can take effect later
 			}
 		}
-		for slots := s.usedSlots &^ from.placed &^ bit &^ s.readOnlySlots; slots != 0; slots &= slots - 1 {
+		for slots := s.usedSlots &^ from.linearized &^ bit &^ s.readOnlySlots; slots != 0; slots &= slots - 1 {
 			other := bits.TrailingZeros64(slots)
-			if after, ok := s.place(&from, &s.inFlight[other], 1<<other); ok {
+			if after, ok := s.linearize(&from, &s.inFlight[other], 1<<other); ok {
 				s.configs = s.appendIfNew(s.configs, &after)
 			}
 		}
@@ -192,7 +193,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			relevant = s.relevantUnknown()
 		}
 		for _, c := range relevant {
-			s.placeUnknown(&from, c)
+			s.linearizeUnknown(&from, c)
 		}
 	}
 	if len(s.next) == 0 {
@@ -208,13 +209,13 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	}
 }
 
-// place returns the configuration after one more operation. It returns false if the response
-// does not fit.
-func (s *sweep[S, I, O]) place(from *configuration[S], t *sweepOp[I, O], bit uint64) (configuration[S], bool) {
+// linearize applies operation t to from, and returns false if the model rejects t. bit is the mask of t's position in
+// s.inFlight, or 0 if t's outcome is unknown.
+func (s *sweep[S, I, O]) linearize(from *configuration[S], t *sweepOp[I, O], bit uint64) (configuration[S], bool) {
 	s.spend()
 	if t.index == s.probe {
 		after := *from
-		after.placed, after.probeState = from.placed|bit, s.recordProbeState(from.state)
+		after.linearized, after.probeState = from.linearized|bit, s.recordProbeState(from.state)
 		return after, true
 	}
 	state, ok := s.Step(from.state, t.Input, t.out)
@@ -222,51 +223,50 @@ func (s *sweep[S, I, O]) place(from *configuration[S], t *sweepOp[I, O], bit uin
 		return configuration[S]{}, false
 	}
 	after := configuration[S]{
-		state:         state,
-		hash:          s.hash(state),
-		placed:        from.placed | bit,
-		placedUnknown: from.placedUnknown,
-		last:          s.extendOrder(from.last, t.index),
-		probeState:    from.probeState,
+		state:             state,
+		hash:              s.hash(state),
+		linearized:        from.linearized | bit,
+		linearizedUnknown: from.linearizedUnknown,
+		last:              s.extendOrder(from.last, t.index),
+		probeState:        from.probeState,
 	}
-	s.placeReads(&after)
+	s.linearizeReads(&after)
 	return after, true
 }
 
-// placeUnknown adds the configuration after the next operation of a class, if it changes the
-// state.
-func (s *sweep[S, I, O]) placeUnknown(from *configuration[S], c *unknownClass[I, O]) {
+// linearizeUnknown applies the first unused operation of c, whose outcome is unknown, to from. If that changes the
+// state, it adds the result to s.configs.
+func (s *sweep[S, I, O]) linearizeUnknown(from *configuration[S], c *unknownClass[I, O]) {
 	for k := range c.ops {
 		t := &c.ops[k]
-		at, placed := slices.BinarySearch(from.placedUnknown, int32(t.index))
+		at, placed := slices.BinarySearch(from.linearizedUnknown, int32(t.index))
 		if placed {
 			continue
 		}
-		after, ok := s.place(from, t, 0)
+		after, ok := s.linearize(from, t, 0)
 		if ok && !s.equal(after.state, from.state) {
-			after.placedUnknown = slices.Insert(slices.Clone(from.placedUnknown), at, int32(t.index))
+			after.linearizedUnknown = slices.Insert(slices.Clone(from.linearizedUnknown), at, int32(t.index))
 			s.configs = s.appendIfNew(s.configs, &after)
 		}
 		return
 	}
 }
 
-// placeReads linearizes all read-only operations in flight that are valid in a configuration. Delaying them could not
-// help.
-func (s *sweep[S, I, O]) placeReads(c *configuration[S]) {
-	for slots := s.readOnlySlots &^ c.placed; slots != 0; slots &= slots - 1 {
+// linearizeReads linearizes all pending read-only operations that are valid in c.state. Delaying them could not help.
+func (s *sweep[S, I, O]) linearizeReads(c *configuration[S]) {
+	for slots := s.readOnlySlots &^ c.linearized; slots != 0; slots &= slots - 1 {
 		slot := bits.TrailingZeros64(slots)
 		t := &s.inFlight[slot]
 		s.spend()
 		if _, ok := s.Step(c.state, t.Input, t.out); ok {
-			c.placed |= 1 << slot
+			c.linearized |= 1 << slot
 			c.last = s.extendOrder(c.last, t.index)
 		}
 	}
 }
 
-// relevantUnknown returns the classes of operations with an unknown outcome that may be needed now. For a register,
-// these write a value that an operation in flight observed; a failed compare-and-swap may need any of them.
+// relevantUnknown returns the operations with an unknown outcome that could explain a pending operation's response.
+// For a register, those are usually just the writes of the values being read. For other models, it returns all.
 func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	if s.Access == nil {
 		return s.unknown
@@ -301,20 +301,20 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	return found
 }
 
-// appendIfNew appends a configuration to a list, unless the list has an equal one that has used only a subset of its
-// operations with an unknown outcome.
+// appendIfNew appends c to list, unless c is redundant: an element of list reaches the same state with the same
+// pending operations, and uses no operation with an unknown outcome that c does not use.
 func (s *sweep[S, I, O]) appendIfNew(list []configuration[S], c *configuration[S]) []configuration[S] {
 	for k := range list {
 		old := &list[k]
-		if old.hash == c.hash && old.placed == c.placed && old.probeState == c.probeState &&
-			containsAll(c.placedUnknown, old.placedUnknown) && s.equal(old.state, c.state) {
+		if old.hash == c.hash && old.linearized == c.linearized && old.probeState == c.probeState &&
+			containsAll(c.linearizedUnknown, old.linearizedUnknown) && s.equal(old.state, c.state) {
 			return list
 		}
 	}
 	return append(list, *c)
 }
 
-// containsAll reports whether an ascending list contains all elements of another.
+// containsAll reports whether all contains every element of some. Both must be sorted.
 func containsAll(all, some []int32) bool {
 	for _, n := range some {
 		k, ok := slices.BinarySearch(all, n)
@@ -326,33 +326,33 @@ func containsAll(all, some []int32) bool {
 	return true
 }
 
-// takeCheckpoint makes the only remaining configuration the checkpoint, and forgets the operations that have taken
-// effect in it.
+// takeCheckpoint is called when only one state is possible. It saves that state as the starting point for a later
+// search, and forgets the operations that led to it.
 func (s *sweep[S, I, O]) takeCheckpoint() {
 	c := &s.configs[0]
-	if len(c.placedUnknown) > 0 {
+	if len(c.linearizedUnknown) > 0 {
 		for _, class := range s.unknown {
 			class.ops = slices.DeleteFunc(class.ops, func(t sweepOp[I, O]) bool {
-				return slices.Contains(c.placedUnknown, int32(t.index))
+				return slices.Contains(c.linearizedUnknown, int32(t.index))
 			})
 		}
-		c.placedUnknown = nil
+		c.linearizedUnknown = nil
 	}
 	s.checkpoint = *c
 	clear(s.sinceCheckpoint)
 	s.sinceCheckpoint = s.sinceCheckpoint[:0]
-	for slots := s.usedSlots &^ c.placed; slots != 0; slots &= slots - 1 {
+	for slots := s.usedSlots &^ c.linearized; slots != 0; slots &= slots - 1 {
 		s.sinceCheckpoint = append(s.sinceCheckpoint, s.inFlight[bits.TrailingZeros64(slots)])
 	}
 }
 
-// giveUp leaves everything after the checkpoint to a search.
+// giveUp stops tracking states, and leaves all operations after s.checkpoint to the depth-first search.
 func (s *sweep[S, I, O]) giveUp() {
 	s.gaveUp, s.usedSlots = true, 0
 	s.configs, s.next, s.inFlight = nil, nil, [64]sweepOp[I, O]{}
 }
 
-// remainingOps returns the operations that have not taken effect at the checkpoint, those with an unknown outcome last.
+// remainingOps returns the operations not yet linearized in s.checkpoint, those with an unknown outcome last.
 func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
 	rest := slices.Clone(s.sinceCheckpoint)
 	for _, c := range s.unknown {
@@ -361,7 +361,7 @@ func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
 	return rest
 }
 
-// remainingSegment returns the operations that a search has to check.
+// remainingSegment returns the suffix of the partition that is left to the depth-first search after s gave up.
 func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	rest := s.remainingOps()
 	ops := make([]int, len(rest))
@@ -373,8 +373,8 @@ func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	}
 }
 
-// reportViolation sets the verdict for the stuck operation. possible lists the states in which it could have taken
-// effect.
+// reportViolation stores in v that operation s.stuck can't be linearized. possible lists the states that the
+// operation could have observed.
 func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 	longest := s.checkpoint.last
 	for _, c := range s.configs {
@@ -388,15 +388,15 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 		s.describeOp(s.stuck.index), formatStates(possible))
 }
 
-// extendOrder appends an operation to a linearization. It returns nil if the caller needs only the result.
-func (s *sweep[S, I, O]) extendOrder(before *orderList, number int) *orderList {
+// extendOrder returns the linearization prefix followed by operation index, or nil if s.resultOnly is set.
+func (s *sweep[S, I, O]) extendOrder(prefix *orderList, index int) *orderList {
 	if s.resultOnly {
 		return nil
 	}
-	return &orderList{before, int32(number), before.length() + 1}
+	return &orderList{prefix, int32(index), prefix.length() + 1}
 }
 
-// length returns the number of operations in an order.
+// length returns the number of operations in the linearization. A nil list is empty.
 func (l *orderList) length() int32 {
 	if l == nil {
 		return 0
@@ -404,7 +404,7 @@ func (l *orderList) length() int32 {
 	return l.count
 }
 
-// order returns the indices of the operations, first to last.
+// order returns the linearization as history indices, first to last.
 func (l *orderList) order() []int {
 	if l == nil {
 		return nil
@@ -427,8 +427,8 @@ func (s *sweep[S, I, O]) recordProbeState(state S) int {
 	return len(s.probeStates)
 }
 
-// possibleStates returns the states that are possible between the call and the return of operation probe, according
-// to the other responses. It returns nil if the sweep gives up.
+// possibleStates returns the states that operation probe could have observed, according to the other responses in its
+// partition, part. Both arguments are history indices. It returns nil if there are too many states to track.
 func (mc *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
 	checker, op := *mc, &mc.history[probe]
 	checker.maxSteps, checker.resultOnly = 2*mc.steps+firstRoundSteps, true
@@ -454,7 +454,7 @@ func (mc *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
 	return states
 }
 
-// formatStates lists states, for example `be 1, 2 or 3`.
+// formatStates completes the sentence "the state could …", for example with "be 1, 2 or 3".
 func formatStates[S any](states []S) string {
 	const maxListed = 4
 	texts := make([]string, 0, maxListed)

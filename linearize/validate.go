@@ -29,6 +29,7 @@ func (h History) ValidateValues() error { return h.validate(true) }
 // Validate is like History.Validate for a single operation.
 func (op *Operation) Validate() error { return op.validate(false) }
 
+// validate implements Validate or, if valuesOnly is set, ValidateValues.
 func (h History) validate(valuesOnly bool) error {
 	for i := range h {
 		op := &h[i]
@@ -67,13 +68,13 @@ func (h History) validateClients() error {
 	return nil
 }
 
-// latestOpByClient maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
+// latestOpByClient maps a client ID to the index of its latest operation. For speed, small IDs use an array.
 type latestOpByClient struct {
 	small  [256]int32 // index of the operation, plus one
 	others map[int]int
 }
 
-func (c *latestOpByClient) get(client int) (int, bool) {
+func (c *latestOpByClient) get(client int) (index int, ok bool) {
 	if client >= 0 && client < len(c.small) {
 		return int(c.small[client]) - 1, c.small[client] > 0
 	}
@@ -81,17 +82,18 @@ func (c *latestOpByClient) get(client int) (int, bool) {
 	return i, ok
 }
 
-func (c *latestOpByClient) set(client, i int) {
+func (c *latestOpByClient) set(client, opIndex int) {
 	if client >= 0 && client < len(c.small) {
-		c.small[client] = int32(i + 1)
+		c.small[client] = int32(opIndex + 1)
 		return
 	}
 	if c.others == nil {
 		c.others = map[int]int{}
 	}
-	c.others[client] = i
+	c.others[client] = opIndex
 }
 
+// validate returns an error if op is malformed or, with valuesOnly, can't be checked without revisions.
 func (op *Operation) validate(valuesOnly bool) error {
 	if err := validateRequest(op.Request, valuesOnly); err != nil {
 		return err
@@ -197,6 +199,7 @@ func validateRequest(r kv.Request, valuesOnly bool) error {
 	return nil
 }
 
+// validateTxnRequest is validateRequest for the comparisons and both branches of a transaction.
 func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 	if valuesOnly {
 		for _, c := range r.Compare {

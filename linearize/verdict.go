@@ -10,11 +10,11 @@ import (
 type Result uint8
 
 const (
-	// Undecided: the budget was used up, or the history is malformed. It is not a pass.
+	// Undecided means that the step or memory budget ran out, or that the history is malformed. It is not a pass.
 	Undecided Result = iota
-	// Linearizable: some sequential order of the operations respects real time and explains every response.
+	// Linearizable means that some sequential order of the operations respects real time and explains every response.
 	Linearizable
-	// Violation: there is no such order.
+	// Violation means that the history is not linearizable.
 	Violation
 )
 
@@ -47,15 +47,14 @@ type Options struct {
 	Poll func(steps int64) bool
 }
 
-// DefaultSteps returns the default budget for a history of n operations, which takes about
-// a second.
+// DefaultSteps returns the default step budget for a history of n operations. Using it up takes about a second.
 func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
 
 // Algorithm identifies the algorithm that reached a verdict.
 type Algorithm uint8
 
 const (
-	// NoAlgorithm: the history is malformed, and was not checked.
+	// NoAlgorithm means that the history is malformed, and was not checked.
 	NoAlgorithm Algorithm = iota
 	// RevisionOrder sorts operations by the revisions in their responses. See package kvcheck.
 	RevisionOrder
@@ -92,8 +91,7 @@ type Verdict struct {
 	Rationale string
 	// Rule is the violated rule, if Result is Violation.
 	Rule Rule
-	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable
-	// reads.
+	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable reads.
 	Operations int
 	// Answered counts the checked operations that have a response. A history without any is trivially linearizable.
 	Answered int
@@ -101,13 +99,13 @@ type Verdict struct {
 	Serializable int
 	// Refused counts the operations that were skipped because they did not take effect.
 	Refused int
-	// Steps is the part of the budget that was used.
+	// Steps is the number of model steps that the check took, out of Options.Steps.
 	Steps int64
 	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
 	// partial one that was found. Operations with an unknown outcome are included only if some response depends on
 	// them.
 	Order []int
-	// Conflict lists, for a violation, the operations that the reason is about.
+	// Conflict holds, for a violation, the history indices of the operations that Reason refers to.
 	Conflict []int
 	// Reason is one sentence that says why the result is not Linearizable.
 	Reason string
@@ -125,7 +123,7 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("%v (%d operations): %s", v.Result, v.Operations, v.Reason)
 }
 
-// Count adds an operation with the given outcome to Operations, Answered and Refused.
+// Count updates the counters Operations, Answered and Refused for one operation with outcome o.
 func (v *Verdict) Count(o Outcome) {
 	switch o {
 	case Refused:
@@ -151,17 +149,17 @@ func (v *Verdict) Renumber(indices []int) {
 type Rule uint8
 
 const (
-	// NoRule: no rule is violated.
+	// NoRule means that no rule is violated.
 	NoRule Rule = iota
-	// RuleRealTime: revisions never decrease in real time.
+	// RuleRealTime requires that revisions never decrease in real time.
 	RuleRealTime
-	// RuleOneWriter: no two operations create the same revision.
+	// RuleOneWriter requires that no two operations create the same revision.
 	RuleOneWriter
-	// RuleEveryRevision: every revision is created by some operation.
+	// RuleEveryRevision requires that every revision is created by some operation.
 	RuleEveryRevision
-	// RuleResponse: a response shows what the store contained at its revision.
+	// RuleResponse requires that a response shows what the store contained at its revision.
 	RuleResponse
-	// RuleNoOrder: some linearization explains all responses.
+	// RuleNoOrder is violated if no linearization explains all responses.
 	RuleNoOrder
 )
 
@@ -188,9 +186,8 @@ func (r Rule) String() string {
 type Contradiction struct {
 	// Operations holds indices into the history, in ascending order.
 	Operations []int
-	// Unconditional means that the responses contradict each other whatever else happened, even if it was not recorded.
-	// Otherwise they do so provided that the history lists all requests, each of which may have taken effect at any
-	// time after its call, or never.
+	// Unconditional means that no other operation, even an unrecorded one, could resolve the contradiction. If it is
+	// false, the contradiction assumes that the history lists every request that was sent.
 	Unconditional bool
 	// Minimal means that removing any one of the operations removes the contradiction.
 	Minimal bool

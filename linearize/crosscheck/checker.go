@@ -14,30 +14,32 @@ import (
 
 // Checker checks one history with porcupine alone. Create it with ForStore, ForValues or ForModel.
 type Checker struct {
-	// counts holds the numbers of operations, or the error of a malformed history.
+	// counts is the verdict that Check starts from. It holds the operation counts, or Err for a malformed history.
 	counts linearize.Verdict
 	// model has states of type *partialLinearization. Its inputs are indices into the history.
 	model porcupine.Model
-	// partitions are checked separately. decided are those that the last verdict rests on.
+	// partitions holds the independent groups of operations, which are checked separately. decided holds the
+	// partitions that prove the last verdict: all of them for a pass, or the violating partition.
 	partitions, decided [][]porcupine.Operation
 
-	// lookAhead lets the store's model reject a write because of a response that is still to come.
+	// lookAhead prunes the search: a write is rejected while a response with an older revision is not yet linearized.
 	lookAhead bool
 
 	budget budget.Budget
-	// maxBytes limits the memory of one search, and bytes is its use so far. Bytes are counted,
-	// not measured, so that the verdict is the same on every machine.
+	// maxBytes limits the memory of one search, and bytes is the amount used so far. Memory is estimated rather than
+	// measured, so that the verdict is the same on every machine.
 	maxBytes, bytes int64
 }
 
-// partialLinearization is the state that porcupine sees: a sequence of operations and its result.
+// partialLinearization is the state type of the porcupine model: the operations linearized so far, and the state of
+// the specification after them.
 type partialLinearization struct {
 	// state is the state of the specification.
 	state any
 	// pending counts the operations with a response that are not linearized yet.
 	pending int
-	// last is the index of the last operation, which follows parent. Operations that never took
-	// effect are not part of this list, nor of its length.
+	// last is the history index of the operation that was appended to parent, and length the number of operations
+	// linearized. Both ignore operations that never took effect.
 	last, length int
 	parent       *partialLinearization
 }
@@ -71,6 +73,7 @@ type porcupineAdapter[S, I, O any] struct {
 	responses map[string]int
 }
 
+// partitionOf returns the name of the partition that input in accesses, or "" if the model is not partitioned.
 func (a *porcupineAdapter[S, I, O]) partitionOf(in I) string {
 	if a.Partition == nil {
 		return ""
@@ -78,7 +81,8 @@ func (a *porcupineAdapter[S, I, O]) partitionOf(in I) string {
 	return a.Partition(in)
 }
 
-// partitions returns the operations that have a response or may have had an effect.
+// partitions converts the history to porcupine's operations, grouped by Model.Partition. It omits refused operations,
+// and reads with an unknown outcome.
 func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 	index := map[string]int{}
 	for i := range a.history {
@@ -101,6 +105,7 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 	return all
 }
 
+// model returns a porcupine model whose states are *partialLinearization and whose inputs are history indices.
 func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 	state := func(p any) S {
 		s, _ := p.(*partialLinearization).state.(S) // fails only if S is an interface and the state is nil
@@ -127,8 +132,8 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 	return m
 }
 
-// step appends operation i to a partial linearization, or returns nil. Porcupine linearizes every operation, so those
-// with an unknown outcome that had no effect are accepted after the last response.
+// step appends operation i to from, whose model state is state, or returns nil if the model rejects i. Porcupine must
+// linearize every operation, so after the last response, operations with an unknown outcome are accepted as no-ops.
 func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i int) *partialLinearization {
 	if from.pending == 0 {
 		return from
@@ -148,7 +153,7 @@ func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i 
 
 // Check returns porcupine's verdict. Of the options it uses only Steps and Poll. Every call of
 // the model is a step, whether or not the model accepts the operation. The verdict has an Order
-// unless it is undecided or rests on several partitions.
+// unless it is undecided or combines the results of several partitions.
 func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	v := c.counts
 	if v.Err != nil {
@@ -164,9 +169,9 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	return v
 }
 
-// checkPartitions checks one partition at a time, because porcupine's parallel search would spend
-// the budget in no fixed order. Partitions get growing shares of it, so that a hard one does not
-// hide a violation in another.
+// checkPartitions checks all partitions and stores the result in v. It runs them one at a time, because porcupine's
+// parallel search would spend the budget nondeterministically. The step limit per partition grows in rounds, so that
+// a hard partition does not hide a violation in another.
 func (c *Checker) checkPartitions(v *linearize.Verdict) {
 	undecided := c.partitions
 	for share := int64(1 << 14); len(undecided) > 0; share *= 8 {
@@ -201,9 +206,9 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 	}
 }
 
-// search runs porcupine on one partition, and also returns the longest partial linearization that it found. Only
-// a timeout can cancel porcupine, so at the end of the budget the model rejects every operation,
-// and the result is discarded. The caller waits for porcupine's goroutine, so there is no lock.
+// search runs porcupine on the partition ops for up to maxSteps, and returns the result and the longest partial
+// linearization. Only a timeout can cancel porcupine, so when the steps run out, the model rejects every operation
+// and the result is Undecided. The caller waits for porcupine's goroutine, so no lock is needed.
 func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.Result, *partialLinearization) {
 	longest, start, stopped := &partialLinearization{}, c.budget.Steps, false
 	var panicked any
@@ -228,14 +233,14 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 	m.Equal = func(p, q any) bool {
 		equal := c.model.Equal(p, q)
 		if equal {
-			c.bytes -= bytesPerState + int64(len(ops)/8) // it is in the cache already
+			c.bytes -= bytesPerState + int64(len(ops)/8) // the state is already cached: refund its memory
 		}
 		return equal
 	}
 	ok := porcupine.CheckOperations(m, ops)
 	switch {
 	case panicked != nil:
-		panic(panicked) // in the caller's goroutine, where it can be recovered
+		panic(panicked) // re-panic in the caller's goroutine, where it can be recovered
 	case ok:
 		return linearize.Linearizable, longest
 	case stopped:
@@ -244,8 +249,9 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 	return linearize.Violation, longest
 }
 
-// withoutLookAhead repeats the search for a violation, so that the longest partial linearization ends before a
-// stale read and not before the write that it missed. If that takes too long, it returns longest.
+// withoutLookAhead searches the violating partition ops again without pruning, and returns the new longest partial
+// linearization. That one blames a stale read rather than the write that the read missed. If the search takes too
+// long, it returns longest, the result of the first search.
 func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLinearization) *partialLinearization {
 	if !c.lookAhead {
 		return longest
@@ -263,8 +269,10 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLi
 // spend takes one step from the budget. It returns false if steps or memory are used up.
 func (c *Checker) spend() bool { return !c.exhausted() && c.budget.Spend() }
 
+// exhausted reports whether the step budget or the memory limit is used up.
 func (c *Checker) exhausted() bool { return c.budget.Exhausted || c.bytes > c.maxBytes }
 
+// order returns the history indices of the linearized operations, first to last.
 func (p *partialLinearization) order() []int {
 	order := make([]int, p.length)
 	for ; p.length > 0; p = p.parent {
@@ -273,7 +281,7 @@ func (p *partialLinearization) order() []int {
 	return order
 }
 
-// describeViolation names the operation that returned first among those outside the longest partial linearization.
+// describeViolation stores a violation in v. It blames the first of ops to return among those missing from longest.
 func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operation, longest *partialLinearization) {
 	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longest.order()
 	linearized := make(map[int]bool, len(v.Order))
@@ -290,9 +298,9 @@ func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operat
 		len(v.Order), len(ops), first.Input, first.ClientId, c.model.DescribeOperation(first.Input, nil))
 }
 
-// Decided returns the model, without a budget, and the partitions that the last verdict of Check
-// rests on: all of a linearizable history, the one with the violation, or none. Use them for
-// porcupine.Visualize. The model is not safe for concurrent use.
+// Decided returns the inputs for porcupine's HTML visualization of the last Check: the model, with its budget lifted,
+// and all partitions of a linearizable history, only the violating partition, or none if undecided. The model is not
+// safe for concurrent use.
 func (c *Checker) Decided() (porcupine.Model, [][]porcupine.Operation) {
 	c.budget, c.bytes = budget.Budget{Limit: math.MaxInt64}, math.MinInt64
 	return c.model, c.decided

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// The budget of a cross-check. It is counted, not measured, so the result is the same everywhere.
+// The limits of Run. They count steps and estimated bytes, so that the result is the same on every machine.
 const (
 	// MaxSteps is the number of steps that porcupine may take.
 	MaxSteps    = 100_000
@@ -20,7 +20,7 @@ type Agreement string
 const (
 	// Agreed means that both checkers decided, with the same result.
 	Agreed Agreement = "agreed"
-	// Disagreed means that they decided with opposite results, which is a bug in Castaway.
+	// Disagreed means that the two checkers reached opposite results, which is a bug in Castaway.
 	Disagreed Agreement = "disagreed"
 	// OutOfBudget means that porcupine ran out of steps or memory. The main verdict stands.
 	OutOfBudget Agreement = "out-of-budget"
@@ -33,18 +33,18 @@ const (
 type Report struct {
 	// Main is the main checker's result for linearizability alone, without other guarantees.
 	Main linearize.Result
-	// Porcupine is the verdict of a Checker.
+	// Porcupine is porcupine's verdict on the same history.
 	Porcupine linearize.Verdict
 }
 
-// Run passes a history to porcupine. main is the main checker's result on it.
+// Run checks h with porcupine, within MaxSteps, and pairs the verdict with main, the main checker's result for h.
 func Run(h linearize.History, main linearize.Result) Report {
 	c := ForStore(h)
 	c.maxBytes = maxRunBytes
 	return Report{Main: main, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
 }
 
-// Agreement compares the two results.
+// Agreement says whether porcupine confirms the main checker's result.
 func (c Report) Agreement() Agreement {
 	switch {
 	case c.Main == linearize.Undecided, c.Porcupine.Err != nil:

@@ -26,26 +26,26 @@ type storeModel struct {
 	checker    *Checker
 	valuesOnly bool // revisions and versions are ignored
 	readsPast  bool // some operation reads at an explicit revision
-	// revisions are those in the headers of all responses, sorted. written are the revisions that
-	// a response says its own request made.
+	// revisions holds the header revisions of all responses, sorted. written holds the revisions that acknowledged
+	// writes created.
 	revisions []kv.Revision
 	written   map[kv.Revision]bool
 
-	// store is changed in place. It holds the version current, and moveTo takes it to another.
+	// store is shared by all states of the search. current is the state that it is in, and moveTo switches states.
 	store   *spec.Store
 	current *storeVersion
 }
 
-// storeVersion is a state of the specification, represented by the change that led to it.
+// storeVersion is a state of the store, represented as its parent state plus one change.
 type storeVersion struct {
 	id     storeID
 	parent *storeVersion
 	change storeChange
-	// mark is the length of the store's journal in this version. It exceeds that of the parent.
-	mark int
+	// journalLen is the length of the store's undo journal in this state. It is always greater than the parent's.
+	journalLen int
 }
 
-// storeID is equal for equal states of the specification.
+// storeID is a comparable fingerprint of a store's contents, revision and compaction revision.
 type storeID struct {
 	digest              spec.Digest
 	revision, compacted kv.Revision
@@ -55,20 +55,23 @@ type storeID struct {
 type storeChange struct {
 	op      *linearize.Operation
 	expired kv.LeaseID
-	// grantsUntil is the grant deadline with which op is applied: see spec.Store.SetGrantDeadline.
+	// grantsUntil limits the timed-out lease grants that may have taken effect before op to those called by this
+	// time.
 	grantsUntil int64
 }
 
-// storeState is a state of a storeModel. Only versions depends on the order of the operations.
+// storeState is the set of states (versions) that the store can be in after a sequence of operations, depending on
+// which leases expired. The other fields depend only on the set of operations, not on their order.
 type storeState struct {
 	model    *storeModel
 	versions []*storeVersion
 	// responses counts the linearized operations that have a response.
 	responses int
-	// grantsUntil is the latest call of a linearized grant with an unknown outcome.
+	// grantsUntil is the latest call time among the linearized lease grants with an unknown outcome.
 	grantsUntil int64
 }
 
+// newStoreChecker returns a porcupine checker for h. If valuesOnly is set, it ignores revisions and versions.
 func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	validate := h.Validate
 	if valuesOnly {
@@ -81,7 +84,7 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	counts := linearize.Verdict{ValuesOnly: valuesOnly}
 	events := make([]linearize.Event[int, struct{}], len(h))
 	for i := range h {
-		events[i] = m.add(i, &counts)
+		events[i] = m.addOperation(i, &counts)
 	}
 	slices.Sort(m.revisions)
 	m.initStore()
@@ -99,8 +102,9 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	return m.checker
 }
 
-// add counts operation i and returns its event, with the outcome Refused if porcupine skips it.
-func (m *storeModel) add(i int, counts *linearize.Verdict) linearize.Event[int, struct{}] {
+// addOperation registers operation i of the history, adds it to counts, and converts it to an event. An operation
+// that porcupine should skip gets the outcome Refused.
+func (m *storeModel) addOperation(i int, counts *linearize.Verdict) linearize.Event[int, struct{}] {
 	op := &m.history[i]
 	skipped := linearize.Event[int, struct{}]{Outcome: linearize.Refused}
 	if op.Outcome != linearize.Refused && spec.IsSerializable(op.Request) {
@@ -118,11 +122,11 @@ func (m *storeModel) add(i int, counts *linearize.Verdict) linearize.Event[int, 
 			m.written[op.Response.At()] = true
 		}
 	case isUnknownGrant(op):
-		// The lease's ID may be unknown too, so the specification creates the lease when another
-		// operation needs it. This event only marks the time from which it may do so.
+		// The lease's ID may be unknown too, so the specification creates the lease when another operation needs it.
+		// This event only marks the earliest time at which the lease can exist.
 		e.Outcome, e.Return = linearize.Answered, e.Call
 	case op.Outcome == linearize.Refused || !spec.MayWrite(op.Request) || spec.IsLeaseRequest(op.Request):
-		// No response can depend on it. A revoke without a response looks like an expiry.
+		// Skip operations that no response can depend on. A revoke without a response is modeled as an expiry.
 		return skipped
 	}
 	m.readsPast = m.readsPast || spec.ReadsPast(op.Request)
@@ -140,12 +144,14 @@ func (m *storeModel) initStore() {
 	}
 }
 
+// isUnknownGrant reports whether op is a lease grant with an unknown outcome.
 func isUnknownGrant(op *linearize.Operation) bool {
 	_, grant := op.Request.(kv.LeaseGrantRequest)
 	return grant && op.Outcome == linearize.Unknown
 }
 
-// step lets any leases expire, and then runs operation i.
+// step implements Model.Step. It returns all states that can result from s if any subset of leases expires and
+// operation i then runs, and whether there is such a state.
 func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 	op := &m.history[i]
 	if isUnknownGrant(op) {
@@ -157,7 +163,7 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 		if k > 0 && !m.checker.spend() {
 			break
 		}
-		results.add(m.run(s, v, op))
+		results.add(m.applyOperation(s, v, op))
 	}
 	if s.versions = results.list; op.Outcome == linearize.Answered {
 		s.responses++
@@ -166,8 +172,8 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 	return s, len(s.versions) > 0
 }
 
-// withExpiries returns the versions of s, and all that follow from them if leases with keys
-// expire. The specification itself ends a lease without keys, when a response shows it gone.
+// withExpiries returns the store states in s, plus all states reachable from them by the expiry of leases with keys.
+// Leases without keys need no such branching: the specification ends them when a response shows them gone.
 func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 	all := versionSet{list: slices.Clip(s.versions)}
 	for k := 0; k < len(all.list); k++ {
@@ -188,8 +194,9 @@ func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 	return all.list
 }
 
-// run returns the version after an operation, or nil if the operation can't take effect in v.
-func (m *storeModel) run(s storeState, v *storeVersion, op *linearize.Operation) *storeVersion {
+// applyOperation returns the store state after op runs in v, one of the possible states of s. It returns nil if op
+// can't take effect there.
+func (m *storeModel) applyOperation(s storeState, v *storeVersion, op *linearize.Operation) *storeVersion {
 	if op.Outcome == linearize.Unknown && !m.mayAdvanceUnobserved(s, v) {
 		return nil
 	}
@@ -201,8 +208,8 @@ func (m *storeModel) run(s storeState, v *storeVersion, op *linearize.Operation)
 	return next
 }
 
-// mayAdvance reports whether all responses up to the revision of v are linearized. None of them
-// could follow the next revision.
+// mayAdvance reports whether a write may create the revision after v's: s must already have linearized every response
+// with a revision up to v's, because no such response could follow the write.
 func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	if !m.checker.lookAhead {
 		return true
@@ -210,26 +217,26 @@ func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
 }
 
-// mayAdvanceUnobserved reports whether an expiry or an operation without a response may make the
-// revision after v. It may not if a response claims that revision.
+// mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may create the revision after v's. In
+// addition to mayAdvance, no acknowledged write may have created that revision.
 func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
 	return m.valuesOnly || !m.written[v.id.revision+1] && m.mayAdvance(s, v)
 }
 
-// derive returns the version after a change: v if nothing changed, nil if the change is impossible.
+// derive returns the store state after applying c to v: v itself if nothing changed, or nil if c is impossible.
 func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
 	m.moveTo(v)
 	if !m.apply(c) {
-		m.store.Undo(v.mark)
+		m.store.Undo(v.journalLen)
 		return nil
 	}
-	if m.store.Mark() > v.mark {
-		m.current = &storeVersion{id: m.id(), parent: v, change: c, mark: m.store.Mark()}
+	if m.store.Mark() > v.journalLen {
+		m.current = &storeVersion{id: m.id(), parent: v, change: c, journalLen: m.store.Mark()}
 	}
 	return m.current
 }
 
-// apply makes a change, and reports whether the specification allows it and its response.
+// apply applies c to the store, and reports whether the specification allows c and its recorded response.
 func (m *storeModel) apply(c storeChange) bool {
 	m.store.SetGrantDeadline(c.grantsUntil)
 	if c.op == nil {
@@ -238,18 +245,18 @@ func (m *storeModel) apply(c storeChange) bool {
 	return m.store.Step(c.op.Request, c.op.Response)
 }
 
-// moveTo undoes changes back to the common ancestor of the current version and v, and repeats those
-// that lead to v. Each of them costs a step.
+// moveTo puts the store into state v. It undoes changes back to the common ancestor of m.current and v, and reapplies
+// the changes that lead to v, at one budget step each.
 func (m *storeModel) moveTo(v *storeVersion) {
 	var redo []*storeVersion
 	for ancestor := v; ancestor != m.current; {
-		if ancestor.mark > m.current.mark {
+		if ancestor.journalLen > m.current.journalLen {
 			redo, ancestor = append(redo, ancestor), ancestor.parent
 		} else {
 			m.current = m.current.parent
 		}
 	}
-	m.store.Undo(m.current.mark)
+	m.store.Undo(m.current.journalLen)
 	for _, next := range slices.Backward(redo) {
 		m.checker.spend()
 		m.apply(next.change)
@@ -257,6 +264,7 @@ func (m *storeModel) moveTo(v *storeVersion) {
 	m.current = v
 }
 
+// id returns the fingerprint of the store's current state.
 func (m *storeModel) id() storeID {
 	id := storeID{m.store.Digest(), m.store.Revision(), m.store.Compacted()}
 	if m.valuesOnly {
@@ -265,7 +273,7 @@ func (m *storeModel) id() storeID {
 	return id
 }
 
-// versionSet is a list of distinct versions. Most have one element, and need no index.
+// versionSet is a set of store states, in insertion order. index is built lazily, because most sets have one element.
 type versionSet struct {
 	list  []*storeVersion
 	index map[storeID]bool
@@ -293,6 +301,7 @@ func (s *versionSet) contains(v *storeVersion) bool {
 	return s.index[v.id]
 }
 
+// equal reports whether s and other hold the same set of possible store states.
 func (s storeState) equal(other storeState) bool {
 	set := versionSet{list: s.versions}
 	return len(s.versions) == len(other.versions) &&

@@ -9,20 +9,21 @@ import (
 
 // The names of the guarantees. They are the same in verdicts, scenario files, fuzzer reports and the playground.
 const (
-	// AppliedLog: each log entry has the effect that the specification gives it.
+	// AppliedLog guarantees that each log entry creates the revision that the specification predicts, or none.
 	AppliedLog linearize.PropertyName = "AppliedLog"
-	// SerializableReads: a serializable read shows the store at some revision, which never decreases while the
-	// member runs.
+	// SerializableReads guarantees that a serializable read shows the store at some revision, and that this revision
+	// never decreases until the member restarts.
 	SerializableReads linearize.PropertyName = "SerializableReads"
-	// ExplicitRevisions: a read at an explicit revision shows exactly that revision, or is refused for a true reason.
+	// ExplicitRevisions guarantees that a read at an explicit revision shows exactly that revision, and is rejected
+	// as compacted or future only if the revision really is.
 	ExplicitRevisions linearize.PropertyName = "ExplicitRevisions"
-	// WatchIsComplete: a watch receives every matching event exactly once and in order.
+	// WatchIsComplete guarantees that a watch receives every matching event exactly once and in order.
 	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
-	// Compaction: compacted revisions do not reappear, and members report equal hashes.
+	// Compaction guarantees that compacted revisions do not reappear, and members report equal hashes.
 	Compaction linearize.PropertyName = "Compaction"
-	// Durability: every acknowledged write is in the final log.
+	// Durability guarantees that every acknowledged write is in the final log.
 	Durability linearize.PropertyName = "Durability"
-	// Honesty: a request that failed with a definite error had no effect.
+	// Honesty guarantees that a request that failed with a definite error had no effect.
 	Honesty linearize.PropertyName = "Honesty"
 )
 
@@ -34,7 +35,7 @@ type Record struct {
 	// Applied is the complete log that the members applied, as it is at the end; nil if
 	// unknown.
 	Applied []linearize.AppliedEntry
-	// ServedBy names, for each operation of the history, the process that responded; nil if unknown.
+	// ServedBy holds, for each operation of History, the member and incarnation that responded; nil if unknown.
 	ServedBy []Process
 	// Watches are the event streams that clients had open.
 	Watches []Watch
@@ -46,7 +47,7 @@ type Record struct {
 	Poll func()
 }
 
-// Process identifies a member between one start and the next.
+// Process identifies one incarnation of a member, from a start until the next restart.
 type Process struct {
 	// Member is the member's ID. Incarnation changes with every restart.
 	Member, Incarnation uint64
@@ -55,7 +56,7 @@ type Process struct {
 // result accumulates the outcome of checking one guarantee.
 type result linearize.Property
 
-// violatef records a violation. Only the first one is kept.
+// violatef records a violation that involves operations (history indices) at revision, unless p already has one.
 func (p *result) violatef(operations []int, revision kv.Revision, message string, args ...any) {
 	if p.Result == linearize.Violated {
 		return
@@ -64,7 +65,8 @@ func (p *result) violatef(operations []int, revision kv.Revision, message string
 	p.Operations, p.Revision = operations, revision
 }
 
-// finish ends a check and returns its outcome. missing names the input that it lacked, if any.
+// finish ends the check and returns its outcome. If missing is not empty, it names a required input that was not
+// recorded, and the guarantee is reported as not checked rather than as holding.
 func (p *result) finish(missing string) linearize.Property {
 	switch {
 	case p.Result == linearize.Violated:

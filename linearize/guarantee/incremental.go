@@ -16,16 +16,16 @@ import (
 // entries and watch batches to it in the order in which they happen. See "Incremental checking" in the package
 // documentation.
 //
-// As long as SuspectedViolation is empty, kvcheck.Check and Check find no violation in the whole history either. Once
-// it is not, those two must decide, and the Incremental is of no further use.
+// As long as SuspectedViolation returns "", kvcheck.Check and Check find no violation in the whole history either.
+// After a suspicion, those two full checkers must decide, and the Incremental is of no further use.
 type Incremental struct {
 	// Log returns the n-th applied entry, counting from 1. It is called only for reads and watches of revisions that
 	// are no longer in memory.
-	Log func(record int) linearize.AppliedEntry
+	Log func(n int) linearize.AppliedEntry
 
 	store   *spec.Store
 	entries int
-	// recent holds the latest entries, which the store's journal can undo. baseRevision is the revision before them.
+	// recent holds the latest log entries, which can still be undone. baseRevision is the revision before them.
 	recent       []recentEntry
 	baseRevision kv.Revision
 	// oldStore is a second store for reads of old revisions. It has applied the first oldStoreEntries entries.
@@ -35,10 +35,11 @@ type Incremental struct {
 	inFlight []inFlightOp
 	// unknownWrites holds the requests with an unknown outcome that may still take effect, by operation index.
 	unknownWrites map[int]kv.Request
-	// maxPosition and maxRevision are the highest position and revision of any linearizable response so far.
+	// maxPosition and maxRevision are the latest linearization point and revision of any linearizable response so
+	// far.
 	maxPosition position
 	maxRevision kv.Revision
-	// serializableReads holds, for each process, its recent serializable reads in ascending order of revision.
+	// serializableReads holds the recent serializable reads of each member incarnation, sorted by revision.
 	serializableReads map[Process][]serializableRead
 
 	watchLog    replayedLog
@@ -47,35 +48,38 @@ type Incremental struct {
 	suspected   string
 }
 
-// recentEntry is a log entry with the journal mark before it and the revision after it.
+// recentEntry is an applied log entry that store.Undo(mark) can still revert. revision is the revision after it.
 type recentEntry struct {
 	request  kv.Request
 	mark     int
 	revision kv.Revision
 }
 
-// position is a position in the linearization: 2k is log entry k, and 2k+1 is a read that follows it.
+// position is a linearization point: 2k is log entry k, and 2k+1 is a read between entries k and k+1.
 type position int
 
 // inFlightOp is an operation that has been called but has not returned.
 type inFlightOp struct {
 	op   int
 	call int64
-	// minPosition and minRevision are the highest position and revision of the responses that preceded the call.
+	// minPosition and minRevision are the latest linearization point and revision of the responses that preceded the
+	// call. The operation can't be linearized earlier.
 	minPosition position
 	minRevision kv.Revision
-	// entries holds the numbers of the log entries that the operation caused. There are several only if it was
-	// retried.
+	// entries holds the 1-based numbers of the log entries that the operation caused: several only if it was retried.
 	entries []int
 	changed bool
 }
 
+// serializableRead holds the return time and header revision of a serializable read, to check that reads are
+// monotonic.
 type serializableRead struct {
 	returned int64
 	revision kv.Revision
 }
 
-// minRecentEntries is the minimum number of log entries that can be undone.
+// minRecentEntries is the minimum number of applied log entries that Incremental keeps, so that it can rewind the
+// store to check a response against an earlier state.
 const minRecentEntries = 1024
 
 // NewIncremental returns a checker for a run that starts with an empty store. Set Log before using it.
@@ -93,13 +97,14 @@ func NewIncremental() *Incremental {
 // SuspectedViolation describes the first inconsistency that was found, or returns "".
 func (inc *Incremental) SuspectedViolation() string { return inc.suspected }
 
+// suspectf records a suspected violation, unless one is recorded already.
 func (inc *Incremental) suspectf(message string, args ...any) {
 	if inc.suspected == "" {
 		inc.suspected = fmt.Sprintf(message, args...)
 	}
 }
 
-// Call records that an operation begins. op is its index in the history.
+// Call records that the operation with history index op was called at logical time call.
 func (inc *Incremental) Call(op int, call int64) {
 	inc.inFlight = append(inc.inFlight, inFlightOp{
 		op: op, call: call, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
@@ -129,7 +134,8 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	}
 }
 
-// attributeEntry links a log entry to the operation that caused it. Only lease expiries have none.
+// attributeEntry links log entry a to the client operation that caused it. changed says whether a affected keys or
+// leases. An effect without a pending or timed-out operation is a suspected violation, unless a is a lease expiry.
 func (inc *Incremental) attributeEntry(a *linearize.AppliedEntry, changed bool) {
 	if a.Op < 0 {
 		if _, ends := a.Request.(kv.LeaseRevokeRequest); changed && !ends {
@@ -154,12 +160,12 @@ func (inc *Incremental) attributeEntry(a *linearize.AppliedEntry, changed bool) 
 	delete(inc.unknownWrites, a.Op)
 }
 
-// findInFlight returns the position of an operation in inFlight, or −1.
+// findInFlight returns the index in inc.inFlight of the operation with history index op, or −1.
 func (inc *Incremental) findInFlight(op int) int {
 	return slices.IndexFunc(inc.inFlight, func(u inFlightOp) bool { return u.op == op })
 }
 
-// dropOldEntries drops everything before the last minRecentEntries log entries.
+// dropOldEntries frees the undo records and key versions from before the last minRecentEntries log entries.
 func (inc *Incremental) dropOldEntries() {
 	n := len(inc.recent) - minRecentEntries
 	inc.baseRevision = inc.recent[n-1].revision
@@ -173,8 +179,9 @@ func (inc *Incremental) dropOldEntries() {
 	inc.store.ForgetLeases()
 }
 
-// Return records how an operation ended and which process responded, and checks the response.
-func (inc *Incremental) Return(op int, o *linearize.Operation, by Process) {
+// Return records the end of operation o, whose history index is op, and checks the response, which came from
+// servedBy.
+func (inc *Incremental) Return(op int, o *linearize.Operation, servedBy Process) {
 	i := inc.findInFlight(op)
 	u := inc.inFlight[i]
 	inc.inFlight = slices.Delete(inc.inFlight, i, i+1)
@@ -197,7 +204,7 @@ func (inc *Incremental) Return(op int, o *linearize.Operation, by Process) {
 			inc.unknownWrites[op] = o.Request
 		}
 	case spec.IsSerializable(o.Request):
-		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(&u, o, by)
+		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(&u, o, servedBy)
 	default:
 		at := inc.findPosition(&u, o)
 		inc.maxPosition, inc.maxRevision = max(inc.maxPosition, at), max(inc.maxRevision, o.Response.At())
@@ -209,7 +216,7 @@ func (inc *Incremental) Return(op int, o *linearize.Operation, by Process) {
 	}
 }
 
-// droppedEntries returns the number of log entries that have been dropped from recent.
+// droppedEntries returns the number of applied log entries that are no longer kept in inc.recent.
 func (inc *Incremental) droppedEntries() int { return inc.entries - len(inc.recent) }
 
 // entryHasRequest reports whether log entry k is still in memory and contains request r.
@@ -218,8 +225,8 @@ func (inc *Incremental) entryHasRequest(k int, r kv.Request) bool {
 	return i >= 0 && spec.SameRequest(inc.recent[i].request, r)
 }
 
-// mayRefuse reports whether a refusal is justified. Only reads at explicit revisions are examined: the revision must
-// be compacted, or newer than all responses before the call.
+// mayRefuse reports whether the error of o is justified; u is the record of o's call. Only reads at explicit
+// revisions are examined: the revision must be compacted, or newer than all responses before the call.
 func (inc *Incremental) mayRefuse(u *inFlightOp, o *linearize.Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	switch {
@@ -233,8 +240,8 @@ func (inc *Incremental) mayRefuse(u *inFlightOp, o *linearize.Operation) bool {
 	return true
 }
 
-// findPosition returns the first position at which an operation's response matches the store and follows all operations
-// that returned before its call. It returns 0 if there is none.
+// findPosition returns the earliest linearization point at which o's response matches the store, and which follows
+// all operations that returned before o's call, recorded in u. It returns 0 if there is none.
 func (inc *Incremental) findPosition(u *inFlightOp, o *linearize.Operation) position {
 	for _, k := range u.entries {
 		if at := position(2 * k); at > u.minPosition && inc.matchesAfterEntry(k-1, o) {
@@ -251,13 +258,13 @@ func (inc *Incremental) findPosition(u *inFlightOp, o *linearize.Operation) posi
 			return position(2*k + 1)
 		}
 		if !spec.IsLeaseRequest(o.Request) {
-			break // of all changes without a revision, only those of leases are visible
+			break // only lease responses can differ within one revision
 		}
 	}
 	return 0
 }
 
-// entriesToReach returns how many of the recent entries it took to reach revision r.
+// entriesToReach returns how many entries of inc.recent must be applied to reach revision r.
 func (inc *Incremental) entriesToReach(r kv.Revision) int {
 	if r <= inc.baseRevision {
 		return 0
@@ -268,7 +275,7 @@ func (inc *Incremental) entriesToReach(r kv.Revision) int {
 	return n + 1
 }
 
-// revisionAfter returns the revision after log entry k, which must be a recent entry or the last dropped one.
+// revisionAfter returns the store's revision after log entry k, which must be in inc.recent or directly precede it.
 func (inc *Incremental) revisionAfter(k int) kv.Revision {
 	if i := k - 1 - inc.droppedEntries(); i >= 0 {
 		return inc.recent[i].revision
@@ -276,7 +283,7 @@ func (inc *Incremental) revisionAfter(k int) kv.Revision {
 	return inc.baseRevision
 }
 
-// matchesAfterEntry reports whether an operation's response matches the store after log entry k. It undoes the later
+// matchesAfterEntry reports whether o's response matches the store after log entry k. It undoes the later
 // entries for the comparison and then applies them again.
 func (inc *Incremental) matchesAfterEntry(k int, o *linearize.Operation) bool {
 	n := k - inc.droppedEntries()
@@ -293,7 +300,8 @@ func (inc *Incremental) matchesAfterEntry(k int, o *linearize.Operation) bool {
 	return fits
 }
 
-// matchesStore reports whether an operation's response matches store s, which has the past revisions from oldest on.
+// matchesStore reports whether o's response is correct for s, which it leaves unchanged. Reads below revision oldest,
+// which s no longer has, are checked against a store rebuilt from the log.
 func (inc *Incremental) matchesStore(s *spec.Store, oldest kv.Revision, o *linearize.Operation) bool {
 	mark := s.Mark()
 	defer s.Undo(mark)
@@ -309,7 +317,7 @@ func (inc *Incremental) matchesStore(s *spec.Store, oldest kv.Revision, o *linea
 	return err == nil && s.Matches(o.Request, o.Response)
 }
 
-// matchesStaleRead reports whether a serializable read matches the store at the revision in its header.
+// matchesStaleRead reports whether the serializable read o matches the store at the revision in its response header.
 func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 	r := o.Response.At()
 	switch {
@@ -321,7 +329,8 @@ func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 	return inc.matchesStore(inc.storeAt(r), math.MaxInt64, o)
 }
 
-// matchesForgottenRevision checks a read at an explicit revision that is no longer in memory.
+// matchesForgottenRevision reports whether o, a read at an explicit revision that is no longer in memory, has the
+// correct response. It rebuilds that revision from the log.
 func (inc *Incremental) matchesForgottenRevision(o *linearize.Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	if !ok {
@@ -332,7 +341,7 @@ func (inc *Incremental) matchesForgottenRevision(o *linearize.Operation) bool {
 	return s.MatchesRange(get, o.Response)
 }
 
-// storeAt rebuilds the store at an old revision from the log. The caller must not change it.
+// storeAt returns the store as of revision r, rebuilt from the log. The caller must not change it.
 func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
 	if inc.oldStore == nil || inc.oldStore.Revision() > r {
 		inc.oldStore, inc.oldStoreEntries = spec.New(spec.Options{}), 0
@@ -345,10 +354,10 @@ func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
 	return inc.oldStore
 }
 
-// checkMonotonicRead records a serializable read, and reports whether its revision is at least that of every such
-// read that the same process had returned before the call.
-func (inc *Incremental) checkMonotonicRead(u *inFlightOp, o *linearize.Operation, by Process) bool {
-	reads := inc.serializableReads[by]
+// checkMonotonicRead records the serializable read o. It reports whether o's revision is at least that of every
+// serializable read that servedBy had returned before o's call, recorded in u.
+func (inc *Incremental) checkMonotonicRead(u *inFlightOp, o *linearize.Operation, servedBy Process) bool {
+	reads := inc.serializableReads[servedBy]
 	n, _ := slices.BinarySearchFunc(reads, u.call, func(x serializableRead, call int64) int {
 		return int(x.returned - call)
 	})
@@ -366,6 +375,6 @@ func (inc *Incremental) checkMonotonicRead(u *inFlightOp, o *linearize.Operation
 	for len(reads) > 1 && reads[1].returned < oldest {
 		reads = reads[1:]
 	}
-	inc.serializableReads[by] = reads
+	inc.serializableReads[servedBy] = reads
 	return true
 }

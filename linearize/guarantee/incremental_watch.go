@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// Watch records that a client opens a stream, identified by number. From must be known.
-func (inc *Incremental) Watch(number int, x Watch) {
+// Watch records that a client opens watch x, which Receive and Unwatch refer to by id. x.From must be set.
+func (inc *Incremental) Watch(id int, x Watch) {
 	if len(inc.watches) == 0 {
 		inc.watchLog.firstRevision, inc.watchLog.events = inc.store.Revision()+1, nil
 	}
@@ -19,30 +19,31 @@ func (inc *Incremental) Watch(number int, x Watch) {
 		inc.rebuildEvents(max(2, needed))
 	}
 	w := newWatchChecker(&x, &inc.watchLog, &inc.watchResult)
-	inc.watches[number] = w
+	inc.watches[id] = w
 	if !w.checkStart() {
 		inc.suspectf("%s", inc.watchResult.Reason)
 	}
 }
 
-// Receive checks a batch that a client received on a watch stream.
-func (inc *Incremental) Receive(number int, b *Batch) {
-	w := inc.watches[number]
+// Receive checks the response b that a client received on watch id against the events of the applied log.
+func (inc *Incremental) Receive(id int, b *Batch) {
+	w := inc.watches[id]
 	if w == nil {
 		return
 	}
 	if !w.checkBatch(b) {
-		delete(inc.watches, number)
+		delete(inc.watches, id)
 	}
 	if inc.watchResult.Result == linearize.Violated {
 		inc.suspectf("%s", inc.watchResult.Reason)
 	}
 }
 
-// Unwatch records that a client closes a stream.
-func (inc *Incremental) Unwatch(number int) { delete(inc.watches, number) }
+// Unwatch records that a client closes watch id.
+func (inc *Incremental) Unwatch(id int) { delete(inc.watches, id) }
 
-// retainEvents keeps the events of the last revision as long as a watch may need them.
+// retainEvents saves the watch events of the log entry just applied, whose changes start at position mark in the
+// store's undo journal. It periodically drops the events that no open watch needs.
 func (inc *Incremental) retainEvents(mark int) {
 	log := &inc.watchLog
 	if len(inc.watches) == 0 {
@@ -63,7 +64,7 @@ func (inc *Incremental) retainEvents(mark int) {
 	log.firstRevision = needed
 }
 
-// rebuildEvents rebuilds dropped events from the log, starting at a revision.
+// rebuildEvents replays the log to restore the watch events that were dropped from memory, starting at revision from.
 func (inc *Incremental) rebuildEvents(from kv.Revision) {
 	s := spec.New(spec.Options{Journal: true})
 	var events [][]kv.Event

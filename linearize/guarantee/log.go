@@ -26,19 +26,22 @@ type replayedLog struct {
 	poll    func()
 }
 
+// appliedCompaction is a successful compaction at revision. entry is its position in the applied log.
 type appliedCompaction struct {
 	entry    int
 	revision kv.Revision
 }
 
+// newReplayedLog replays applied on the specification, and indexes its revisions, events and compactions. poll, if not
+// nil, is called periodically so that the caller can do other work.
 func newReplayedLog(applied []linearize.AppliedEntry, poll func()) *replayedLog {
 	log := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
 	log.replay(func(int, *spec.Store) {})
 	return log
 }
 
-// replay applies the log to a new store. It calls visit after each entry.
-func (log *replayedLog) replay(visit func(record int, s *spec.Store)) {
+// replay applies the log to a new store. After each entry, it calls visit with the entry's index in log.applied.
+func (log *replayedLog) replay(visit func(k int, s *spec.Store)) {
 	s := spec.New(spec.Options{KeepPast: true, Journal: true})
 	first := !log.indexed
 	log.indexed = true
@@ -57,6 +60,8 @@ func (log *replayedLog) replay(visit func(record int, s *spec.Store)) {
 	}
 }
 
+// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. before is the
+// previous revision, and err the result of applying the entry.
 func (log *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err error) {
 	a := &log.applied[k]
 	changed := s.Revision() != before
@@ -75,6 +80,7 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err
 	}
 }
 
+// formatNewRevision returns "revision r" if a log entry changed the store, and "none" otherwise.
 func formatNewRevision(changed bool, r kv.Revision) string {
 	if changed {
 		return fmt.Sprintf("revision %d", r)
@@ -82,7 +88,7 @@ func formatNewRevision(changed bool, r kv.Revision) string {
 	return "none"
 }
 
-// opsOf returns the operation that caused a log entry, as a list that is empty if there is none.
+// opsOf returns the history index of the operation that caused a, as a slice for Property.Operations, or nil.
 func opsOf(a *linearize.AppliedEntry) []int {
 	if a.Op < 0 {
 		return nil
@@ -99,6 +105,7 @@ func (log *replayedLog) checkAppliedLog() linearize.Property {
 	return p.finish(log.missingInput())
 }
 
+// missingInput returns "the applied log" if the run did not record one, and "" otherwise.
 func (log *replayedLog) missingInput() string {
 	if log.applied == nil {
 		return "the applied log"
@@ -106,7 +113,7 @@ func (log *replayedLog) missingInput() string {
 	return ""
 }
 
-// lastRevision returns the last revision.
+// lastRevision returns the store's revision at the end of the log.
 func (log *replayedLog) lastRevision() kv.Revision {
 	return log.firstRevision + kv.Revision(len(log.events)) - 1
 }

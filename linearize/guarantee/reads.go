@@ -29,7 +29,8 @@ func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// checkReadContents compares each read with the store at the revision in its header.
+// checkReadContents compares each of reads (history indices) with the store at the revision in its response header,
+// and records a mismatch in p.
 func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
 	if log.applied == nil {
 		return
@@ -58,7 +59,8 @@ func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
 	}
 }
 
-// checkMonotonicReads checks that no process responds with an older revision than it has returned before.
+// checkMonotonicReads records a violation in p if, among reads (history indices), a member returns an older revision
+// than it has returned before, without a restart in between.
 func (r *Record) checkMonotonicReads(reads []int, p *result) {
 	if len(r.ServedBy) != len(r.History) {
 		return
@@ -126,7 +128,8 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// checkPastReads compares reads with past states, including ones that have been compacted since.
+// checkPastReads compares each of reads (history indices) with the store at the requested revision, even if that
+// revision was compacted later, and records a mismatch in p.
 func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
 	h := r.History
 	var last *spec.Store
@@ -148,7 +151,8 @@ func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
 	}
 }
 
-// checkCompactedError checks that some member had compacted the revision before the refusal.
+// checkCompactedError records a violation in p if operation i, a read at revision at, failed with ErrCompacted
+// although no compaction above that revision can have preceded it.
 func (r *Record) checkCompactedError(i int, at kv.Revision, log *replayedLog, p *result) {
 	if log.applied == nil {
 		return
@@ -162,10 +166,11 @@ func (r *Record) checkCompactedError(i int, at kv.Revision, log *replayedLog, p 
 	p.violatef([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.Describe(i), at)
 }
 
-// checkFutureRevisionError checks that no response before the call had reached the revision.
+// checkFutureRevisionError records a violation in p if operation i, with request get, failed with ErrFutureRevision
+// although a response before its call had already reached get.Revision.
 func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result) {
 	if get.Serializable {
-		return // a member may lag
+		return // a serializable read may be served by a lagging member
 	}
 	for k := range r.History {
 		op := &r.History[k]

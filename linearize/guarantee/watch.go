@@ -19,10 +19,10 @@ type Watch struct {
 	// From is the first revision that was requested. For a watch that starts at the current
 	// state, it is the revision after the one in the response that created the watch.
 	From kv.Revision
-	// FirstUnseen, if not 0, is the first revision that the client does not know yet, from an earlier
-	// connection or a read. If From is later, the watch must not miss any event in between.
+	// FirstUnseen, if not 0, is the first revision that the client has not learned of from an earlier connection or a
+	// read. A matching event at or after FirstUnseen but before From counts as lost.
 	FirstUnseen kv.Revision
-	// PrevKV reports whether events contain the previous pair.
+	// PrevKV is set if the watch requested the previous key-value pair in each event.
 	PrevKV bool
 	// NoPut and NoDelete are the requested filters.
 	NoPut, NoDelete bool
@@ -39,7 +39,7 @@ type Batch struct {
 	Revision kv.Revision
 	// Events is empty in a progress notification.
 	Events []kv.Event
-	// Progress means that everything up to Revision has been delivered.
+	// Progress marks a progress notification, which claims that all events up to Revision have been delivered.
 	Progress bool
 	// Fragment means that the last revision continues in the next batch. Clients get
 	// fragments only on request.
@@ -64,7 +64,7 @@ func checkWatches(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// watchChecker compares the batches of one watch with the events of the log.
+// watchChecker compares the responses of one watch with the events that the applied log should have produced.
 type watchChecker struct {
 	*Watch
 	*replayedLog
@@ -77,12 +77,14 @@ type watchChecker struct {
 	progress, deliveredThrough kv.Revision
 }
 
+// newWatchChecker returns a checker that compares watch x with log, and records violations in p.
 func newWatchChecker(x *Watch, log *replayedLog, p *result) *watchChecker {
 	return &watchChecker{
 		Watch: x, replayedLog: log, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1),
 	}
 }
 
+// run checks all recorded responses of the watch and, if it had time to catch up, that it reached the end of the log.
 func (w *watchChecker) run() {
 	if !w.checkStart() {
 		return
@@ -98,7 +100,8 @@ func (w *watchChecker) run() {
 	}
 }
 
-// checkStart checks that the watch misses no event before its first revision.
+// checkStart reports whether the watch starts early enough: no matching event lies in [FirstUnseen, From). If one
+// does, it records a violation.
 func (w *watchChecker) checkStart() bool {
 	for r := max(w.FirstUnseen, w.firstRevision); w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
 		if len(w.matchingEvents(r)) > 0 {
@@ -110,7 +113,7 @@ func (w *watchChecker) checkStart() bool {
 	return true
 }
 
-// checkBatch checks the next batch. It reports whether more may follow.
+// checkBatch checks the watch's next response b. It returns false after a violation, or if b cancels the watch.
 func (w *watchChecker) checkBatch(b *Batch) bool {
 	for n := range b.Events {
 		if !w.checkEvent(&b.Events[n]) {
@@ -128,11 +131,12 @@ func (w *watchChecker) checkBatch(b *Batch) bool {
 	return !b.Progress || w.checkProgress(b.Revision)
 }
 
+// violatef records that the watch violated its guarantee at revision r.
 func (w *watchChecker) violatef(r kv.Revision, message string, args ...any) {
 	w.property.violatef(nil, r, message, args...)
 }
 
-// matchingEvents returns the events of a revision that match the watch's filters.
+// matchingEvents returns the events of revision r that match the watch's key range and filters.
 func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
 	if r > w.lastRevision() || r < w.firstRevision {
 		return nil
@@ -143,14 +147,14 @@ func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
 	})
 }
 
-// skipUnmatched moves past revisions without a matching event.
+// skipUnmatched advances w.next, the next expected revision, past revisions without events for this watch.
 func (w *watchChecker) skipUnmatched() {
 	for w.offset == 0 && w.next <= w.lastRevision() && len(w.matchingEvents(w.next)) == 0 {
 		w.next++
 	}
 }
 
-// checkEvent compares an event with the expected one.
+// checkEvent reports whether e is the next event that the watch should receive, and records a violation if not.
 func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	w.skipUnmatched()
 	r := e.KV.ModRevision
@@ -185,6 +189,8 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	return true
 }
 
+// explainUnexpectedEvent says why an event is wrong: either earlier events were skipped, or the log has no more
+// events.
 func (w *watchChecker) explainUnexpectedEvent() string {
 	if w.next > w.lastRevision() {
 		return "the log has no more events for it"
@@ -199,7 +205,8 @@ func formatEvent(e *kv.Event) string {
 	return "put " + format.KeyValue(e.KV)
 }
 
-// prevKVMatches checks the previous pair. It may be absent if its revision is compacted.
+// prevKVMatches reports whether e has the same previous key-value pair as want, if the watch requested it, and none
+// otherwise. The pair may be missing if its revision is compacted.
 func (w *watchChecker) prevKVMatches(e, want *kv.Event) bool {
 	if !w.PrevKV {
 		return e.Prev == nil
@@ -215,8 +222,8 @@ func (w *watchChecker) isCompacted(r kv.Revision) bool {
 	return slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision > r })
 }
 
-// checkProgress checks a progress notification: everything up to its revision must have been
-// delivered.
+// checkProgress reports whether all events up to revision r were delivered before a progress notification for r, and
+// records a violation if not.
 func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	w.skipUnmatched()
 	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
@@ -228,8 +235,8 @@ func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	return true
 }
 
-// checkCanceled checks a watch that was canceled by compaction: the next revision that it needed must have been
-// compacted. It is irrelevant whether that revision had a matching event, because the member can no longer know.
+// checkCanceled records a violation unless the watch, canceled with the compaction revision compacted, really needed
+// an older revision. That revision need not have had a matching event, because the member can no longer know.
 func (w *watchChecker) checkCanceled(compacted kv.Revision) {
 	if needed := w.deliveredThrough + 1; needed >= compacted || !w.isCompacted(compacted-1) {
 		w.violatef(compacted,

@@ -13,16 +13,16 @@ import (
 	"unicode/utf8"
 )
 
-// ednReader reads values of EDN (github.com/edn-format/edn), the format that Jepsen prints.
-// Values become nil, bool, int64, string, Keyword, []any or map[string]any. Symbols,
-// characters and numbers that are not int64 (such as 1.0) become their text. A set becomes
-// a list, and the keys of a map become their text. Tags are dropped.
+// ednReader reads values of EDN (github.com/edn-format/edn), the format that Jepsen prints. Values become nil, bool,
+// int64, string, Keyword, []any or map[string]any. Symbols, characters and numbers that are not int64 (such as 1.0)
+// become their text. A set becomes a list, and the keys of a map become their text. Tags are dropped.
 type ednReader struct {
 	in   *bufio.Reader
 	line int
 	// size counts the bytes read so far of the current top-level value.
 	size int
-	// inVector reports whether the file is one vector, whose elements are the values.
+	// inVector is set while reading a top-level vector that wraps all operations. started is set after the first
+	// token.
 	inVector, started bool
 }
 
@@ -71,7 +71,7 @@ func (r *ednReader) next() (any, int, error) {
 	}
 }
 
-// errDiscarded reports a value that was discarded by #_.
+// errDiscarded tells the caller to skip a value that EDN's discard marker #_ comments out.
 var errDiscarded = errors.New("skipped")
 
 func (r *ednReader) readByte() (byte, error) {
@@ -118,7 +118,7 @@ func (r *ednReader) skipSpace() (byte, error) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' || c == '\f' }
 
-// readValue reads a value that begins with c.
+// readValue reads an EDN value whose first byte, c, was already consumed. depth is the current nesting level.
 func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	if depth > maxDepth {
 		return nil, errorAt(r.line, "values nested more than %d deep", maxDepth)
@@ -143,7 +143,7 @@ func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	return r.readAtom(c)
 }
 
-// readList reads up to a closing bracket.
+// readList reads EDN values up to the closing bracket end. depth is the current nesting level.
 func (r *ednReader) readList(end byte, depth int) ([]any, error) {
 	list := []any{}
 	for {
@@ -167,6 +167,7 @@ func (r *ednReader) readList(end byte, depth int) ([]any, error) {
 	}
 }
 
+// readMap reads an EDN map after its opening brace, as a map[string]any. depth is the current nesting level.
 func (r *ednReader) readMap(depth int) (any, error) {
 	list, err := r.readList('}', depth)
 	if err != nil {
@@ -213,7 +214,7 @@ func (r *ednReader) readDispatch(depth int) (any, error) {
 	return v, err
 }
 
-// readToken reads up to the end of a symbol.
+// readToken reads up to the next delimiter, and returns the text appended to start, the part already consumed.
 func (r *ednReader) readToken(start string) (string, error) {
 	var b strings.Builder
 	b.WriteString(start)
@@ -233,6 +234,7 @@ func (r *ednReader) readToken(start string) (string, error) {
 	}
 }
 
+// readAtom reads nil, a boolean, a keyword, a number or a symbol whose first byte, c, was already consumed.
 func (r *ednReader) readAtom(c byte) (any, error) {
 	t, err := r.readToken(string([]byte{c}))
 	if err != nil {
@@ -279,6 +281,7 @@ func (r *ednReader) readString() (any, error) {
 	}
 }
 
+// readEscape reads an escape sequence after its backslash, and writes the character to b.
 func (r *ednReader) readEscape(b *strings.Builder) error {
 	c, err := r.readByte()
 	if err != nil {

@@ -10,18 +10,16 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// Entry is one operation of a history: either a request to the store, or a function of a
-// model with its value.
+// Entry is one operation of a history file: an etcd request, or a Jepsen-style function call such as "write 3".
 type Entry struct {
 	// Line is the line of the file on which the operation was called.
 	Line int
-	// Operation contains the client, the times, the outcome and the error. Request and
-	// Response are nil if the operation is a function.
+	// Operation contains the client, the times, the outcome and the error. Request and Response are nil if F is set.
 	linearize.Operation
 	// Name is the client's name in the file.
 	Name string
-	// F is the name of the function, or "" for a request. Key and Value are its arguments,
-	// and Result is its response.
+	// F is the name of a Jepsen-style function such as "read" or "cas", or "" for an etcd request. Key and Value are
+	// the function's arguments, and Result is its return value.
 	F             string
 	Key           string
 	Value, Result any
@@ -33,7 +31,7 @@ type Entry struct {
 type Details struct {
 	// Command is the request in the syntax of etcdctl.
 	Command string `json:"command"`
-	// Member received the request.
+	// Member is the name of the cluster member that received the request.
 	Member string `json:"member"`
 	// Called and Returned are simulated nanoseconds. Returned is 0 if the operation has not ended.
 	Called   int64 `json:"called"`
@@ -44,9 +42,9 @@ type Details struct {
 	Index uint64 `json:"index,omitempty"`
 }
 
-// Band is a period of a history during which a fault was active.
+// Band is a period during which a fault was active. Reports draw it as a shaded band behind the operations.
 type Band struct {
-	// From and To are times as in Operation.
+	// From and To are on the same clock as the call and return times of operations.
 	From, To int64
 	Label    string
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Error is an error in a history, with its line.
+// Error is a parse error in a history file, with its location.
 type Error struct {
 	// File is the path within an etcd report, or "" if the history is a single file.
 	File string
@@ -39,7 +39,7 @@ func withLine(line int, err error) error {
 const (
 	// MaxLine limits a line of a log, a value of EDN, and a JSON object of several lines, in bytes.
 	MaxLine = 16 << 20
-	// MaxJSONLine is larger, because one response can contain all keys of a store.
+	// MaxJSONLine limits a line of JSON, in bytes. It is large because one response can contain all keys of a store.
 	MaxJSONLine = 128 << 20
 	// maxDepth limits how deeply values are nested.
 	maxDepth = 100

@@ -45,6 +45,7 @@ type etcdMerger struct {
 	clients []*etcdClient
 }
 
+// etcdClient is one client's open operations.json in an etcd robustness report. next is its first unmerged operation.
 type etcdClient struct {
 	*etcdReader
 	name string
@@ -52,6 +53,7 @@ type etcdClient struct {
 	next *Entry
 }
 
+// open adds the client's operations file name in report to the merge, and reads its first operation.
 func (m *etcdMerger) open(report fs.FS, name string) error {
 	file, err := report.Open(name)
 	if err != nil {
@@ -76,7 +78,7 @@ func (m *etcdMerger) nextEntry() (*Entry, error) {
 	return e, m.advance(first)
 }
 
-// advance reads a client's next operation, and removes the client if it has none.
+// advance reads the next operation of m.clients[i]. At the end of the file, it closes and removes that client.
 func (m *etcdMerger) advance(i int) (err error) {
 	c := m.clients[i]
 	c.next, err = c.nextEntry()
@@ -125,8 +127,9 @@ func readEtcdWatchEvents(report fs.FS) ([]kv.Event, error) {
 	return all, nil
 }
 
-// readEtcdWatchFile reads the watches of one client.
-func readEtcdWatchFile(report fs.FS, name string, each func(kv.Event)) error {
+// readEtcdWatchFile calls visit for each event in the file name, one client's watch.json in an etcd robustness
+// report.
+func readEtcdWatchFile(report fs.FS, name string, visit func(kv.Event)) error {
 	file, err := report.Open(name)
 	if err != nil {
 		return err
@@ -153,14 +156,14 @@ func readEtcdWatchFile(report fs.FS, name string, each func(kv.Event)) error {
 			for _, e := range r.Events {
 				switch {
 				case e.Type == etcdDelete:
-					each(kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: e.Key, ModRevision: e.Revision}})
+					visit(kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: e.Key, ModRevision: e.Revision}})
 				case e.IsCreate:
-					each(kv.Event{KV: kv.KeyValue{
+					visit(kv.Event{KV: kv.KeyValue{
 						Key: e.Key, Value: e.Value.text(), CreateRevision: e.Revision, ModRevision: e.Revision,
 						Version: 1, Lease: linearize.NotRecorded,
 					}})
 				default:
-					each(kv.Event{KV: etcdPair{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.pair()})
+					visit(kv.Event{KV: etcdPair{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.pair()})
 				}
 			}
 		}
@@ -177,7 +180,7 @@ type (
 		Return   int64
 		Metadata json.RawMessage // repeats the output
 	}
-	// etcdInput has exactly one field set, apart from its type.
+	// etcdInput is a request in an etcd robustness report. Besides Type, exactly one field is set.
 	etcdInput struct {
 		Type        string
 		LeaseGrant  *etcdLease
@@ -198,7 +201,7 @@ type (
 		Conditions                               []etcdCondition
 		OperationsOnSuccess, OperationsOnFailure []etcdTxnOp
 	}
-	// etcdCondition compares the version if it is set, otherwise the revision.
+	// etcdCondition is a transaction's comparison of Key: by version if ExpectedVersion is set, else by mod revision.
 	etcdCondition struct {
 		Key              string
 		ExpectedRevision int64
@@ -226,9 +229,9 @@ type (
 		Compact     *struct{}
 		Revision    kv.Revision
 		MemberID    string `json:"member-id"`
-		// ClientError is definite. After an Error the outcome is unknown.
+		// ClientError means that the request definitely failed. Error means that its outcome is unknown.
 		ClientError, Error string
-		// These say that the request took effect, but not what the response was.
+		// PartialResponse and Persisted mean that the request took effect, but its response was not recorded.
 		PartialResponse, Persisted bool
 		PersistedRevision          kv.Revision
 	}
@@ -244,7 +247,7 @@ type (
 		ModRevision kv.Revision
 		Version     int64
 	}
-	// etcdValue contains a hash instead of a long value.
+	// etcdValue is a value in an etcd robustness report, which records long values only as a Hash.
 	etcdValue struct {
 		Value string
 		Hash  uint32
@@ -255,13 +258,13 @@ const (
 	etcdPut    = "put-operation"
 	etcdGet    = "range-operation"
 	etcdDelete = "delete-operation"
-	// etcdHashThreshold is the length from which a value is replaced by its hash.
+	// etcdHashThreshold is the length in bytes from which etcd's reports replace a value by its hash.
 	etcdHashThreshold = 20
 )
 
 // text returns the value or a description of its hash, which is too long to collide with an unhashed value.
 func (v etcdValue) text() string {
-	if len(v.Value) >= etcdHashThreshold { // transactions contain long values too
+	if len(v.Value) >= etcdHashThreshold { // requests may record long values unhashed
 		h := fnv.New32a()
 		h.Write([]byte(v.Value))
 		v.Hash = h.Sum32()
@@ -272,6 +275,7 @@ func (v etcdValue) text() string {
 	return fmt.Sprintf("(value of hash %08x)", v.Hash)
 }
 
+// pair converts p to a kv.KeyValue. Fields that the report omits become linearize.NotRecorded.
 func (p etcdPair) pair() kv.KeyValue {
 	return kv.KeyValue{
 		Key: p.Key, Value: p.Value.text(), CreateRevision: linearize.NotRecorded,
@@ -280,7 +284,7 @@ func (p etcdPair) pair() kv.KeyValue {
 	}
 }
 
-// etcdReader reads the operations of one client.
+// etcdReader reads one client's operations.json from a report of etcd's robustness tests.
 type etcdReader struct{ objects jsonSplitter }
 
 func newEtcdReader(in *bufio.Reader) *etcdReader {
@@ -307,6 +311,7 @@ func (o *etcdReader) nextEntry() (*Entry, error) {
 	}
 }
 
+// operation converts op from etcd's report format. If the response was not fully recorded, the outcome is Unknown.
 func (op *etcdOperation) operation() (linearize.Operation, error) {
 	o := linearize.Operation{Client: op.ClientID, Call: op.Call, Outcome: linearize.Unknown}
 	var err error
@@ -319,7 +324,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 		return o, fmt.Errorf("it was called at %d: timestamps can't be negative", op.Call)
 	case out.Error != "":
 		o.Err = errors.New(out.Error)
-		return o, nil // its Return was invented by the recorder
+		return o, nil // ignore op.Return, which etcd's recorder makes up for failed requests
 	case out.PartialResponse, out.Persisted, out.Compact != nil:
 		return o, nil // the revision of a compaction is not recorded
 	case op.Return < op.Call:
@@ -357,8 +362,7 @@ func (r *etcdRange) request() kv.Request {
 	}
 }
 
-// request returns the transaction, or the single request in it, because a put or a deletion
-// is also recorded as a transaction.
+// request converts t to a kv.Request. etcd's reports wrap plain puts and deletes in transactions, which it unwraps.
 func (t *etcdTxn) request() (_ kv.Request, err error) {
 	txn := kv.TxnRequest{}
 	for _, c := range t.Conditions {
@@ -380,14 +384,16 @@ func (t *etcdTxn) request() (_ kv.Request, err error) {
 	return txn, nil
 }
 
+// isSingleOp reports whether t merely wraps one unconditional request.
 func (t *etcdTxn) isSingleOp() bool {
 	return len(t.Conditions) == 0 && len(t.OperationsOnSuccess) == 1 && len(t.OperationsOnFailure) == 0
 }
 
-func convertEtcdBranch(changes []etcdTxnOp) ([]kv.Request, error) {
+// convertEtcdBranch converts the operations in the success or failure branch of a recorded transaction.
+func convertEtcdBranch(ops []etcdTxnOp) ([]kv.Request, error) {
 	var branch []kv.Request
-	for i := range changes {
-		c := &changes[i]
+	for i := range ops {
+		c := &ops[i]
 		switch c.Type {
 		case etcdGet:
 			branch = append(branch, c.Range.request())
@@ -419,6 +425,7 @@ func (op *etcdOperation) response() (kv.Response, error) {
 	return nil, fmt.Errorf("the output does not fit a request of type %s", quoteExcerpt(in.Type))
 }
 
+// rangeResponse converts r to the response to request, with header h.
 func (r *etcdResult) rangeResponse(h kv.Header, request *etcdRange) kv.Response {
 	resp := kv.RangeResponse{Header: h, Count: r.Count, More: request.Limit > 0 && r.Count > int64(len(r.KVs))}
 	for _, p := range r.KVs {

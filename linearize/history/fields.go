@@ -15,7 +15,7 @@ var (
 		"type", "client", "process", "request", "response", "error", "f", "key", "value", "result",
 		"op", "call", "return", "outcome", "model", "from", "to", "label", "index", "revision",
 	}
-	// ignoredFields are further fields of Jepsen and of castaway run --json.
+	// ignoredFields are fields that Jepsen and castaway run --json write, and that readers accept but do not use.
 	ignoredFields = []string{
 		"time", "node", "thread", "exception", "final?", "member", "called", "returned", "cause", "command",
 	}
@@ -35,8 +35,7 @@ var (
 	}
 )
 
-// unknownFieldError returns an error for an unknown field, with the known one that was probably
-// meant.
+// unknownFieldError returns an error for the unknown JSON field name, which suggests the closest match in known.
 func unknownFieldError(name string, known []string) error {
 	if meant, ok := closestName(name, known); ok {
 		return fmt.Errorf("unknown field %s: did you mean %q?", quoteExcerpt(name), meant)
@@ -47,8 +46,8 @@ func unknownFieldError(name string, known []string) error {
 	return fmt.Errorf("unknown field %s: use %s", quoteExcerpt(name), strings.Join(known, ", "))
 }
 
-// closestName returns the known name that was probably meant: one with the same prefix, or within an edit distance of
-// two.
+// closestName returns the element of known that name is probably a misspelling of, and whether there is one. It
+// accepts a prefix match or an edit distance of up to two.
 func closestName(name string, known []string) (string, bool) {
 	const longest = 32
 	if len(name) > longest {
@@ -73,7 +72,7 @@ func closestName(name string, known []string) (string, bool) {
 	return best, best != ""
 }
 
-// isLineField reports whether a line may have a field.
+// isLineField reports whether name is a valid top-level field in a line of a JSON history.
 func isLineField(name []byte) bool {
 	same := func(field string) bool { return string(name) == field }
 	return slices.ContainsFunc(lineFields, same) || slices.ContainsFunc(ignoredFields, same)

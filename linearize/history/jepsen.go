@@ -12,15 +12,15 @@ import (
 	"strings"
 )
 
-// endsFault reports whether a function of the nemesis ends a fault.
+// endsFault reports whether f, an operation of Jepsen's fault injector (nemesis), ends a fault, as "stop" does.
 func endsFault(f string) bool {
 	return slices.ContainsFunc([]string{"stop", "heal", "end", "resume", "recover"}, func(word string) bool {
 		return strings.Contains(f, word)
 	})
 }
 
-// ednEvents reads Jepsen's operations: maps with :process, :type, :f, :value and sometimes
-// :key and :error. porcupine's kv histories use the same maps.
+// ednEvents returns a function that reads the next call or return from r: a map with :process, :type, :f and :value,
+// as Jepsen and porcupine write it. If independent is set, each value is a pair [key value].
 func ednEvents(r *ednReader, independent bool) func() (event, error) {
 	return func() (event, error) {
 		v, line, err := r.next()
@@ -40,6 +40,7 @@ func ednEvents(r *ednReader, independent bool) func() (event, error) {
 	}
 }
 
+// parseEDNEvent converts m, one of Jepsen's operation maps, to a call or return event. line is its line number.
 func parseEDNEvent(m map[string]any, line int) (event, error) {
 	e := event{line: line, f: Text(m["f"]), value: m["value"]}
 	for _, field := range []string{"process", "type", "f"} {
@@ -82,27 +83,26 @@ func checkValueSpelling(m map[string]any) error {
 	return nil
 }
 
-// setKind sets the event's kind from its name. For a response, it moves the value to the
-// result.
-func (e *event) setKind(word string) error {
-	e.kind = eventType(word)
+// setKind sets e.kind from name: invoke, ok, fail or info. For ok it moves e.value to e.result, because Jepsen
+// records arguments and results in the same field.
+func (e *event) setKind(name string) error {
+	e.kind = eventType(name)
 	switch e.kind {
 	case eventInvoke:
 	case eventOK:
 		e.result, e.value = e.value, nil
 	case eventFail, eventInfo:
 		if k, ok := e.value.(Keyword); ok && e.errorText == "" {
-			e.errorText = string(k) // :fail :read :timed-out
+			e.errorText = string(k) // the value is the error, as in ":fail :read :timed-out"
 		}
 		e.value = nil
 	default:
-		return errorAt(e.line, "unknown type %s: use invoke, ok, fail or info", quoteExcerpt(word))
+		return errorAt(e.line, "unknown type %s: use invoke, ok, fail or info", quoteExcerpt(name))
 	}
 	return nil
 }
 
-// splitIndependentKey separates the key from a value [key value], as Jepsen's independent generators
-// write it.
+// splitIndependentKey separates the key from a value [key value], as Jepsen's independent generators write it.
 func (e *event) splitIndependentKey() error {
 	of := &e.value
 	if e.kind == eventOK {
@@ -119,15 +119,14 @@ func (e *event) splitIndependentKey() error {
 	return nil
 }
 
-// logEvents reads operations as Jepsen prints them, with tabs between client, type,
-// function, value and sometimes an error. In history.txt they are on lines of their own,
-// and in a log they follow the name of their logger:
+// logEvents returns a function that reads the next call or return from Jepsen's history.txt or log. Tabs separate the
+// client, type, function, value and optional error:
 //
 //	0	:invoke	:write	3
 //	2024-05-06 07:08:09,010{GMT}	INFO	[jepsen worker 0] jepsen.util: 0	:invoke	:write	3
 //	INFO  jepsen.util - 0	:invoke	:write	3
 //
-// Other lines are skipped.
+// Other lines are skipped. If independent is set, each value is a pair [key value].
 func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 	line := 0
 	return func() (event, error) {
@@ -148,7 +147,7 @@ func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 	}
 }
 
-// parseLogLine reads a line. It returns false if the line contains no operation.
+// parseLogLine parses text, the given line of a Jepsen log. It returns false if the line contains no operation.
 func parseLogLine(text string, line int) (event, bool, error) {
 	_, rest, logged := strings.Cut(text, "jepsen.util")
 	rest, old := strings.CutPrefix(rest, " - ")
@@ -176,8 +175,7 @@ func parseLogLine(text string, line int) (event, bool, error) {
 	e := event{line: line, client: client, fromNemesis: !number, f: f[1:], value: value, errorText: failed}
 	err = e.setKind(kind[1:])
 	if old && e.kind == eventFail && e.f == "cas" && e.errorText == "" {
-		// In the old log format, this means that the comparison failed. A request that failed as a whole has an
-		// error.
+		// In Jepsen's old log format, a cas that fails without an error was executed, and found a different value.
 		e.kind, e.result = eventOK, false
 	}
 	return e, true, err
@@ -188,8 +186,8 @@ func isNumber(word string) bool {
 	return err == nil
 }
 
-// parseLogValue reads the value at the end of a line, and the error that may follow it.
-func parseLogValue(text string, line int) (value any, failed string, err error) {
+// parseLogValue parses the end of a Jepsen log line: an EDN value, and the error message that may follow it.
+func parseLogValue(text string, line int) (value any, opError string, err error) {
 	r := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 16))
 	r.started, r.line = true, line
 	if value, _, err = r.next(); err != nil {
@@ -209,7 +207,8 @@ func cutWord(text string) (word, rest string) {
 	return text[:i], text[i:]
 }
 
-// readLine returns the next line without its line break, or io.EOF.
+// readLine returns the next line without its line break, or io.EOF. A line of more than limit bytes is an error,
+// reported with the line number line.
 func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
 	var long []byte
 	for {

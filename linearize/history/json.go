@@ -19,16 +19,15 @@ type jsonSplitter struct {
 	// line is the current line number, and rest the unread part of that line.
 	line int
 	rest []byte
-	// inArray reports whether the file is one array, whose elements are the objects.
+	// inArray is set while reading a top-level array that wraps all objects. started is set after the first token.
 	inArray, started bool
-	// isKnownField, if not nil, reports whether an object may have a field. unknown is the first
-	// field of the last object that it did not accept.
+	// isKnownField, if not nil, reports whether name is a valid top-level field. unknownField is the first invalid
+	// field of the last object, or "".
 	isKnownField func(name []byte) bool
 	unknownField string
 }
 
-// next returns the next object and the line where it begins, or io.EOF. The bytes are valid
-// until the next call.
+// next returns the next object and the line where it begins, or io.EOF. The bytes are valid until the next call.
 func (o *jsonSplitter) next() ([]byte, int, error) {
 	for {
 		o.rest = bytes.TrimLeft(o.rest, " \t\r\n")
@@ -62,14 +61,14 @@ func (o *jsonSplitter) nextLine() (err error) {
 	return err
 }
 
-// readObject reads the object at the start of rest.
+// readObject returns the JSON object at the start of o.rest, which may span lines, and the number of its first line.
 func (o *jsonSplitter) readObject() ([]byte, int, error) {
 	first := o.line
 	if o.rest[0] != '{' {
 		return nil, first, errorAt(first, "expected a JSON object, found %s", quoteExcerpt(string(o.rest)))
 	}
 	o.unknownField = ""
-	var before []byte // the object's lines before rest
+	var before []byte // the object's earlier lines
 	for depth := 0; ; {
 		end, err := o.scan(&depth)
 		if err != nil {
@@ -96,8 +95,8 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 	}
 }
 
-// scan returns the offset in rest at which the current object ends, or len(rest). It keeps the nesting level in
-// depth.
+// scan returns the offset in o.rest at which the current JSON object ends, or len(o.rest) if it continues on the next
+// line. *depth carries the nesting level from line to line.
 func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 	for i := 0; i < len(o.rest); i++ {
 		switch o.rest[i] {
@@ -121,7 +120,8 @@ func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 	return len(o.rest), nil
 }
 
-// checkField remembers the first unknown field. A name is a field if a colon follows it.
+// checkField records the JSON string name in o.unknownField if it is the first invalid field name. after is the text
+// that follows the string; without a colon there, the string is a value.
 func (o *jsonSplitter) checkField(name, after []byte) {
 	for len(after) > 0 && (after[0] == ' ' || after[0] == '\t') {
 		after = after[1:]
@@ -131,7 +131,7 @@ func (o *jsonSplitter) checkField(name, after []byte) {
 	}
 }
 
-// stringEnd returns the index of a string's closing quote, or −1.
+// stringEnd returns the index of the first unescaped double quote in b, or −1.
 func stringEnd(b []byte) int {
 	for i := 0; i < len(b); i++ {
 		switch b[i] {
@@ -144,7 +144,7 @@ func stringEnd(b []byte) int {
 	return -1
 }
 
-// decodeValue decodes a value. A missing one is nil.
+// decodeValue decodes any JSON value, with integers as int64. It returns nil if b is empty.
 func decodeValue(b json.RawMessage) (any, error) {
 	if len(b) == 0 {
 		return nil, nil
@@ -161,8 +161,8 @@ func decodeValue(b json.RawMessage) (any, error) {
 	return normalizeNumbers(v), nil
 }
 
-// decodeScalar decodes a number or a plain string without a decoder, because most values are of
-// this kind. The JSON is known to be valid.
+// decodeScalar is a fast path for decoding a number or a string without escapes. It returns false for other values. b
+// must be valid JSON.
 func decodeScalar(b []byte) (any, bool) {
 	switch {
 	case b[0] == '-' || b[0] >= '0' && b[0] <= '9':
@@ -173,6 +173,7 @@ func decodeScalar(b []byte) (any, bool) {
 	return nil, false
 }
 
+// normalizeNumbers replaces each json.Number in v, in place, by an int64 or by its canonical text, and returns v.
 func normalizeNumbers(v any) any {
 	switch v := v.(type) {
 	case json.Number:
@@ -190,8 +191,8 @@ func normalizeNumbers(v any) any {
 	return v
 }
 
-// parseNumber decodes a number. 1.0 and 1e0 are 1. A number that is not an int64 becomes its
-// shortest text, which is the same for 1.5 and 1.50.
+// parseNumber returns text as an int64 if it is a whole number, such as 1, 1.0 or 1e0. Other numbers become a
+// canonical string, so that 1.5 and 1.50 compare equal.
 func parseNumber(text string) any {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n

@@ -14,10 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// jsonLine is one line of JSON. Its type determines which fields are used.
+// jsonLine is one line of a JSON history file. Type determines which of the other fields are used.
 type jsonLine struct {
 	Type string `json:"type"`
-	// For an operation, and for the events invoke, ok, fail and info.
+	// These fields are used by lines of type operation, invoke, ok, fail and info.
 	Client   json.RawMessage `json:"client"`
 	Process  json.RawMessage `json:"process"` // Jepsen's name for a client
 	Request  json.RawMessage `json:"request"`
@@ -27,19 +27,19 @@ type jsonLine struct {
 	Key      json.RawMessage `json:"key"`
 	Value    json.RawMessage `json:"value"`
 	Result   json.RawMessage `json:"result"`
-	// For an operation.
+	// These fields are used by lines of type operation, which hold both the call and the return.
 	Op      *int   `json:"op"`
 	Call    *int64 `json:"call"`
 	Return  *int64 `json:"return"`
 	Outcome string `json:"outcome"`
-	// For lines of type history, band or applied.
+	// These fields are used by lines of type history (the header), band (a fault period) and applied (a log entry).
 	Model    string      `json:"model"`
 	From     int64       `json:"from"`
 	To       int64       `json:"to"`
 	Label    string      `json:"label"`
 	Index    uint64      `json:"index"`
 	Revision kv.Revision `json:"revision"`
-	// usesKeywords reports whether names are written as ":read".
+	// usesKeywords is set if the line writes names as Clojure keywords, such as ":read".
 	usesKeywords bool
 }
 
@@ -68,7 +68,7 @@ func newJSONReader(in *bufio.Reader, options *Options) *jsonReader {
 	return j
 }
 
-// nextEntry returns the next operation in either form, or io.EOF.
+// nextEntry returns the next operation, or io.EOF. It pairs calls and returns if they are on separate lines.
 func (j *jsonReader) nextEntry() (*Entry, error) {
 	if j.hasEvents {
 		return j.pairer.nextEntry()
@@ -95,16 +95,18 @@ func (j *jsonReader) nextEntry() (*Entry, error) {
 	return j.pairer.nextEntry()
 }
 
+// mixedFormsError returns the error for a file that mixes whole operations with separate call and return lines.
 func (j *jsonReader) mixedFormsError() error {
 	return errorAt(j.lineNumber, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: `+
 		`they count time differently`)
 }
 
+// isEvent reports whether kind is the type of a separate call or return line: invoke, ok, fail or info.
 func isEvent(kind string) bool {
 	return slices.Contains([]eventType{eventInvoke, eventOK, eventFail, eventInfo}, eventType(kind))
 }
 
-// nextEvent returns the next event, or io.EOF.
+// nextEvent returns the next call or return, or io.EOF.
 func (j *jsonReader) nextEvent() (event, error) {
 	l, err := j.nextClientLine()
 	switch {
@@ -117,8 +119,8 @@ func (j *jsonReader) nextEvent() (event, error) {
 	return e, withLine(j.lineNumber, err)
 }
 
-// nextClientLine returns the next line that is an operation or an event, and processes the other
-// lines before it.
+// nextClientLine returns the next line with an operation, a call or a return. It records any metadata lines before
+// it.
 func (j *jsonReader) nextClientLine() (*jsonLine, error) {
 	for {
 		l, err := j.nextLine()
@@ -131,8 +133,7 @@ func (j *jsonReader) nextClientLine() (*jsonLine, error) {
 	}
 }
 
-// nextLine returns the next object, which need not be on its own line. It is valid until the
-// next call.
+// nextLine decodes the next JSON object, even if it spans lines. The result is valid until the next call.
 func (j *jsonReader) nextLine() (*jsonLine, error) {
 	b, number, err := j.objects.next()
 	if err != nil {
@@ -153,13 +154,12 @@ func (j *jsonReader) nextLine() (*jsonLine, error) {
 	return l, nil
 }
 
-// isIgnoredType reports whether a type of line from castaway run --json can be skipped,
-// because it is not about what clients saw.
+// isIgnoredType reports whether kind is a line type of castaway run --json that the checkers do not need.
 func isIgnoredType(kind string) bool {
 	return slices.Contains([]string{"scenario", "event", "alarm", "expectation", "result"}, kind)
 }
 
-// readMetadata processes a line that is neither an operation nor an event.
+// readMetadata records the model name, fault period, alarm or applied log entry in l. An unknown type is an error.
 func (j *jsonReader) readMetadata(l *jsonLine) error {
 	switch l.Type {
 	case "history":
@@ -213,6 +213,7 @@ func (j *jsonReader) toEntry(l *jsonLine) (*Entry, error) {
 	return e, j.readOutcome(l, e)
 }
 
+// readTimes copies l's call and return times to e, and validates them.
 func (l *jsonLine) readTimes(e *Entry) error {
 	if l.Call == nil {
 		return errors.New(`an operation has no "call": add a timestamp from a counter or clock that all clients share`)
@@ -235,7 +236,7 @@ func returnBeforeCallError(call, ret int64) error {
 		ret, call)
 }
 
-// readInput reads the request, or the function with its key and value.
+// readInput copies l's etcd request, or else the key and value of its Jepsen-style function, to e.
 func (j *jsonReader) readInput(l *jsonLine, e *Entry) (err error) {
 	if e.Request, err = j.parseRequest(l.Request); err != nil || e.Request != nil {
 		return err
@@ -248,6 +249,7 @@ func (j *jsonReader) readInput(l *jsonLine, e *Entry) (err error) {
 	return err
 }
 
+// readOutcome decodes l's outcome, error and response into e, whose request and times must already be set.
 func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 	outcomes := []linearize.Outcome{linearize.Unknown, linearize.Answered, linearize.Refused}
 	if l.Outcome == "" {
@@ -276,8 +278,8 @@ func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 	return err
 }
 
-// parseRequest reads a request, which is an object, or a command if Options.Command is set. It
-// returns nil if there is none.
+// parseRequest decodes b, a JSON object or, if Options.Command is set, an etcdctl command in a string. It returns nil
+// if b is empty or null.
 func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 	switch {
 	case len(b) == 0 || bytes.Equal(b, []byte("null")):
@@ -298,7 +300,7 @@ func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 	return r, nil
 }
 
-// toEvent converts a line to an event.
+// toEvent converts a line of type invoke, ok, fail or info to a call or return event.
 func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 	e = event{
 		line:      j.lineNumber,
@@ -334,13 +336,13 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 	}
 	result := l.Result
 	if result == nil {
-		result = l.Value // as in Jepsen's maps
+		result = l.Value // Jepsen records results in "value"
 	}
 	e.result, err = l.decodeValue(result)
 	return e, err
 }
 
-// decodeValue reads a value of the line.
+// decodeValue decodes b, a field of l. If l uses Clojure keywords, strings such as ":read" become Keywords.
 func (l *jsonLine) decodeValue(b json.RawMessage) (any, error) {
 	v, err := decodeValue(b)
 	if l.usesKeywords {
@@ -349,7 +351,7 @@ func (l *jsonLine) decodeValue(b json.RawMessage) (any, error) {
 	return v, err
 }
 
-// parseError returns the error with that text. It keeps the identity of those that checkers look for.
+// parseError returns an error with the message text. It restores the sentinels that checkers test with errors.Is.
 func parseError(text string) error {
 	for _, known := range []error{kv.ErrCompacted, kv.ErrFutureRevision} {
 		if text == known.Error() {
@@ -359,7 +361,7 @@ func parseError(text string) error {
 	return errors.New(text)
 }
 
-// errorText returns an error as text. Tools write it as a text or as another value.
+// errorText formats b, a line's "error" field, which may be any JSON value. It returns "" if b is missing or null.
 func errorText(b json.RawMessage) string {
 	v, err := decodeValue(b)
 	if err != nil || v == nil {

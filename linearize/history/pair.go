@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// eventType is the type of an event line, with Jepsen's names.
+// eventType says whether a history line is a call or one of the three kinds of return. The names are Jepsen's.
 type eventType string
 
 const (
@@ -38,21 +38,23 @@ type event struct {
 // eventPairer combines call and return events into operations, which it returns in call order. The logical time of an
 // event is its position in the file.
 type eventPairer struct {
-	// nextEvent reads an event.
+	// nextEvent reads the next call or return from the file, or returns io.EOF.
 	nextEvent   func() (event, error)
 	logicalTime int64
-	// queue holds the called operations that nextEntry has not returned yet, because the oldest is still in flight.
+	// queue holds, in call order, the operations that nextEntry has not delivered yet. They wait until the first of
+	// them has returned.
 	queue []*pendingEntry
 	// inFlight contains the current operation of each client.
 	inFlight map[string]*pendingEntry
 	// clientIDs assigns IDs to client names, in order of first appearance.
 	clientIDs map[string]int
 	bands     []Band
-	// openBand is the index of the current band, or −1.
+	// openBand is the index in bands of the fault period that has not ended yet, or −1.
 	openBand int
 	atEOF    bool
 }
 
+// pendingEntry is an operation whose call has been read. done is set once its return has been read too.
 type pendingEntry struct {
 	Entry
 	done bool
@@ -96,6 +98,8 @@ func (p *eventPairer) handleEOF() {
 	}
 }
 
+// addEvent processes the next line e: a call starts an operation, a return completes the client's pending operation,
+// and an event of the fault injector starts or ends a fault period.
 func (p *eventPairer) addEvent(e *event) error {
 	p.logicalTime++
 	if e.fromNemesis {
@@ -119,6 +123,7 @@ func (p *eventPairer) addEvent(e *event) error {
 	return w.finish(e)
 }
 
+// addCall starts an operation for the invoke event e. It fails if the client already has one in flight.
 func (p *eventPairer) addCall(e *event) error {
 	if e.request == nil && e.f == "" {
 		return errorAt(e.line, "client %s calls a function without a name", e.client)
@@ -149,7 +154,7 @@ func (p *eventPairer) clientID(client string) int {
 	return n
 }
 
-// finish sets the outcome of an operation from its last event.
+// finish sets the operation's outcome, and its response or error, from the return event e.
 func (w *pendingEntry) finish(e *event) error {
 	switch e.kind {
 	case eventOK:
@@ -175,8 +180,7 @@ func (w *pendingEntry) finish(e *event) error {
 	return nil
 }
 
-// addNemesisEvent processes an event of the fault injector. It ends the current band if endsFault says so, and
-// otherwise starts a new one.
+// addNemesisEvent starts or ends a fault period (Band) for e, an event of Jepsen's fault injector, the nemesis.
 func (p *eventPairer) addNemesisEvent(e *event) {
 	ends := endsFault(e.f)
 	if p.openBand >= 0 && (ends || p.bands[p.openBand].Label != e.f) {

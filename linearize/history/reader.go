@@ -57,8 +57,7 @@ type Options struct {
 	// Command parses a request that is written as a command of etcdctl, such as `put x 1`.
 	// Without it, such requests are refused.
 	Command func(string) (kv.Request, error)
-	// Independent means that each value is a pair [key value], as Jepsen's independent
-	// generators write it.
+	// Independent means that each value is a pair [key value], as Jepsen's independent generators write it.
 	Independent bool
 }
 
@@ -72,14 +71,13 @@ type Reader struct {
 	// started is set after the first call of Next. firstLine is kept for the error about a file without operations.
 	started   bool
 	firstLine string
-	// watchEvents are the watch events of a report.
+	// watchEvents holds the events that watchers received, if the input is an etcd robustness report.
 	watchEvents []kv.Event
-	// close closes the files of a report. It is nil for other readers.
+	// close closes the files that OpenReport opened. It is nil for other readers.
 	close func() error
 }
 
-// NewReader returns a reader for a history. It reads ahead as far as necessary to detect
-// the format.
+// NewReader returns a reader for a history. It reads ahead as far as necessary to detect the format.
 func NewReader(in io.Reader, options Options) (*Reader, error) {
 	b := bufio.NewReaderSize(in, 64<<10)
 	head, err := peekStart(b)
@@ -161,7 +159,7 @@ func detectFormat(head []byte) (Format, error) {
 	return Log, nil
 }
 
-// cutByte returns the first byte, or 0, and the rest without leading white space.
+// cutByte returns the first byte of b, or 0 if b is empty, and the rest without leading white space.
 func cutByte(b []byte) (byte, []byte) {
 	if len(b) == 0 {
 		return 0, nil
@@ -189,10 +187,9 @@ func (r *Reader) noOperationsError() error {
 		expected, quoteExcerpt(r.firstLine))
 }
 
-// Next returns the next operation, or io.EOF after the last one. Operations are in the
-// order of calls if the file has separate lines for calls and returns, and otherwise in the
-// order of the file. An *Error says what is wrong with the file. A file without any
-// operation is an error.
+// Next returns the next operation, or io.EOF after the last one. Operations are in the order of calls if the file has
+// separate lines for calls and returns, and otherwise in the order of the file. An *Error says what is wrong with the
+// file. A file without any operation is an error.
 func (r *Reader) Next() (*Entry, error) {
 	if r.err != nil {
 		return nil, r.err
@@ -217,8 +214,7 @@ func (r *Reader) All() iter.Seq2[*Entry, error] {
 	}
 }
 
-// Close closes the files that OpenReport opened. It does not close the argument of
-// NewReader.
+// Close closes the files that OpenReport opened. It does not close the argument of NewReader.
 func (r *Reader) Close() error {
 	if r.close == nil {
 		return nil
@@ -229,7 +225,7 @@ func (r *Reader) Close() error {
 // Format returns the format of the file.
 func (r *Reader) Format() Format { return r.format }
 
-// Model returns the model that the file names, if its line has been read already.
+// Model returns the model name in the file's header line, such as "register", or "" if no such line has been read.
 func (r *Reader) Model() string {
 	if r.json == nil {
 		return ""
@@ -237,7 +233,7 @@ func (r *Reader) Model() string {
 	return r.json.model
 }
 
-// Bands returns the faults in the part of the file that has been read.
+// Bands returns the periods during which faults were active, in the part of the file that has been read.
 func (r *Reader) Bands() []Band {
 	switch {
 	case r.json != nil && len(r.json.bands) > 0:
@@ -256,6 +252,5 @@ func (r *Reader) Applied() []AppliedEntry {
 	return r.json.applied
 }
 
-// WatchEvents returns the events that clients of a report received, without duplicates. They
-// are meant for linearize.Options.
+// WatchEvents returns the distinct watch events in an etcd robustness report, for linearize.Options.WatchEvents.
 func (r *Reader) WatchEvents() []kv.Event { return r.watchEvents }

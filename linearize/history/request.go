@@ -43,7 +43,7 @@ func (t *byteString) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// requestJSON has one field set, which is named after the request.
+// requestJSON is the JSON form of a kv.Request, such as {"put": {…}}. Exactly one field is set.
 type requestJSON struct {
 	Range       *rangeJSON   `json:"range,omitempty"`
 	Put         *putJSON     `json:"put,omitempty"`
@@ -107,6 +107,7 @@ type compactJSON struct {
 	Revision kv.Revision `json:"revision"`
 }
 
+// leaseJSON is the JSON form of a lease grant, revoke, keep-alive or time-to-live request.
 type leaseJSON struct {
 	ID   kv.LeaseID `json:"id"`
 	TTL  kv.TTL     `json:"ttl,omitempty"`
@@ -120,7 +121,8 @@ var (
 	operators      = []kv.Operator{kv.Equal, kv.Greater, kv.Less, kv.NotEqual}
 )
 
-// parseEnum returns the value whose String is name, or the first value if name is empty.
+// parseEnum returns the element of all whose String is name, or all[0] if name is empty. kind names the enumeration
+// in the error.
 func parseEnum[T fmt.Stringer](kind, name string, all []T) (T, error) {
 	if name == "" {
 		return all[0], nil
@@ -151,7 +153,7 @@ func parseAPIEnum[T interface {
 	return v, err
 }
 
-// decodeRequest reads a request as an object. Package json bounds the depth of nesting.
+// decodeRequest decodes a request from its JSON object form. encoding/json limits the nesting of transactions.
 func decodeRequest(b []byte) (kv.Request, error) {
 	var r requestJSON
 	if err := decodeStrict(b, &r, requestFields); err != nil {
@@ -160,11 +162,12 @@ func decodeRequest(b []byte) (kv.Request, error) {
 	return r.request()
 }
 
-// decodeStrict decodes a JSON object and rejects unknown fields at any depth. known lists the names to suggest instead.
-func decodeStrict(b []byte, to any, known []string) error {
+// decodeStrict decodes the JSON object b into dst, and rejects unknown fields at any depth. The error suggests the
+// closest name in known.
+func decodeStrict(b []byte, dst any, known []string) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
-	err := d.Decode(to)
+	err := d.Decode(dst)
 	if err == nil {
 		return nil
 	}
@@ -251,7 +254,7 @@ func (t *txnJSON) request() (kv.Request, error) {
 	return txn, nil
 }
 
-// encodeRequest returns a request as an object.
+// encodeRequest converts r to its JSON form. It fails for requests that are not about keys or leases.
 func encodeRequest(r kv.Request) (*requestJSON, error) {
 	switch r := r.(type) {
 	case nil:
@@ -323,7 +326,7 @@ func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	return &requestJSON{Txn: txn}, nil
 }
 
-// simplifyJSONError describes an error in JSON on one line.
+// simplifyJSONError rewrites a json.UnmarshalTypeError without Go type names, and returns other errors unchanged.
 func simplifyJSONError(err error) error {
 	var typed *json.UnmarshalTypeError
 	if errors.As(err, &typed) {

@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// responseJSON has the fields of all responses, with etcd's names. The request determines
-// which of them are used.
+// responseJSON has the fields of all responses, with etcd's names. The request determines which of them are used.
 type responseJSON struct {
 	Revision  kv.Revision    `json:"revision"`
 	KVs       []pairJSON     `json:"kvs,omitempty"`
@@ -27,11 +26,11 @@ type responseJSON struct {
 	Granted   kv.TTL         `json:"granted,omitempty"`
 	Keys      []byteString   `json:"keys,omitempty"`
 	Leases    []leaseID      `json:"leases,omitempty"`
-	// GrantedTTL is the same as Granted, as older files name it.
+	// GrantedTTL is the name of Granted in older history files. It is only read.
 	GrantedTTL kv.TTL `json:"granted_ttl,omitempty"`
 }
 
-// leaseID is written as a number. It is also read as hexadecimal text, as etcdctl prints it.
+// leaseID is the JSON form of a lease ID: a number or, on input only, a hexadecimal string as etcdctl prints it.
 type leaseID kv.LeaseID
 
 func (id *leaseID) UnmarshalJSON(b []byte) error {
@@ -48,6 +47,7 @@ func (id *leaseID) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
+// pairJSON is the JSON form of a kv.KeyValue.
 type pairJSON struct {
 	Key            byteString  `json:"key"`
 	Value          byteString  `json:"value"`
@@ -57,8 +57,8 @@ type pairJSON struct {
 	Lease          leaseID     `json:"lease,omitempty"`
 }
 
-// decodeOptional decodes a number that can't be 0, such as the version of an existing key: 0 becomes
-// linearize.NotRecorded.
+// decodeOptional maps 0, an omitted JSON field, to linearize.NotRecorded. It is for numbers that are never really 0,
+// such as the version of a live key.
 func decodeOptional[T ~int64](n T) T {
 	if n == 0 {
 		return linearize.NotRecorded
@@ -66,7 +66,7 @@ func decodeOptional[T ~int64](n T) T {
 	return n
 }
 
-// encodeOptional is the inverse of decodeOptional.
+// encodeOptional maps linearize.NotRecorded to 0, so that the JSON field is omitted.
 func encodeOptional[T ~int64](n T) T {
 	if n == linearize.NotRecorded {
 		return 0
@@ -90,6 +90,7 @@ func decodePairs(list []pairJSON) []kv.KeyValue {
 	return all
 }
 
+// decodeResponse decodes the JSON object b as the response to r.
 func decodeResponse(b []byte, r kv.Request) (kv.Response, error) {
 	var j responseJSON
 	if err := decodeStrict(b, &j, responseFields); err != nil {
@@ -145,6 +146,8 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	return nil, errors.New("this request has no response")
 }
 
+// txnResponse converts j to the response to r, with header h. It fails unless j has a response for each operation in
+// the executed branch.
 func (j *responseJSON) txnResponse(h kv.Header, r kv.TxnRequest) (kv.Response, error) {
 	branch := r.Failure
 	if j.Succeeded {
@@ -184,8 +187,8 @@ func encodePairs(list []kv.KeyValue) []pairJSON {
 	return all
 }
 
-// ResponseJSON returns a value that package json encodes as a response in a history. It returns
-// nil for nil, and for responses that are not about keys or leases.
+// ResponseJSON returns resp in the JSON form of history files, ready for json.Marshal. It returns nil if resp is nil
+// or is not about keys or leases.
 func ResponseJSON(resp kv.Response) any {
 	if resp == nil {
 		return nil

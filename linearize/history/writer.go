@@ -14,14 +14,14 @@ type Writer struct {
 	count   int
 }
 
-// NewWriter returns a writer. It does not buffer, so wrap out in a bufio.Writer if it is a
-// file.
+// NewWriter returns a writer. It does not buffer, so wrap out in a bufio.Writer if it is a file.
 func NewWriter(out io.Writer) *Writer {
 	e := json.NewEncoder(out)
 	e.SetEscapeHTML(false)
 	return &Writer{encoder: e}
 }
 
+// operationJSON is a line of a JSON history that holds a whole operation, with its call and return times.
 type operationJSON struct {
 	Type     string        `json:"type"`
 	Op       int           `json:"op"`
@@ -91,6 +91,7 @@ func (w *Writer) WriteApplied(a *linearize.AppliedEntry) (err error) {
 	return w.encoder.Encode(j)
 }
 
+// eventJSON is a line of a JSON history that holds only a call or only a return.
 type eventJSON struct {
 	Type     string        `json:"type"`
 	Client   string        `json:"client"`
@@ -99,8 +100,8 @@ type eventJSON struct {
 	Error    string        `json:"error,omitempty"`
 }
 
-// Call writes an "invoke" line for a request, and Return writes the matching end. Line order represents time, so the
-// file is valid at any moment: a request without an end has an unknown outcome. Don't mix these methods with Write.
+// Call writes an "invoke" line for client's request, which Return completes. Line order represents time, so the file
+// is valid at any moment: a request without a return has an unknown outcome. Don't mix Call and Return with Write.
 func (w *Writer) Call(client string, request kv.Request) error {
 	r, err := encodeRequest(request)
 	if err != nil {
@@ -109,7 +110,7 @@ func (w *Writer) Call(client string, request kv.Request) error {
 	return w.encoder.Encode(eventJSON{Type: string(eventInvoke), Client: client, Request: r})
 }
 
-// Return writes the end of a client's request: its response, or the error that made it refused or unknown.
+// Return writes the line that completes client's pending request: response if outcome is Answered, or else opErr.
 func (w *Writer) Return(client string, response kv.Response, outcome linearize.Outcome, opErr error) error {
 	line := eventJSON{Client: client}
 	if opErr != nil {

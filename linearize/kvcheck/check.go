@@ -46,6 +46,7 @@ type checker struct {
 	budget  budget.Budget
 }
 
+// run checks the history in revision order, and stores the result in c.verdict.
 func (c *checker) run() {
 	v := c.verdict
 	v.Algorithm = linearize.RevisionOrder
@@ -69,8 +70,8 @@ func (c *checker) run() {
 	c.search()
 }
 
-// search replays the plan and fills its gaps by backtracking. If that takes too many steps, it falls back on
-// linearize.CheckModel.
+// search replays the history in revision order, and backtracks over the writes that may have created each
+// unacknowledged revision. If that takes too many steps, it falls back on linearize.CheckModel.
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
@@ -108,6 +109,7 @@ func (c *checker) search() {
 	}
 }
 
+// formatGaps returns a phrase such as "the 3 unacknowledged revisions".
 func (c *checker) formatGaps() string {
 	if len(c.gaps) == 1 {
 		return "the one unacknowledged revision"
@@ -119,8 +121,10 @@ func (c *checker) formatGaps() string {
 // quadratically.
 const maxFallbackOps = 4000
 
-func (c *checker) runFallback(total int64) {
-	c.budget.Limit, c.budget.Exhausted = total, false
+// runFallback checks the history with linearize.CheckModel, after raising the step budget to maxSteps. It updates the
+// verdict unless that check is undecided too.
+func (c *checker) runFallback(maxSteps int64) {
+	c.budget.Limit, c.budget.Exhausted = maxSteps, false
 	v := checkAsModel(c.replayPlan, &c.budget)
 	if v.Result == linearize.Undecided {
 		return
@@ -131,7 +135,7 @@ func (c *checker) runFallback(total int64) {
 	was.Rationale = "the revisions left too many possible orders"
 }
 
-// maxExpiries returns an upper bound for the revisions made by expiring leases.
+// maxExpiries returns an upper bound on the number of revisions created by lease expiries and revokes.
 func (c *checker) maxExpiries() int {
 	n := 0
 	for i := range c.history {
@@ -147,7 +151,7 @@ func (c *checker) maxExpiries() int {
 	return n
 }
 
-// reportViolation sets the verdict to a violation.
+// reportViolation stores the rule, operations and reason of f in c.verdict.
 func (c *checker) reportViolation(f *violation) {
 	v := c.verdict
 	v.Result, v.Rule, v.Conflict = linearize.Violation, f.rule, f.conflict

@@ -9,12 +9,12 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// keyFacts collects what the responses reveal about one key, regardless of how gaps are filled.
+// keyFacts collects what responses and watch events prove about one key, whichever timed-out writes took effect.
 type keyFacts struct {
 	// versions lists the versions of the key that were observed, sorted by mod revision.
 	versions []observedVersion
-	// puts holds the revisions of acknowledged puts of the key, and deletes those of requests that may have deleted
-	// it.
+	// puts holds the revisions of the acknowledged puts of the key. deletes holds the revisions of the acknowledged
+	// requests that may have deleted the key.
 	puts, deletes []kv.Revision
 	// absentAt are revisions at which the key did not exist.
 	absentAt []kv.Revision
@@ -27,8 +27,8 @@ type observedVersion struct {
 	pair       *kv.KeyValue
 }
 
-// requiredWrite is a write that the operation in a particular gap must have made. pair is the result of the put, or
-// nil if unknown. created means that the key did not exist before.
+// requiredWrite is a write to key that must have happened at an unacknowledged revision, because a client saw its
+// effect. pair is the result of the put, or nil if unknown. created means that the key did not exist before.
 type requiredWrite struct {
 	key     string
 	pair    *kv.KeyValue
@@ -37,28 +37,31 @@ type requiredWrite struct {
 	deleted bool
 }
 
-// gapConstraint says that some gaps between the revisions from and to must put a key, because its version rose by
-// more than the acknowledged puts explain; or that one must delete it, because it disappeared.
+// gapConstraint requires unacknowledged writes to key strictly between the revisions from and to: puts, if the key's
+// version rose by more than the acknowledged puts explain, or a deletion, if the key disappeared.
 type gapConstraint struct {
 	key      string
 	from, to kv.Revision
-	// observed is the pair that was read at revision to or, for a deletion, at revision from.
+	// observed is the key-value pair with mod revision `to` or, if deletes is set, the pair that disappeared.
 	observed *kv.KeyValue
 	deletes  bool
 }
 
-// gapEvidence collects what responses and watch events reveal about the gaps.
+// gapEvidence collects what responses and watch events reveal about the revisions that no acknowledged write created
+// (gaps).
 type gapEvidence struct {
 	gaps           []kv.Revision
 	facts          map[string]*keyFacts
 	requiredWrites map[kv.Revision][]requiredWrite
 	constraints    []gapConstraint // sorted by their last revision
-	// rangeDeletes are the revisions of deletions of ranges, ascending.
+	// rangeDeletes holds the revisions of the acknowledged range deletions, in ascending order.
 	rangeDeletes []kv.Revision
-	// mayDelete reports whether an operation that can fill a gap may delete a key.
+	// mayDelete reports whether a lease expiry or a write with an unknown outcome could delete key.
 	mayDelete func(key string) bool
 }
 
+// newGapEvidence infers what was written at p's unacknowledged revisions (gaps), from its responses and from the watch
+// events in watched.
 func newGapEvidence(p *replayPlan, watched []kv.Event) *gapEvidence {
 	e := &gapEvidence{gaps: p.gaps, facts: map[string]*keyFacts{}, requiredWrites: map[kv.Revision][]requiredWrite{}}
 	for i := range watched {
@@ -80,6 +83,7 @@ func newGapEvidence(p *replayPlan, watched []kv.Event) *gapEvidence {
 	return e
 }
 
+// factsFor returns the observations recorded for key, and creates an empty record on first use.
 func (e *gapEvidence) factsFor(key string) *keyFacts {
 	f := e.facts[key]
 	if f == nil {
@@ -89,7 +93,8 @@ func (e *gapEvidence) factsFor(key string) *keyFacts {
 	return f
 }
 
-// addVersion records that a key, seen at revision at, was last changed at revision mod.
+// addVersion records that key had mod revision mod when it was read at revision at. p is the key-value pair that was
+// read, or nil if only mod is known.
 func (e *gapEvidence) addVersion(key string, mod, at kv.Revision, p *kv.KeyValue) {
 	if mod == linearize.NotRecorded {
 		return
@@ -102,6 +107,7 @@ func (e *gapEvidence) addVersion(key string, mod, at kv.Revision, p *kv.KeyValue
 	f.versions = append(f.versions, observedVersion{mod, at, p})
 }
 
+// merge adds to s another observation of the same key and mod revision.
 func (s *observedVersion) merge(other observedVersion) {
 	s.until = max(s.until, other.until)
 	if s.pair == nil {
@@ -109,7 +115,8 @@ func (s *observedVersion) merge(other observedVersion) {
 	}
 }
 
-// addResponse records what one operation's response reveals.
+// addResponse records the key versions, missing keys and writes that op's response shows. s is op's rank in revision
+// order.
 func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) {
 		e.addVersion(p.Key, p.ModRevision, at, p)
@@ -141,7 +148,7 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	}
 }
 
-// addDeletion records a deletion. A range deletion is assumed to affect every key.
+// addDeletion records that span may have been deleted at revision at. A range is assumed to cover every key.
 func (e *gapEvidence) addDeletion(span kv.Span, at kv.Revision) {
 	if span.End != "" {
 		e.rangeDeletes = append(e.rangeDeletes, at)
@@ -151,7 +158,8 @@ func (e *gapEvidence) addDeletion(span kv.Span, at kv.Revision) {
 	f.deletes = append(f.deletes, at)
 }
 
-// addComparisons records what the comparisons of a successful transaction reveal.
+// addComparisons records what the equality comparisons of r prove if they succeeded: that a key was missing, or had a
+// certain mod revision. s is the transaction's rank in revision order.
 func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
 	if !resp.Succeeded {
 		return
@@ -186,7 +194,8 @@ func (e *gapEvidence) addWatchEvent(event *kv.Event) {
 	}
 }
 
-// deriveConstraints sorts a key's facts and derives required writes and gap constraints from them.
+// deriveConstraints sorts the observations f of key, and infers from them which unacknowledged revisions must have
+// put or deleted the key.
 func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 	byMod := func(a, b observedVersion) int { return cmp.Compare(a.mod, b.mod) }
 	if !slices.IsSortedFunc(f.versions, byMod) {
@@ -213,7 +222,8 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 	}
 }
 
-// inferDeletion adds a constraint if an observed version later disappears without an acknowledged deletion.
+// inferDeletion records that an unacknowledged write must have deleted version s of a key, if the observations f show
+// the key missing later and no acknowledged deletion explains that.
 func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
 	n, _ := slices.BinarySearch(f.absentAt, s.until+1)
 	if n == len(f.absentAt) ||
@@ -225,22 +235,25 @@ func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
 	})
 }
 
-// inferPuts derives the puts that must lie between two consecutive observed versions of a key.
-func (e *gapEvidence) inferPuts(f *keyFacts, last, p *kv.KeyValue) {
-	if p.CreateRevision == linearize.NotRecorded || p.Version == linearize.NotRecorded {
+// inferPuts records the unacknowledged puts that are needed to get from prev (which may be nil) to next, two
+// consecutive observed versions of the key that f describes.
+func (e *gapEvidence) inferPuts(f *keyFacts, prev, next *kv.KeyValue) {
+	if next.CreateRevision == linearize.NotRecorded || next.Version == linearize.NotRecorded {
 		return
 	}
-	sameGeneration := last != nil && last.CreateRevision == p.CreateRevision && last.Version != linearize.NotRecorded
-	if !sameGeneration && p.CreateRevision != p.ModRevision && e.isGap(p.CreateRevision) {
-		e.requiredWrites[p.CreateRevision] = append(e.requiredWrites[p.CreateRevision],
-			requiredWrite{key: p.Key, created: true})
+	sameGeneration := prev != nil && prev.CreateRevision == next.CreateRevision && prev.Version != linearize.NotRecorded
+	if !sameGeneration && next.CreateRevision != next.ModRevision && e.isGap(next.CreateRevision) {
+		e.requiredWrites[next.CreateRevision] = append(e.requiredWrites[next.CreateRevision],
+			requiredWrite{key: next.Key, created: true})
 	}
-	from, version := p.CreateRevision, int64(1)
+	from, version := next.CreateRevision, int64(1)
 	if sameGeneration {
-		from, version = last.ModRevision, last.Version
+		from, version = prev.ModRevision, prev.Version
 	}
-	if p.ModRevision > from && p.Version-version-1-f.putsBetween(from, p.ModRevision) > 0 {
-		e.constraints = append(e.constraints, gapConstraint{key: p.Key, from: from, to: p.ModRevision, observed: p})
+	if next.ModRevision > from && next.Version-version-1-f.putsBetween(from, next.ModRevision) > 0 {
+		e.constraints = append(e.constraints, gapConstraint{
+			key: next.Key, from: from, to: next.ModRevision, observed: next,
+		})
 	}
 }
 
@@ -257,23 +270,24 @@ func (f *keyFacts) mergeVersions() {
 	f.versions = merged
 }
 
-// putsBetween counts the answered puts strictly between two revisions.
+// putsBetween counts the key's acknowledged puts strictly between the revisions from and to.
 func (f *keyFacts) putsBetween(from, to kv.Revision) int64 { return countBetween(f.puts, from, to) }
 
-// countBetween counts the revisions strictly between two others in an ascending list.
+// countBetween counts the revisions r in the sorted list with from < r < to.
 func countBetween(list []kv.Revision, from, to kv.Revision) int64 {
 	low, _ := slices.BinarySearch(list, from+1)
 	high, _ := slices.BinarySearch(list, to)
 	return int64(max(0, high-low))
 }
 
+// isGap reports whether no acknowledged write accounts for revision r.
 func (e *gapEvidence) isGap(r kv.Revision) bool {
 	_, ok := slices.BinarySearch(e.gaps, r)
 	return ok
 }
 
-// allowsKeyState reports whether a gap can have left a key in state c. The key must not have been observed unchanged
-// across the gap, and its next observed version must still be reachable.
+// allowsKeyState reports whether a write at the unacknowledged revision gap can have left a key in state c. The key
+// must not have been observed unchanged across that revision, and its next observed version must be reachable from c.
 func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
 	f := e.facts[c.Pair().Key]
 	if f == nil {
@@ -308,8 +322,8 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
 	return true
 }
 
-// mayBeDeletedInTime reports whether a key that exists after a gap can be gone when it is next seen
-// to be absent.
+// mayBeDeletedInTime reports whether key, if it exists at revision gap, can be deleted before the next revision at
+// which the observations f show it missing.
 func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revision) bool {
 	n, _ := slices.BinarySearch(f.absentAt, gap)
 	if n == len(f.absentAt) {
@@ -320,7 +334,8 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revisio
 		e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
 }
 
-// missingWrites returns how many writes a constraint still needs at a gap, given the key's state before that gap.
+// missingWrites returns how many unacknowledged writes are still needed, from revision gap on, to satisfy constraint
+// d. c is the state of d's key just before that revision.
 func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, gap kv.Revision) int64 {
 	if c == nil || !c.Exists() || c.Pair().CreateRevision != d.observed.CreateRevision {
 		return 0

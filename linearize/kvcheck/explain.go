@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// Explain explains a verdict of Check. For a violation it also searches for a minimal core
-// and runs CheckValues, with a limited budget.
+// Explain prepares verdict v of Check for display. For a violation, it also finds a minimal set of contradicting
+// operations and rechecks h without revisions, both with a limited budget.
 func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Explanation {
 	c := FindCore(h, v, opts)
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
@@ -31,7 +31,7 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 // Limits on the work of Explain and FindCore.
 const (
 	maxValuesSteps   = 500_000   // for CheckValues
-	maxTrialSteps    = 50_000    // for one check of a relaxed history
+	maxTrialSteps    = 50_000    // for one check with some responses ignored
 	maxMinimizeSteps = 3_000_000 // for all such checks together
 	maxMinimizeOps   = 400       // longer histories are not minimized
 )
@@ -62,6 +62,7 @@ func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	return sortedCore(linearize.Contradiction{Operations: k.kept, Minimal: k.minimal})
 }
 
+// sortedCore sorts c.Operations in place and returns c.
 func sortedCore(c linearize.Contradiction) linearize.Contradiction {
 	slices.Sort(c.Operations)
 	return c
@@ -70,13 +71,14 @@ func sortedCore(c linearize.Contradiction) linearize.Contradiction {
 // coreMinimizer searches for a minimal set of contradicting responses.
 type coreMinimizer struct {
 	history   linearize.History
-	kept      []int // the operations whose responses still count
+	kept      []int // history indices of the responses that are not ignored
 	stepsLeft int64
 	poll      func(int64) bool
-	minimal   bool // no check of the latest pass was undecided
+	minimal   bool // every kept response was shown to be necessary
 }
 
-// minimize discards responses in halves, quarters, and so on down to single ones, as long as the violation remains.
+// minimize reduces k.kept to the responses that violation v depends on. It discards halves, quarters, and so on down
+// to single responses, as long as the history stays non-linearizable.
 func (k *coreMinimizer) minimize(v linearize.Verdict) {
 	for i := range k.history {
 		op := &k.history[i]
@@ -104,8 +106,8 @@ func (k *coreMinimizer) minimize(v linearize.Verdict) {
 	}
 }
 
-// isViolation reports whether the responses of the kept operations contradict each other. It returns false if the
-// budget runs out.
+// isViolation reports whether the responses at the history indices in kept contradict each other, with all other
+// responses ignored. It returns false if the budget runs out.
 func (k *coreMinimizer) isViolation(kept []int) bool {
 	if k.stepsLeft <= 0 {
 		k.minimal = false

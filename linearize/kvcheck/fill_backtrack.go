@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// undoChoice undoes a frame's choice.
+// undoChoice rolls the store and the linearization back to before the write that was chosen for revision fr.gap.
 func (f *searchFiller) undoChoice(fr *searchFrame) {
 	switch fr.chosen.kind {
 	case chooseCandidate:
@@ -17,13 +17,15 @@ func (f *searchFiller) undoChoice(fr *searchFrame) {
 		delete(f.earlyRevokes, fr.chosen.index)
 	case chooseExpiry:
 	}
-	f.store.Undo(fr.mark)
-	f.placed = f.placed[:fr.placed]
+	f.store.Undo(fr.journalLen)
+	f.linearized = f.linearized[:fr.linearizedLen]
 }
 
-// backtrack implements conflict-directed backjumping. keys is the conflict set: the keys on which the mismatched
-// response depends. A choice that affects one of them may be replaced by any other. The rest may be replaced only by
-// choices that affect them, and are skipped if none works. The keys that made choices fail are added to the set.
+// backtrack implements gapFiller by conflict-directed backjumping. keys is the conflict set: the keys on which the
+// mismatched response depends. It grows as alternatives fail.
+//
+// A chosen write that touches the conflict set may be replaced by any other write. Any other chosen write is replaced
+// only by a write that touches the set, and is jumped over if there is none.
 func (f *searchFiller) backtrack(keys *keySet) int {
 	for len(f.frames) > 0 && !f.Exhausted {
 		fr := &f.frames[len(f.frames)-1]
@@ -31,7 +33,7 @@ func (f *searchFiller) backtrack(keys *keySet) int {
 		f.undoChoice(fr)
 		fr.conflicts.union(keys)
 		if touches && f.chooseNext(fr) || !touches && f.chooseAffecting(fr, keys) {
-			return fr.at
+			return fr.pos
 		}
 		if touches {
 			keys.union(&fr.conflicts)
@@ -42,11 +44,11 @@ func (f *searchFiller) backtrack(keys *keySet) int {
 	return -1
 }
 
-// chooseAffecting fills a frame's gap with a candidate that affects one of the keys. The keys of all candidates that it
-// considers are added to the set.
+// chooseAffecting tries to create the unacknowledged revision fr.gap with a write that touches the conflict set keys,
+// and reports whether it could. It adds the keys of every write that it considers to the set.
 func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 	if f.store.UsesLeases() {
-		keys.all = true // leases may expire at any gap
+		keys.all = true // a lease expiry could delete any key
 		return f.chooseNext(fr)
 	}
 	var list []int32
@@ -58,7 +60,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 	list = slices.Compact(list)
 	hasCandidate := false
 	for _, n := range slices.Backward(list) {
-		if f.history[f.candidates[n].op].Call > f.firstReturn[fr.at] || !f.coversRequiredWrites(fr, n) {
+		if f.history[f.candidates[n].op].Call > f.firstReturn[fr.pos] || !f.coversRequiredWrites(fr, n) {
 			continue
 		}
 		hasCandidate = true
@@ -74,7 +76,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 			fr.chosen = c
 			return true
 		}
-		f.store.Undo(fr.mark)
+		f.store.Undo(fr.journalLen)
 	}
 	if hasCandidate {
 		keys.union(&fr.conflicts)
@@ -82,7 +84,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 	return false
 }
 
-// coversRequiredWrites reports whether candidate n may write all keys that the frame's gap is required to write.
+// coversRequiredWrites reports whether f.candidates[n] may write every key known to have changed at revision fr.gap.
 func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
 	for _, m := range f.requiredWrites[fr.gap] {
 		if !f.candidates[n].keys.all && !f.candidates[n].keys.named[m.key] {
@@ -92,7 +94,7 @@ func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
 	return true
 }
 
-// addCandidateKeys adds to a conflict set the keys of all candidates that could fill the frame's gap.
+// addCandidateKeys adds to keys the keys of all unacknowledged writes that could have created revision fr.gap.
 func (f *searchFiller) addCandidateKeys(fr *searchFrame, keys *keySet) {
 	if !fr.hasRequiredPut || len(f.unindexed) > 0 || f.store.UsesLeases() {
 		keys.all = true
@@ -143,6 +145,7 @@ func (k *keySet) intersects(other *keySet) bool {
 	return false
 }
 
+// union adds the keys of other to k.
 func (k *keySet) union(other *keySet) {
 	k.all = k.all || other.all
 	if k.all {

@@ -8,19 +8,21 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// candidateWrite is a write with an unknown outcome, which may fill a gap.
+// candidateWrite is a write with an unknown outcome, which may have created a revision that no response accounts for.
+// op is its history index, and used is set while the search has assigned it a revision.
 type candidateWrite struct {
 	op   int32
 	used bool
-	// class is shared by candidates with identical requests, of which only one need be tried.
-	class int32
-	keys  keySet
-	// reserved candidates may only fill gaps that require their put.
+	// requestID is the same for writes with identical requests, so that the search tries only one of them.
+	requestID int32
+	keys      keySet
+	// reserved is set if the write is needed to explain a value that was read. It is then tried only for revisions
+	// with an observed put.
 	reserved bool
 }
 
-// reserveCandidates keeps candidates for the gaps in which a known pair was put, if there are no more
-// candidates for this pair than such gaps.
+// reserveCandidates marks the unacknowledged puts that are needed to explain observed values, so that the search does
+// not use them elsewhere. The puts of a key and value are all needed if as many revisions show that key and value.
 func (f *searchFiller) reserveCandidates() {
 	if len(f.unindexed) > 0 {
 		return // a put that keeps the old value may match any pair
@@ -42,7 +44,7 @@ func (f *searchFiller) reserveCandidates() {
 	}
 }
 
-// indexCandidate indexes candidate n by the keys and values that its request may write.
+// indexCandidate indexes f.candidates[n] by the keys and values that its request r may write.
 func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
 	unindexed := false
 	spec.EachOp(r, func(op kv.Request) {
@@ -70,15 +72,16 @@ func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
 	}
 }
 
-// addLikelyChoices adds to a frame the choices that the evidence suggests for its gap.
+// addLikelyChoices adds to fr.choices the writes that, according to reads and watch events, probably created the
+// unacknowledged revision fr.gap.
 func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	required := f.requiredWrites[fr.gap]
-	// An expiring lease deletes its keys, so a deletion leaves all choices open.
+	// An observed deletion does not identify a request, because a lease expiry also deletes keys.
 	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
-	for k := fr.at; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
+	for k := fr.pos; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
 		_, isRevoke := op.Request.(kv.LeaseRevokeRequest)
-		if isRevoke && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
+		if isRevoke && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.pos] {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
 		}
 	}
@@ -99,9 +102,9 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	f.addConstrainedChoices(fr)
 }
 
-// addConstrainedChoices adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait
-// for a later gap, only its candidates are added. Otherwise those called last come first, because most operations
-// take effect soon after their call.
+// addConstrainedChoices adds to fr.choices the writes that would explain a later version increase or disappearance of
+// a key. If one key can't wait beyond revision fr.gap, only writes to that key are added. The latest call comes
+// first, because most operations take effect soon after their call.
 func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	revokes := len(fr.choices)
 	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int {
@@ -131,6 +134,7 @@ func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	})
 }
 
+// addChoicesFor adds to fr.choices the unacknowledged writes that may put or delete d.key, as d requires.
 func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
 	if d.deletes {
 		f.addCandidates(fr, f.byDelete[d.key])
@@ -140,24 +144,25 @@ func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
 	f.addCandidates(fr, f.byKey[d.key])
 }
 
-// addCandidates adds the unused candidates of a list that were called early enough for the gap, latest call first.
+// addCandidates adds to fr.choices the unused writes in list (indices into f.candidates) that were called early
+// enough to create revision fr.gap, latest call first.
 func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
 	for k := len(list) - 1; k >= 0; k-- {
 		c := &f.candidates[list[k]]
-		if !c.used && (fr.hasRequiredPut || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.at] {
+		if !c.used && (fr.hasRequiredPut || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.pos] {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: list[k]})
 		}
 	}
 }
 
-// addRemainingChoices adds every candidate and lease expiry that may fill the gap. It returns false if that was
-// already done, or if the evidence excludes them.
+// addRemainingChoices adds to fr.choices every unused write and lease expiry that could create revision fr.gap. It
+// returns false if they were already added, or if a client saw which put created that revision.
 func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	if fr.exhaustive || fr.hasRequiredPut {
 		return false
 	}
 	fr.exhaustive = true
-	last, _ := slices.BinarySearchFunc(f.candidates, f.firstReturn[fr.at], func(c candidateWrite, deadline int64) int {
+	last, _ := slices.BinarySearchFunc(f.candidates, f.firstReturn[fr.pos], func(c candidateWrite, deadline int64) int {
 		if f.history[c.op].Call <= deadline {
 			return -1
 		}

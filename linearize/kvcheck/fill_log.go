@@ -6,18 +6,19 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// logFiller fills gaps from the applied log. It never backtracks.
+// logFiller looks up the write that created each unacknowledged revision in the applied log. It never backtracks.
 type logFiller struct {
 	*replayer
 	applied []linearize.AppliedEntry
-	// entryOfGap holds, for each gap, the position in applied of the entry that created that revision.
+	// entryOfGap holds, for each unacknowledged revision, the index in applied of the entry that created it.
 	entryOfGap []int32
 	nextGap    int
-	// used are the operations that have filled a gap.
+	// used holds the history indices of the operations that were already assigned a revision.
 	used map[int]bool
 }
 
-// newLogFiller returns nil if the log doesn't cover every gap.
+// newLogFiller returns a gapFiller that follows applied, or nil if that log lacks one of rp's unacknowledged
+// revisions.
 func newLogFiller(rp *replayer, applied []linearize.AppliedEntry) *logFiller {
 	f := &logFiller{replayer: rp, applied: applied, entryOfGap: make([]int32, 0, len(rp.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
@@ -40,24 +41,25 @@ func newLogFiller(rp *replayer, applied []linearize.AppliedEntry) *logFiller {
 	return f
 }
 
-func (f *logFiller) fill(at int) bool {
+// fill implements gapFiller. It applies the log entry that created the store's next revision.
+func (f *logFiller) fill(pos int) bool {
 	if f.nextGap >= len(f.gaps) || f.gaps[f.nextGap] != f.store.Revision()+1 {
 		return false
 	}
 	a := f.applied[f.entryOfGap[f.nextGap]]
-	if a.Op < 0 && !spec.IsLeaseRequest(a.Request) { // only an expiry needs no operation
+	if a.Op < 0 && !spec.IsLeaseRequest(a.Request) { // only a lease expiry has no client operation
 		if a.Op = f.findWriter(a.Request); a.Op < 0 {
 			return false
 		}
 	}
 	f.nextGap++
 	before := f.store.Revision()
-	f.store.SetGrantDeadline(f.firstReturn[at])
+	f.store.SetGrantDeadline(f.firstReturn[pos])
 	ok := false
 	switch {
 	case !f.Spend():
 		return false
-	case a.Op >= 0 && !f.mayFill(a, at):
+	case a.Op >= 0 && !f.mayFill(a, pos):
 		return false
 	case spec.IsLeaseRequest(a.Request):
 		revoke, _ := a.Request.(kv.LeaseRevokeRequest)
@@ -70,15 +72,15 @@ func (f *logFiller) fill(at int) bool {
 	}
 	if a.Op >= 0 {
 		f.used[a.Op] = true
-		f.placed = append(f.placed, int32(a.Op))
+		f.linearized = append(f.linearized, int32(a.Op))
 		if f.history[a.Op].Outcome == linearize.Answered {
-			f.earlyRevokes[int32(a.Op)] = true // a revoke
+			f.earlyRevokes[int32(a.Op)] = true // mayFill allows a response only for a lease revoke
 		}
 	}
 	return true
 }
 
-// findWriter returns the first unused operation with that request and no response, or −1.
+// findWriter returns the history index of the first unused operation with request r and an unknown outcome, or −1.
 func (f *logFiller) findWriter(r kv.Request) int {
 	for _, i := range f.unknownWrites {
 		if !f.used[int(i)] && spec.SameRequest(r, f.history[i].Request) {
@@ -88,17 +90,19 @@ func (f *logFiller) findWriter(r kv.Request) int {
 	return -1
 }
 
-// mayFill reports whether the history allows the operation of a log entry to create the next revision. The log is
-// only a hint: a faulty store may have applied a request twice, or one that it refused.
-func (f *logFiller) mayFill(a linearize.AppliedEntry, at int) bool {
+// mayFill reports whether the history allows the operation of entry a to create the next revision, just before
+// f.order[pos]. The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
+func (f *logFiller) mayFill(a linearize.AppliedEntry, pos int) bool {
 	op := &f.history[a.Op]
-	if f.used[a.Op] || op.Call > f.firstReturn[at] || !spec.SameRequest(a.Request, op.Request) {
+	if f.used[a.Op] || op.Call > f.firstReturn[pos] || !spec.SameRequest(a.Request, op.Request) {
 		return false
 	}
-	_, revoked := op.Response.(kv.LeaseRevokeResponse) // which does not say whether it created a revision
+	_, revoked := op.Response.(kv.LeaseRevokeResponse) // a revoke may or may not create a revision
 	return op.Outcome == linearize.Unknown || revoked && op.Response.At() == f.store.Revision()+1
 }
 
+// backtrack implements gapFiller. It always returns −1, because the log leaves no alternatives to try.
 func (f *logFiller) backtrack(*keySet) int { return -1 }
 
+// takeConflictKeys implements gapFiller. It returns nil, because a logFiller never backtracks.
 func (f *logFiller) takeConflictKeys() *keySet { return nil }

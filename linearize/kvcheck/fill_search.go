@@ -8,26 +8,27 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// searchFiller fills gaps by a backtracking search over the writes with an unknown outcome. See "Filling gaps" in the
-// package documentation.
+// searchFiller finds the write that created each unacknowledged revision (gap), by a backtracking search over the
+// writes with an unknown outcome. See "Filling gaps" in the package documentation.
 type searchFiller struct {
 	*replayer
 	*gapEvidence
 	gaps       []kv.Revision
 	candidates []candidateWrite // sorted by call time
-	// byPut, byKey and byDelete index candidates by the pair that they may put, the key that they may change, and the
-	// key that they may delete. unindexed lists those whose effect can't be predicted from the request.
+	// byPut, byKey and byDelete hold indices into candidates, by the key and value that a write may put, the key that
+	// it may change, and the key that it may delete. unindexed lists the writes whose effect depends on the store.
 	byPut     map[kv.KeyValue][]int32
 	byKey     map[string][]int32
 	byDelete  map[string][]int32
 	unindexed []int32
-	// frames is the search stack, with one frame for each filled gap.
+	// frames is the search stack, with one element for each unacknowledged revision that was assigned a write.
 	frames []searchFrame
-	// conflictKeys holds the keys that made the last call of fill fail.
+	// conflictKeys holds the keys on which the last failure of the method fill depends. They direct backtracking.
 	conflictKeys *keySet
 }
 
-// gapChoice is one way to fill a gap.
+// gapChoice is a possible cause of an unacknowledged revision (gap): a write with an unknown outcome, a lease revoke
+// or a lease expiry.
 type gapChoice struct {
 	kind choiceKind
 	// index is an index into candidates or, for chooseRevoke, into the history.
@@ -35,34 +36,38 @@ type gapChoice struct {
 	lease kv.LeaseID
 }
 
+// choiceKind says whether a revision is attributed to a write with an unknown outcome, a revoke or a lease expiry.
 type choiceKind uint8
 
 const (
 	chooseCandidate choiceKind = iota
-	// chooseRevoke: an answered revoke. Its response does not report whether it deleted keys.
+	// chooseRevoke attributes the revision to an acknowledged lease revoke, whose response does not say whether it
+	// deleted keys.
 	chooseRevoke
-	// chooseExpiry: a lease expires.
+	// chooseExpiry attributes the revision to a lease that expired and deleted its keys.
 	chooseExpiry
 )
 
-// searchFrame is the state of the search at one gap.
+// searchFrame is one level of the backtracking search: the alternatives for one unacknowledged revision (gap).
 type searchFrame struct {
-	// at is the gap's position in the plan's order. mark and placed are the lengths of the journal and of the
-	// linearization before the gap was filled.
-	at, mark, placed int
-	gap              kv.Revision
-	hasRequiredPut   bool
-	choices          []gapChoice
-	next             int // index of the first untried choice
+	// pos is the index in replayPlan.order of the next operation to replay. journalLen and linearizedLen are the
+	// lengths to which backtracking truncates the store's undo journal and the linearization.
+	pos, journalLen, linearizedLen int
+	gap                            kv.Revision
+	hasRequiredPut                 bool
+	choices                        []gapChoice
+	next                           int // index of the first untried choice
 	// exhaustive is set once choices holds all possible choices, not only the likely ones.
 	exhaustive bool
-	// triedClasses are the classes of the candidates that were tried.
-	triedClasses []int32
-	chosen       gapChoice
-	// conflicts are the keys that made earlier choices fail.
+	// triedRequests holds the requestID of each write that was tried, so that identical writes are skipped.
+	triedRequests []int32
+	chosen        gapChoice
+	// conflicts holds the keys involved in the failures of earlier choices for this revision.
 	conflicts keySet
 }
 
+// newSearchFiller returns a gapFiller that searches rp's writes with an unknown outcome. The watch events in watched
+// narrow the search.
 func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
 	f := &searchFiller{
 		replayer:    rp,
@@ -83,7 +88,7 @@ func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
 			class = int32(len(classes))
 			classes[string(encoded)] = class
 		}
-		f.candidates[n] = candidateWrite{op: i, class: class}
+		f.candidates[n] = candidateWrite{op: i, requestID: class}
 		f.candidates[n].keys.addRequest(r)
 		f.indexCandidate(int32(n), r)
 	}
@@ -95,9 +100,11 @@ func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
 	return f
 }
 
-func (f *searchFiller) fill(at int) bool {
+// fill implements gapFiller. It creates the store's next revision with the first write that agrees with what clients
+// saw, and keeps the alternatives for backtracking.
+func (f *searchFiller) fill(pos int) bool {
 	gap := f.store.Revision() + 1
-	fr := searchFrame{at: at, mark: f.store.Mark(), placed: len(f.placed), gap: gap}
+	fr := searchFrame{pos: pos, journalLen: f.store.Mark(), linearizedLen: len(f.linearized), gap: gap}
 	f.addLikelyChoices(&fr)
 	f.frames = append(f.frames, fr)
 	if f.chooseNext(&f.frames[len(f.frames)-1]) {
@@ -109,13 +116,14 @@ func (f *searchFiller) fill(at int) bool {
 	return false
 }
 
+// takeConflictKeys implements gapFiller. It returns and clears the keys on which the last failure depends.
 func (f *searchFiller) takeConflictKeys() *keySet {
 	keys := f.conflictKeys
 	f.conflictKeys = nil
 	return keys
 }
 
-// chooseNext tries a frame's remaining choices until one works, and reports whether one did.
+// chooseNext applies the next untried choice that can create revision fr.gap, and reports whether there was one.
 func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 	for {
 		for fr.next < len(fr.choices) {
@@ -128,7 +136,7 @@ func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 				fr.chosen = c
 				return true
 			}
-			f.store.Undo(fr.mark)
+			f.store.Undo(fr.journalLen)
 		}
 		if !f.addRemainingChoices(fr) {
 			return false
@@ -136,22 +144,23 @@ func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 	}
 }
 
-// tryChoice applies a choice and reports whether the responses allow it.
+// tryChoice applies c to the store, and reports whether that creates revision fr.gap in agreement with what clients
+// saw. If not, the caller must roll the store back.
 func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
-	f.store.SetGrantDeadline(f.firstReturn[fr.at])
+	f.store.SetGrantDeadline(f.firstReturn[fr.pos])
 	switch c.kind {
 	case chooseCandidate:
 		p := &f.candidates[c.index]
-		if p.used || slices.Contains(fr.triedClasses, p.class) || !f.Spend() {
+		if p.used || slices.Contains(fr.triedRequests, p.requestID) || !f.Spend() {
 			return false
 		}
-		fr.triedClasses = append(fr.triedClasses, p.class)
+		fr.triedRequests = append(fr.triedRequests, p.requestID)
 		if !f.store.Step(f.history[p.op].Request, nil) || f.store.Revision() != fr.gap ||
 			!f.agreesWithEvidence(fr.gap) {
 			return false
 		}
 		p.used = true
-		f.placed = append(f.placed, p.op)
+		f.linearized = append(f.linearized, p.op)
 	case chooseRevoke:
 		op := &f.history[c.index]
 		if !f.Spend() || !f.store.ApplyLease(op.Request, op.Response) || f.store.Revision() != fr.gap ||
@@ -159,14 +168,14 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 			return false
 		}
 		f.earlyRevokes[c.index] = true
-		f.placed = append(f.placed, c.index)
+		f.linearized = append(f.linearized, c.index)
 	case chooseExpiry:
 		return f.Spend() && f.store.Expire(c.lease) && f.agreesWithEvidence(fr.gap)
 	}
 	return true
 }
 
-// agreesWithEvidence reports whether the changes just made for a gap agree with the evidence.
+// agreesWithEvidence reports whether the write just applied at revision gap agrees with all reads and watch events.
 func (f *searchFiller) agreesWithEvidence(gap kv.Revision) bool {
 	for _, c := range f.store.ChangedKeys() {
 		if c.Pair().ModRevision == gap && !f.allowsKeyState(c, gap) {

@@ -17,7 +17,7 @@ import (
 type stateTree struct {
 	history linearize.History
 	store   *spec.Store
-	// path leads from the root to the store's current node. marks holds the journal mark before each node on it.
+	// path leads from the root to the store's current node. marks[k] is the undo journal's position before path[k].
 	path  []*stateNode
 	marks []int
 	// gaps are the revisions that an operation with an unknown outcome may have created. It is unused if only values
@@ -33,7 +33,7 @@ type stateNode struct {
 	op     int
 	depth  int
 	digest spec.Digest
-	// revision and compacted are not part of the digest.
+	// revision and compacted are the store's current and compaction revisions, which digest does not cover.
 	revision, compacted kv.Revision
 }
 
@@ -54,6 +54,7 @@ func (n *stateNode) String() string {
 	return strings.Join(pairs, ", ")
 }
 
+// newStateTree returns a tree of the store states that h's operations can reach. At first it has only the empty store.
 func newStateTree(h linearize.History, opts spec.Options) *stateTree {
 	opts.Journal, opts.Digest = true, true
 	tree := &stateTree{history: h, store: spec.New(opts), valuesOnly: opts.ValuesOnly}
@@ -66,7 +67,7 @@ func newStateTree(h linearize.History, opts spec.Options) *stateTree {
 	return tree
 }
 
-// moveTo moves the store to a node.
+// moveTo puts the store into state n, by undoing requests up to the common ancestor and applying those down to n.
 func (tree *stateTree) moveTo(n *stateNode) {
 	var down []*stateNode
 	for n.depth >= len(tree.path) || tree.path[n.depth] != n {
@@ -89,7 +90,8 @@ func (tree *stateTree) moveTo(n *stateNode) {
 	}
 }
 
-// step applies operation i at a node. It compares the response only if hasResponse is set.
+// step returns the state after applying operation i of the history in state from, and whether the specification
+// allows the operation. The response is compared only if hasResponse is set.
 func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
 	op := &tree.history[i]
 	if hasResponse && !tree.valuesOnly {
@@ -126,7 +128,8 @@ func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNod
 	return next, true
 }
 
-// apply applies an operation and reports whether the specification allows it.
+// apply applies op to the store and reports whether the specification allows it. The response is compared only if
+// hasResponse is set.
 func (tree *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
 	seen := op.Response
 	if !hasResponse {
@@ -156,8 +159,8 @@ func (tree *stateTree) model() linearize.Model[*stateNode, int, struct{}] {
 	}
 }
 
-// events returns the operations to check and their indices in the history. If narrow is set, their intervals are
-// shrunk to what the revision order allows.
+// events returns p's operations as input for linearize.CheckModel, and their indices in the history. If narrow is
+// set, each interval from call to return is shrunk to what the order of revisions allows.
 func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, struct{}], []int) {
 	events := make([]linearize.Event[int, struct{}], 0, len(p.order)+len(p.unknownWrites))
 	var indices []int
@@ -207,8 +210,8 @@ func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int
 	return events, indices
 }
 
-// checkAsModel checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
-// removes most of the search.
+// checkAsModel checks p's history with the generic linearize.CheckModel, and charges the steps to b. It first narrows
+// each operation's time interval to what the order of revisions allows, which removes most of the search.
 func checkAsModel(p *replayPlan, b *budget.Budget) linearize.Verdict {
 	tree := newStateTree(p.history, spec.Options{KeepPast: p.readsPast})
 	tree.gaps = make(map[kv.Revision]bool, len(p.gaps))

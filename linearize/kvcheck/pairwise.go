@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// observedPair is a key-value pair that operation op read at a revision.
+// observedPair is a key-value pair that the operation with history index op read at revision at.
 type observedPair struct {
 	op   int
 	pair *kv.KeyValue
@@ -26,9 +26,9 @@ type acknowledgedPut struct {
 	ignoreValue bool // the put kept the old value
 }
 
-// findConflictingPair looks for two responses that contradict each other, whatever the other operations did. Either one
-// shows a pair that the writer of its mod revision did not put, or that had been overwritten; or both show the same
-// version of a key differently.
+// findConflictingPair returns a violation that two responses prove on their own, or nil. It finds a read that
+// disagrees with the write at its mod revision, a read of an overwritten value, and two reads that disagree about the
+// same version of a key.
 func (p *replayPlan) findConflictingPair() *violation {
 	puts := map[string][]acknowledgedPut{}
 	writerOf := map[kv.Revision]int{}
@@ -58,6 +58,9 @@ func (p *replayPlan) findConflictingPair() *violation {
 	return nil
 }
 
+// checkObservedPair returns a violation if the read w contradicts an acknowledged write or an earlier read. puts lists
+// the puts of w's key by revision, and writerOf maps revisions to history indices. seen holds the earlier reads by key
+// and mod revision; w is added to it.
 func (p *replayPlan) checkObservedPair(
 	w observedPair, puts []acknowledgedPut, writerOf map[kv.Revision]int, seen map[kv.KeyValue]observedPair,
 ) *violation {
@@ -93,6 +96,7 @@ func (p *replayPlan) checkObservedPair(
 	return nil
 }
 
+// conflictWith returns a violation that blames the read w and the operation with history index other.
 func (w *observedPair) conflictWith(other int, reason string) *violation {
 	f := &violation{rule: linearize.RuleResponse, conflict: []int{w.op}, reason: reason}
 	if other != w.op {

@@ -14,6 +14,7 @@ import (
 // without changing a key.
 type slot uint64
 
+// slotOf returns op's rank in revision order. op must have a response.
 func slotOf(op *linearize.Operation) slot {
 	s := slot(op.Response.At()) << 1
 	if !linearize.Wrote(op.Response) {
@@ -22,24 +23,29 @@ func slotOf(op *linearize.Operation) slot {
 	return s
 }
 
+// revision returns the header revision of the responses with rank s.
 func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
-func (s slot) isRead() bool          { return s&1 == 1 }
 
-// replayPlan is a history sorted by slot, ready to be replayed.
+// isRead reports whether the operations with rank s created no revision.
+func (s slot) isRead() bool { return s&1 == 1 }
+
+// replayPlan is a history sorted by the revisions in its responses, ready to be replayed on the specification.
 type replayPlan struct {
 	history linearize.History
-	// order holds the indices of the operations with a response, sorted by slot and then by call time.
+	// order holds the history indices of the operations with a response, sorted by revision. Within a revision the
+	// write comes first, and the rest follow by call time.
 	order []int32
-	slots []slot // parallel to order
+	slots []slot // slots[k] is the sort key of order[k]
 	// unknownWrites holds the operations with an unknown outcome that may have created a revision, sorted by call time.
 	unknownWrites []int32
 	// gaps holds, in ascending order, the revisions that no acknowledged write created, up to the highest revision in
 	// any response.
 	gaps []kv.Revision
-	// firstReturn[k] is the earliest return time in order[k:]. It is nil unless there are gaps, compactions or lease
-	// requests.
+	// firstReturn[k] is the earliest return time in order[k:]. An operation called later can't precede order[k]. It
+	// is nil unless there are unacknowledged revisions, compactions or lease requests.
 	firstReturn []int64
-	// historyIndices maps indices in history to those in the whole history, if the plan covers a window of a Stream.
+	// historyIndices maps indices in history to indices in the whole history, if history is only the part that a
+	// Stream has buffered.
 	historyIndices  []int
 	readsPast       bool // some request reads at an explicit revision
 	hasRevisionless bool // some compaction or lease request has a response
@@ -55,7 +61,7 @@ type violation struct {
 	reason string
 }
 
-// newReplayPlan sorts a valid history, and counts its operations in v.
+// newReplayPlan sorts the operations of h, which must be valid, by revision. It adds them to the counters in v.
 func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 	p := &replayPlan{history: h, order: make([]int32, 0, len(h))}
 	for i := range h {
@@ -64,7 +70,7 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 			v.Refused++
 			continue
 		}
-		c := classify(op.Request)
+		c := classifyRequest(op.Request)
 		switch {
 		case c.serializable:
 			v.Serializable++
@@ -91,10 +97,11 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 	return p
 }
 
-// requestTraits holds the properties of a request that a plan depends on.
+// requestTraits says whether a request is a serializable read, reads at an explicit revision (readsPast), or is a
+// compaction or lease request (revisionless).
 type requestTraits struct{ serializable, readsPast, revisionless bool }
 
-func classify(r kv.Request) requestTraits {
+func classifyRequest(r kv.Request) requestTraits {
 	switch r := r.(type) {
 	case kv.RangeRequest:
 		return requestTraits{r.Serializable, r.Revision > 0, false}
@@ -106,8 +113,8 @@ func classify(r kv.Request) requestTraits {
 	return requestTraits{revisionless: spec.IsRevisionless(r)}
 }
 
-// sortBySlot sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call
-// order, as most are.
+// sortBySlot sorts p.order by revision, writes before reads, and stores the sort keys in p.slots. It uses a counting
+// sort if revisions are dense and the history is in call order, as is usual.
 func (p *replayPlan) sortBySlot() {
 	n := len(p.order)
 	p.slots = make([]slot, n)
@@ -138,6 +145,7 @@ func (p *replayPlan) sortBySlot() {
 	p.order, p.slots = order, slots
 }
 
+// sortByComparing sorts p.order by revision with a comparison sort, for histories that a counting sort does not suit.
 func (p *replayPlan) sortByComparing() {
 	slices.SortStableFunc(p.order, func(a, b int32) int {
 		x, y := &p.history[a], &p.history[b]
@@ -148,7 +156,7 @@ func (p *replayPlan) sortByComparing() {
 	}
 }
 
-// slotEnd returns the end of the run of equal slots that begins at k.
+// slotEnd returns the index in p.order after the last operation with the same rank in revision order as p.order[k].
 func (p *replayPlan) slotEnd(k int) int {
 	to := k + 1
 	for to < len(p.order) && p.slots[to] == p.slots[k] {
@@ -157,10 +165,10 @@ func (p *replayPlan) slotEnd(k int) int {
 	return to
 }
 
-// checkRevisions looks for violations that show in the revisions alone: a revision below the
-// first, one made twice, or one that contradicts real time.
+// checkRevisions returns a violation that the header revisions alone prove, or nil: a revision that is impossibly
+// low, that two writes created, or that contradicts real-time order.
 func (p *replayPlan) checkRevisions() *violation {
-	latest := -1 // the operation called last among those in lower slots
+	latest := -1 // the operation called last among those earlier in revision order
 	for from := 0; from < len(p.order); {
 		to := p.slotEnd(from)
 		s := p.slots[from]
@@ -185,13 +193,14 @@ func (p *replayPlan) checkRevisions() *violation {
 	return nil
 }
 
-// findGaps lists the gaps. It fails if there are more than the number of operations that
-// could fill them, including expiring leases.
+// findGaps stores the revisions that no acknowledged write created in p.gaps. It returns a violation if they
+// outnumber the writes with an unknown outcome plus expiries, the maximum number of lease expiries.
 func (p *replayPlan) findGaps(expiries int) *violation {
 	return p.findGapsFrom(2, len(p.unknownWrites)+expiries)
 }
 
-// findGapsFrom lists the gaps from revision next on. It fails if there are more than maxGaps.
+// findGapsFrom stores in p.gaps the revisions from next on that no acknowledged write created. It returns a violation
+// if there are more than maxGaps.
 func (p *replayPlan) findGapsFrom(next kv.Revision, maxGaps int) *violation {
 	for k, s := range p.slots {
 		end := s.revision()

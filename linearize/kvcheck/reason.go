@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// formatReason returns the reason for a violation that does not have one yet.
+// formatReason derives the text of Verdict.Reason from f's rule and operations. It is used if f.reason is empty.
 func (p *replayPlan) formatReason(f *violation) string {
 	h := p.history
 	a := p.describe(f.conflict[0])
@@ -26,7 +26,8 @@ func (p *replayPlan) formatReason(f *violation) string {
 	return a + " fits no order"
 }
 
-// formatRealTimeViolation says that an operation was called after its successor in revision order had returned.
+// formatRealTimeViolation explains that operation before precedes operation successor in revision order, but was
+// called after successor returned. Both are history indices.
 func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
 	h := p.history
 	if h[before].Response.At() == h[successor].Response.At() {
@@ -37,7 +38,8 @@ func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
 		p.describe(before), p.describe(successor))
 }
 
-// formatTooFewWrites says that there are too few writes to reach the revision that operation i observed.
+// formatTooFewWrites explains that there are too few writes to reach the revision that operation i observed. gap is
+// the first revision left without a writer, and maxGaps the number of possible unacknowledged writes.
 func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
 	a := p.describe(i)
 	if maxGaps == 0 {
@@ -49,7 +51,7 @@ func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) str
 		a, p.history[i].Response.At(), maxGaps)
 }
 
-// violation describes the furthest mismatch of a failed replay.
+// violation explains a failed replay by the wrong response that is latest in revision order among all attempts.
 func (rp *replayer) violation() *violation {
 	s := rp.mismatch
 	f := &violation{rule: linearize.RuleResponse, conflict: []int{s.op}}
@@ -84,7 +86,8 @@ func formatExpected(op *linearize.Operation, s *replayMismatch) string {
 	return "response would be " + desc
 }
 
-// formatDifference names the first key-value pair that differs between two responses that print the same.
+// formatDifference names the first key-value pair that differs between op's response and want. It is used if the
+// short descriptions of the two responses are identical.
 func formatDifference(op *linearize.Operation, want kv.Response) string {
 	var saw, right []kv.KeyValue
 	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
@@ -97,7 +100,7 @@ func formatDifference(op *linearize.Operation, want kv.Response) string {
 	return "its counts, or the revisions or pairs inside"
 }
 
-// describe formats operation i of the plan, with its index in the whole history.
+// describe formats p.history[i] for a verdict's reason, with its index in the whole history.
 func (p *replayPlan) describe(i int) string {
 	number := i
 	if p.historyIndices != nil {

@@ -7,18 +7,18 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// replayer replays a plan on the specification and compares every response. It asks its filler for the operation in
-// each gap, and backtracks when a response does not match.
+// replayer executes a history in revision order on the specification, and compares every response. A gapFiller
+// supplies the write for each unacknowledged revision, and backtracks when a response does not match.
 type replayer struct {
 	*replayPlan
 	*budget.Budget
 	store *spec.Store
-	// placed is the linearization so far.
-	placed []int32
-	// filler fills gaps. It is nil if there are none.
+	// linearized is the linearization so far, as history indices.
+	linearized []int32
+	// filler supplies the writes that created the unacknowledged revisions. It is nil if there are no such revisions.
 	filler gapFiller
-	// earlyRevokes holds the revokes that were placed before their read slot, because they created its revision. A
-	// revoke's response does not say whether it did.
+	// earlyRevokes holds the history indices of the lease revokes that were already replayed as writes. A revoke is
+	// sorted among the reads, because its response does not say whether it created a revision.
 	earlyRevokes map[int32]bool
 	// logIndices maps operations to their indices in the applied log. It is used only to order compactions and lease
 	// requests.
@@ -28,7 +28,7 @@ type replayer struct {
 	ambiguousLeases bool
 	// err is the error with which the specification refused the last operation.
 	err error
-	// deepest is the furthest position at which the replay failed, and mismatch describes that failure.
+	// deepest is the highest index in order at which any attempt failed, and mismatch describes that failure.
 	deepest  int
 	mismatch *replayMismatch
 }
@@ -40,27 +40,31 @@ type replayMismatch struct {
 	// want is the correct response. It is nil for a lease request or an error.
 	want kv.Response
 	err  error
-	// gap is the revision that could not be filled, or 0.
+	// gap is the unacknowledged revision for which no write could be found, or 0.
 	gap kv.Revision
 }
 
 // gapFiller chooses the operations that created the revisions that no response accounts for.
 type gapFiller interface {
-	// fill creates the next revision, just before position at of the plan's order. It reports whether it could.
-	fill(at int) bool
-	// backtrack revises the latest choice that could affect the keys, and undoes everything after it. It returns the
-	// position at which to continue, or −1 if no choice is left.
+	// fill applies a write that creates the store's next revision, just before replayPlan.order[pos]. It reports
+	// whether it found such a write.
+	fill(pos int) bool
+	// backtrack replaces the latest chosen write that could affect keys, and undoes everything after that write. It
+	// returns the index in replayPlan.order at which to continue, or −1 if no alternative is left.
 	backtrack(keys *keySet) int
-	// takeConflictKeys returns the keys that made the last fill fail, or nil if it succeeded.
+	// takeConflictKeys returns and clears the keys on which the last failure of fill depends, or nil if there is
+	// none.
 	takeConflictKeys() *keySet
 }
 
+// newReplayer returns a replayer for p on an empty store, which charges its steps to b. The log applied, which may be
+// nil, suggests the order of compactions and lease requests.
 func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEntry) *replayer {
 	rp := &replayer{
 		replayPlan:   p,
 		Budget:       b,
 		store:        spec.New(spec.Options{KeepPast: p.readsPast}),
-		placed:       make([]int32, 0, len(p.order)+len(p.gaps)),
+		linearized:   make([]int32, 0, len(p.order)+len(p.gaps)),
 		earlyRevokes: map[int32]bool{},
 	}
 	if p.hasRevisionless {
@@ -77,15 +81,15 @@ func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEnt
 	return rp
 }
 
-// addIfUnknownGrant passes op to the store if it is a lease grant with an unknown outcome.
+// addIfUnknownGrant tells s that op's lease may exist, if op is a lease grant with an unknown outcome.
 func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
 	if grant, ok := op.Request.(kv.LeaseGrantRequest); ok && op.Outcome == linearize.Unknown {
 		s.AddUnknownGrant(grant, op.Call)
 	}
 }
 
-// useLogFiller arranges for gaps to be filled from the applied log. It returns false if the log does not cover them
-// all.
+// useLogFiller makes rp look up the writes of unacknowledged revisions in applied. It returns false if that log lacks
+// one of these revisions.
 func (rp *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
 	f := newLogFiller(rp, applied)
 	if f != nil {
@@ -94,7 +98,7 @@ func (rp *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
 	return f != nil
 }
 
-// useSearchFiller arranges for gaps to be filled by a search, with watch events as additional evidence.
+// useSearchFiller makes rp search for the writes of unacknowledged revisions, guided by the watch events in watched.
 func (rp *replayer) useSearchFiller(watched []kv.Event) {
 	if len(rp.gaps) > 0 {
 		rp.store.SetJournaling(true)
@@ -102,11 +106,11 @@ func (rp *replayer) useSearchFiller(watched []kv.Event) {
 	}
 }
 
-// run replays the whole plan and reports whether all responses match. The result is meaningless if the budget is used
-// up.
+// run replays the whole history and reports whether all responses match. The result is meaningless if the step budget
+// is used up.
 func (rp *replayer) run() bool { return rp.runTo(len(rp.order)) }
 
-// runTo is like run, but stops before position end.
+// runTo replays the operations in rp.order[:end], and reports whether all their responses match.
 func (rp *replayer) runTo(end int) bool {
 	for at := 0; at < end; {
 		next := rp.advance(at)
@@ -124,57 +128,57 @@ func (rp *replayer) runTo(end int) bool {
 	return true
 }
 
-// advance fills one gap before position at or, if there is none, replays the operation there. It returns the next
-// position, or −1 on a mismatch.
-func (rp *replayer) advance(at int) int {
-	s := rp.slots[at]
+// advance replays rp.order[pos] or, if the store is still behind that operation, creates one unacknowledged revision.
+// It returns the index in rp.order at which to continue, or −1 on a mismatch.
+func (rp *replayer) advance(pos int) int {
+	s := rp.slots[pos]
 	before := s.revision()
 	if !s.isRead() {
 		before--
 	}
 	if rp.store.Revision() < before {
-		if rp.filler == nil || !rp.filler.fill(at) {
-			rp.recordMismatch(at, &replayMismatch{
-				op: int(rp.order[at]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
+		if rp.filler == nil || !rp.filler.fill(pos) {
+			rp.recordMismatch(pos, &replayMismatch{
+				op: int(rp.order[pos]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
 			})
 			return -1
 		}
-		return at
+		return pos
 	}
 	if s.isRead() && rp.hasRevisionless {
-		return rp.placeReadSlot(at)
+		return rp.linearizeReadSlot(pos)
 	}
-	if !rp.place(at) {
+	if !rp.linearizeOp(pos) {
 		return -1
 	}
-	return at + 1
+	return pos + 1
 }
 
-// place replays the operation at a position and, if its response matches, appends it to the linearization.
-func (rp *replayer) place(at int) bool {
-	i := rp.order[at]
+// linearizeOp replays rp.order[pos] and reports whether its response matches. If so, it extends the linearization.
+func (rp *replayer) linearizeOp(pos int) bool {
+	i := rp.order[pos]
 	op := &rp.history[i]
 	if !rp.Spend() {
 		return false
 	}
-	if rp.slots[at].isRead() != (rp.store.Revision() == rp.slots[at].revision()) {
-		rp.recordMismatch(at, &replayMismatch{op: int(i), revision: rp.store.Revision()})
+	if rp.slots[pos].isRead() != (rp.store.Revision() == rp.slots[pos].revision()) {
+		rp.recordMismatch(pos, &replayMismatch{op: int(i), revision: rp.store.Revision()})
 		return false
 	}
 	until := op.Return
-	if rp.firstReturn != nil && !rp.slots[at].isRead() {
-		until = rp.firstReturn[at]
+	if rp.firstReturn != nil && !rp.slots[pos].isRead() {
+		until = rp.firstReturn[pos]
 	}
 	if !rp.replay(op, until) {
-		rp.recordWrongResponse(at)
+		rp.recordWrongResponse(pos)
 		return false
 	}
-	rp.placed = append(rp.placed, i)
+	rp.linearized = append(rp.linearized, i)
 	return true
 }
 
-// replay executes an operation and reports whether its response fits. until is the earliest
-// return of this operation and all later ones.
+// replay executes op on the specification and reports whether its response matches. until is the latest time at which
+// op can take effect, which limits the timed-out lease grants that may precede it.
 func (rp *replayer) replay(op *linearize.Operation, until int64) bool {
 	rp.store.SetGrantDeadline(until)
 	rp.err = nil
@@ -185,20 +189,20 @@ func (rp *replayer) replay(op *linearize.Operation, until int64) bool {
 	return rp.err == nil && rp.store.Matches(op.Request, op.Response)
 }
 
-// recordMismatch records a mismatch, unless one at the same or a later position is known.
-func (rp *replayer) recordMismatch(at int, s *replayMismatch) {
-	if rp.mismatch == nil || at > rp.deepest {
-		rp.deepest, rp.mismatch = at, s
+// recordMismatch records that the replay failed at rp.order[pos], unless an earlier attempt got at least as far.
+func (rp *replayer) recordMismatch(pos int, s *replayMismatch) {
+	if rp.mismatch == nil || pos > rp.deepest {
+		rp.deepest, rp.mismatch = pos, s
 	}
 }
 
-// recordWrongResponse records a mismatch at a position, together with the response that the specification gave.
-func (rp *replayer) recordWrongResponse(at int) {
-	if rp.mismatch != nil && at <= rp.deepest {
+// recordWrongResponse records that rp.order[pos] has a wrong response, and what the specification returned instead.
+func (rp *replayer) recordWrongResponse(pos int) {
+	if rp.mismatch != nil && pos <= rp.deepest {
 		return
 	}
-	op := &rp.history[rp.order[at]]
-	s := &replayMismatch{op: int(rp.order[at]), revision: rp.store.Revision()}
+	op := &rp.history[rp.order[pos]]
+	s := &replayMismatch{op: int(rp.order[pos]), revision: rp.store.Revision()}
 	switch {
 	case spec.IsLeaseRequest(op.Request):
 	case rp.err != nil:
@@ -206,26 +210,27 @@ func (rp *replayer) recordWrongResponse(at int) {
 	default:
 		s.want = rp.store.Response(op.Request)
 	}
-	rp.recordMismatch(at, s)
+	rp.recordMismatch(pos, s)
 }
 
-// failedKeys returns the keys on which the failure at a position depends.
-func (rp *replayer) failedKeys(at int) *keySet {
+// failedKeys returns the keys on which the failure to replay rp.order[pos] depends. They direct backtracking.
+func (rp *replayer) failedKeys(pos int) *keySet {
 	if rp.filler != nil {
 		if keys := rp.filler.takeConflictKeys(); keys != nil {
 			return keys
 		}
 	}
 	keys := &keySet{}
-	if rp.hasRevisionless && rp.slots[at].isRead() {
+	if rp.hasRevisionless && rp.slots[pos].isRead() {
 		keys.all = true
 		return keys
 	}
-	keys.addRequest(rp.history[rp.order[at]].Request)
+	keys.addRequest(rp.history[rp.order[pos]].Request)
 	return keys
 }
 
-// backtrack revises a choice of the filler. It returns the position at which to continue, or −1.
+// backtrack tries another write for an earlier unacknowledged revision that could affect keys. It returns the index
+// in rp.order at which to continue, or −1 if no alternative is left.
 func (rp *replayer) backtrack(keys *keySet) int {
 	if rp.filler == nil {
 		return -1
@@ -235,8 +240,8 @@ func (rp *replayer) backtrack(keys *keySet) int {
 
 // linearization returns the linearization so far, as indices of the history.
 func (rp *replayer) linearization() []int {
-	order := make([]int, len(rp.placed))
-	for k, i := range rp.placed {
+	order := make([]int, len(rp.linearized))
+	for k, i := range rp.linearized {
 		order[k] = int(i)
 	}
 	return order

@@ -10,15 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// placeReadSlot linearizes all operations in the read slot that starts at position from, and returns the position
-// after it, or −1. Their order matters if they include compactions or lease requests. It respects real time, and
-// follows the applied log if that is known.
-func (rp *replayer) placeReadSlot(from int) int {
+// linearizeReadSlot linearizes the operations, starting at rp.order[from], that returned the same revision without
+// writing a key. If they include compactions or lease requests, it searches for a valid order. It returns the index
+// after these operations, or −1 on a mismatch.
+func (rp *replayer) linearizeReadSlot(from int) int {
 	to := rp.slotEnd(from)
 	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int32) bool { return rp.earlyRevokes[i] })
 	if !slices.ContainsFunc(ops, func(i int32) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
 		for at := from; at < to; at++ {
-			if !rp.earlyRevokes[rp.order[at]] && !rp.place(at) {
+			if !rp.earlyRevokes[rp.order[at]] && !rp.linearizeOp(at) {
 				return -1
 			}
 		}
@@ -54,13 +54,13 @@ func (rp *replayer) placeReadSlot(from int) int {
 	for k, i := range g.best {
 		rp.replay(&rp.history[i], untils[k])
 	}
-	rp.placed = append(rp.placed, g.best...)
+	rp.linearized = append(rp.linearized, g.best...)
 	rp.ambiguousLeases = rp.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 ||
 		g.hasConflictingTTLs(ops)
 	return to
 }
 
-// logIndex returns an operation's index in the applied log. Operations without one come last.
+// logIndex returns the Raft log index of operation i or, if that is unknown, MaxUint64, so that i sorts last.
 func (rp *replayer) logIndex(i int32) uint64 {
 	if index, ok := rp.logIndices[i]; ok {
 		return index
@@ -68,14 +68,14 @@ func (rp *replayer) logIndex(i int32) uint64 {
 	return math.MaxUint64
 }
 
-// slotSearch is a depth-first search for an order of the operations in one slot. It prefers the order that leaves
-// the most leases alive, because a lease without keys can still expire later, but can't come back.
+// slotSearch is a depth-first search for an order of the reads, compactions and lease requests at one revision. It
+// prefers the order that leaves the most leases alive, because a lease can still expire later, but can't come back.
 type slotSearch struct {
 	*replayer
 	remaining, order []int32
-	// nextReturn is the earliest return among the operations after the group.
+	// nextReturn is the earliest return time among the operations with a higher revision.
 	nextReturn int64
-	// best is the best order so far, and bestScore its leaseScore. No order can exceed maxScore.
+	// best is the valid order with the highest leaseScore so far, bestScore. No order can exceed maxScore.
 	best                []int32
 	bestScore, maxScore int
 	// needed holds the leases that later responses show to be alive.
@@ -84,10 +84,12 @@ type slotSearch struct {
 	ordersFound int
 }
 
-// maxSlotOrders limits the number of complete orders that a slotSearch compares.
+// maxSlotOrders limits how many valid orders of the lease requests, compactions and reads at one revision are
+// compared.
 const maxSlotOrders = 2000
 
-// run extends the current order in all possible ways. It returns true when the search should stop.
+// run recursively appends g.remaining to g.order in every valid order, and updates g.best. It returns true when the
+// search should stop, because an optimal order was found or a limit was reached.
 func (g *slotSearch) run() bool {
 	if len(g.remaining) == 0 {
 		g.ordersFound++
@@ -123,15 +125,14 @@ func (g *slotSearch) run() bool {
 			return true
 		}
 		if !changed && !spec.IsRevisionless(op.Request) {
-			return false // an operation that fits and changes nothing can safely come first
+			return false // a valid read can always come first, so no other order can do better
 		}
 	}
 	return false
 }
 
-// maxLeaseScore returns an upper bound for the leaseScore after the operations, in any order. It counts the live leases
-// and those that the operations grant or observe, because an observed lease may come from a grant with an unknown
-// outcome.
+// maxLeaseScore returns an upper bound on the weighted number of live leases after ops (history indices), in any
+// order. A lease that ops only observe also counts, because it may come from a grant with an unknown outcome.
 func (g *slotSearch) maxLeaseScore(ops []int32) int {
 	mayBeAlive, granted := map[kv.LeaseID]bool{}, map[kv.LeaseID]bool{}
 	for id := range g.store.LiveLeases() {
@@ -164,7 +165,7 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int {
 	return n
 }
 
-// hasConflictingTTLs reports whether some operations grant a lease with different TTLs. The
+// hasConflictingTTLs reports whether two of ops (history indices) grant the same lease with different TTLs. The
 // remaining TTL then depends on their order.
 func (g *slotSearch) hasConflictingTTLs(ops []int32) bool {
 	ttls := map[kv.LeaseID]kv.TTL{}
@@ -179,7 +180,7 @@ func (g *slotSearch) hasConflictingTTLs(ops []int32) bool {
 	return false
 }
 
-// leaseScore returns the total weight of the live leases.
+// leaseScore rates the current order of operations: it is the sum of leaseWeight over the leases left alive.
 func (g *slotSearch) leaseScore() int {
 	n := 0
 	for id := range g.store.LiveLeases() {
@@ -188,7 +189,8 @@ func (g *slotSearch) leaseScore() int {
 	return n
 }
 
-// leaseWeight weighs a lease. One that a later response needs outweighs all others together.
+// leaseWeight returns how desirable it is to keep lease id alive. A lease that a later response shows to be alive
+// outweighs all other leases together.
 func (g *slotSearch) leaseWeight(id kv.LeaseID) int {
 	if g.needed[id] {
 		return len(g.history) + 1
@@ -199,8 +201,8 @@ func (g *slotSearch) leaseWeight(id kv.LeaseID) int {
 // leaseLookahead is the number of later responses that neededLeases examines.
 const leaseLookahead = 256
 
-// neededLeases returns the leases that must be alive at a position in the order, according to the next response that
-// mentions each.
+// neededLeases returns the leases that must be alive before rp.order[from], according to the next response that
+// mentions each lease.
 func (rp *replayer) neededLeases(from int) map[kv.LeaseID]bool {
 	first := map[kv.LeaseID]bool{}
 	for _, i := range rp.order[from:min(len(rp.order), from+leaseLookahead)] {
@@ -213,8 +215,7 @@ func (rp *replayer) neededLeases(from int) map[kv.LeaseID]bool {
 	return first
 }
 
-// eachObservedLease visits the leases that a response proves to have been alive, or not, just before its operation took
-// effect.
+// eachObservedLease calls visit for each lease whose existence or absence just before op is proven by op's response.
 func eachObservedLease(op *linearize.Operation, visit func(id kv.LeaseID, exists bool)) {
 	switch resp := op.Response.(type) {
 	case kv.LeaseGrantResponse:
@@ -234,12 +235,12 @@ func eachObservedLease(op *linearize.Operation, visit func(id kv.LeaseID, exists
 	}
 }
 
-// opToBlame returns the operation to report when a slot has no valid order: the first one that can't start an order, or
-// else the first of all.
-func (g *slotSearch) opToBlame(all []int32) int32 {
+// opToBlame returns the operation to report when ops (history indices) have no valid order: the first whose response
+// is wrong in the current state, or else ops[0].
+func (g *slotSearch) opToBlame(ops []int32) int32 {
 	journaling := g.store.SetJournaling(true)
 	defer g.store.SetJournaling(journaling)
-	for _, i := range all {
+	for _, i := range ops {
 		mark := g.store.Mark()
 		ok := g.replay(&g.history[i], g.history[i].Return)
 		g.store.Undo(mark)
@@ -247,5 +248,5 @@ func (g *slotSearch) opToBlame(all []int32) int32 {
 			return i
 		}
 	}
-	return all[0]
+	return ops[0]
 }

@@ -15,9 +15,9 @@ import (
 // Stream checks a history while it is being read. Its memory grows with the number of keys, of operations in flight,
 // and of operations with an unknown outcome, but not with the history's length. Operations must arrive in call order.
 //
-// An operation is checked once no later call can precede it in the linearization. Gaps are filled using only the
-// operations buffered at that time, and such a choice is never revised. So Stream may end undecided where Check
-// reaches a verdict, but it never reports a false violation.
+// An operation is checked once no later call can precede it in the linearization. Unacknowledged revisions are
+// attributed only to writes buffered at that time, and such a choice is never revised. So Stream may end undecided
+// where Check reaches a verdict, but it never reports a false violation.
 type Stream struct {
 	opts   linearize.Options
 	budget budget.Budget
@@ -30,21 +30,21 @@ type Stream struct {
 	clients  map[int]clientState
 	count    int
 	lastCall int64
-	// completeBelow is a slot below which no further operation can arrive.
+	// completeBelow is a rank in revision order below which no further operation can arrive in a correct history.
 	completeBelow slot
 	// lastChecked is the checked operation that was called last.
 	lastChecked      *linearize.Operation
 	lastCheckedIndex int
 	// threshold is the number of pending operations that triggers a check.
 	threshold int
-	// ambiguous is set once an irrevocable choice was made among several possible ones. A later mismatch then proves
-	// nothing.
+	// ambiguous is set once the stream has committed to one of several possible linearizations. A later mismatch may
+	// be due to that guess, so it makes the result undecided rather than a violation.
 	ambiguous bool
 	verdict   linearize.Verdict
 	done      bool
 }
 
-// clientState holds the return time and slot of a client's latest operation.
+// clientState holds the return time of a client's latest operation, and that operation's rank in revision order.
 type clientState struct {
 	returned    int64
 	slot        slot
@@ -79,8 +79,8 @@ func NewStream(opts linearize.Options) *Stream {
 	return s
 }
 
-// Add checks one more operation. It returns false when the verdict is known. An error says
-// that the operation can't be part of a history (see History.Validate), or is ErrNotInCallOrder.
+// Add checks op, the next operation in call order. more is false once the verdict is known. It returns an error if op
+// is malformed (see History.Validate) or out of order (ErrNotInCallOrder).
 func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	if s.done {
 		return false, nil
@@ -110,7 +110,8 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	return !s.done, nil
 }
 
-// enqueue counts an operation and, unless it can be skipped, adds it to pending.
+// enqueue counts op in the verdict and adds it to s.pending, unless it was refused, is serializable, or has no
+// response and can't write.
 func (s *Stream) enqueue(op linearize.Operation) {
 	number := s.count
 	s.count++
@@ -151,7 +152,7 @@ func (s *Stream) Finish() linearize.Verdict {
 	return s.verdict
 }
 
-// checkBelow replays the pending operations in slots below the given one.
+// checkBelow checks and drops the buffered operations whose rank in revision order is less than below.
 func (s *Stream) checkBelow(below slot) {
 	var counts linearize.Verdict
 	p := newReplayPlan(s.pending, &counts)
@@ -166,8 +167,8 @@ func (s *Stream) checkBelow(below slot) {
 		return
 	}
 	if below != math.MaxUint64 {
-		// Responses that return after the latest call may show writes that have not been read yet. As evidence for the
-		// gaps, they would be attributed to the wrong operations.
+		// Responses that return after the latest call may show writes that the stream has not received yet. Ignore
+		// these responses for now, or their values would be attributed to the wrong writes.
 		n := len(p.order)
 		for n > end && p.history[p.order[n-1]].Return >= s.lastCall {
 			n--
@@ -200,8 +201,8 @@ func (s *Stream) checkBelow(below slot) {
 	}
 }
 
-// checkRevisions checks the revisions in the plan against each other, and against the operations that were checked
-// earlier.
+// checkRevisions returns a violation if the header revisions in p contradict each other or the operations that were
+// already checked, and nil otherwise.
 func (s *Stream) checkRevisions(p *replayPlan) *violation {
 	if found := p.checkRevisions(); found != nil {
 		return found
@@ -217,7 +218,7 @@ func (s *Stream) checkRevisions(p *replayPlan) *violation {
 	return nil
 }
 
-// dropChecked drops the operations that have been checked.
+// dropChecked removes from s.pending the operations in rp.order[:end], and the unacknowledged writes that rp used.
 func (s *Stream) dropChecked(rp *replayer, end int) {
 	s.ambiguous = s.ambiguous || rp.ambiguousLeases
 	checked := make([]bool, len(s.pending))
@@ -259,6 +260,7 @@ func (s *Stream) reportUndecided(reason string) {
 	s.verdict.Reason = reason
 }
 
+// reportViolation ends the check with violation f, whose operation indices refer to p.history.
 func (s *Stream) reportViolation(p *replayPlan, f *violation) {
 	s.done = true
 	v := &s.verdict

@@ -13,7 +13,7 @@ import (
 // don't have etcd's revisions, or to see whether a violation shows in the values alone. If
 // no request spans several keys, each key is checked separately.
 func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict {
-	if grantsLeases(h) { // only porcupine's model lets them expire
+	if grantsLeases(h) { // only the model in crosscheck lets leases expire at any time
 		v := crosscheck.ForValues(h).Check(opts)
 		v.Rationale = "only values are compared, and leases can expire at any time"
 		return v
@@ -36,6 +36,7 @@ func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict 
 	return v
 }
 
+// grantsLeases reports whether h contains a lease grant that may have taken effect.
 func grantsLeases(h linearize.History) bool {
 	return slices.ContainsFunc(h, func(op linearize.Operation) bool {
 		_, grant := op.Request.(kv.LeaseGrantRequest)
@@ -43,8 +44,8 @@ func grantsLeases(h linearize.History) bool {
 	})
 }
 
-// valuesModel returns the store without revisions as a model, the operations to check, and
-// their indices in the history.
+// valuesModel returns a model of the store that ignores revisions, p's operations as events of that model, and the
+// history index of each event.
 func valuesModel(p *replayPlan) (linearize.Model[*stateNode, int, struct{}], []linearize.Event[int, struct{}], []int) {
 	tree := newStateTree(p.history, spec.Options{ValuesOnly: true})
 	events, indices := tree.events(p, false)
@@ -80,7 +81,7 @@ func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Opt
 	return sortedCore(c)
 }
 
-// partitionByKey partitions the model by key, with a separate tree for each key.
+// partitionByKey changes m so that each key is checked separately, on its own store.
 func (tree *stateTree) partitionByKey(m *linearize.Model[*stateNode, int, struct{}]) {
 	m.Partition = func(i int) string { return spec.SingleKey(tree.history[i].Request) }
 	roots := map[string]*stateNode{}
@@ -97,7 +98,7 @@ func (tree *stateTree) partitionByKey(m *linearize.Model[*stateNode, int, struct
 	}
 }
 
-// allSingleKey reports whether every request is about a single key.
+// allSingleKey reports whether each request in p accesses only one key.
 func allSingleKey(p *replayPlan) bool {
 	for _, list := range [][]int32{p.order, p.unknownWrites} {
 		for _, i := range list {

@@ -8,20 +8,21 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
+// appendInput is a get, put or append on a key with a string value.
 type appendInput struct {
 	f     string // get, put or append
 	key   string
 	value string
 }
 
-// appendState is the value of a key. If unknownPrefix is set, text follows an initial value that no response has
-// shown yet.
+// appendState is the string value of a key. If unknownPrefix is set, no response has revealed the initial value yet,
+// and text is only what has been appended to it.
 type appendState struct {
 	text          string
 	unknownPrefix bool
 }
 
-// String returns the text.
+// String returns the value, with "…" in place of an unknown prefix.
 func (g appendState) String() string {
 	if g.unknownPrefix {
 		return "…" + g.text
@@ -63,8 +64,8 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	},
 }
 
-// appendFeasible implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an
-// extension of the longest value that was read.
+// appendFeasible returns a predicate that prunes the search (Model.Feasible), or nil if ops contain a put. Without
+// puts a value only grows, so a valid state must be a prefix or an extension of the longest value that was read.
 func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState) bool {
 	longest := ""
 	for _, op := range ops {
@@ -82,7 +83,7 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 	}
 }
 
-// appendKVAdapter reads histories for appendKVModel.
+// appendKVAdapter returns the model and the entry parser for histories of get, put and append on strings.
 func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput, string] {
 	return &adapter[appendState, appendInput, string]{
 		model: appendKVModel,
@@ -96,6 +97,7 @@ func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput
 	}
 }
 
+// parseAppend converts e, a get, put or append, to the model's input. out is the string that a get returned.
 func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 	in = appendInput{f: e.F, key: e.Key}
 	switch e.F {
@@ -119,7 +121,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 	return in, out, expectAck(e)
 }
 
-// quoteSuffix shows only the end of a long value, because that is where appended values differ.
+// quoteSuffix quotes s. If s is long, it keeps only the end, because that is where appended values differ.
 func quoteSuffix(s string) string {
 	const maxBytes = 40
 	if len(s) > maxBytes {

@@ -17,6 +17,7 @@ type bankState struct {
 	balances sortedMap
 }
 
+// bankInput is a transfer of amount between two accounts or, if transfer is false, a read of all balances.
 type bankInput struct {
 	transfer bool
 	from, to string
@@ -45,8 +46,8 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 	},
 	Equal: func(a, b bankState) bool { return a.known == b.known && slices.Equal(a.balances, b.balances) },
 	Hash:  func(s bankState) uint64 { return s.balances.hash() },
-	// The first read shows the initial balances, so a read leaves the state unchanged only
-	// if it has no response.
+	// A read with a response may reveal the initial balances, which changes the model's state. So only reads without
+	// a response count as read-only.
 	ReadOnly: func(in bankInput, out *sortedMap) bool { return !in.transfer && out == nil },
 	Describe: func(in bankInput, out *sortedMap) string {
 		desc := "read"
@@ -66,6 +67,7 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 // String returns text such as `a 7, b 10`.
 func (s bankState) String() string { return s.balances.String() }
 
+// add returns a copy of c with amount added to the balance of key. A missing key counts as 0.
 func (c sortedMap) add(key string, amount int64) sortedMap {
 	n, _ := c.get(key).(int64)
 	return c.with(key, n+amount)
@@ -82,7 +84,7 @@ func (c sortedMap) sameBalances(d sortedMap) bool {
 	return covers(c, d) && covers(d, c)
 }
 
-// bankAdapter reads histories of a bank. The initial balances are taken from the responses.
+// bankAdapter returns the model and the entry parser for bank transfers. The first read reveals the initial balances.
 func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sortedMap] {
 	return &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel,
@@ -96,8 +98,7 @@ func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sorted
 	}
 }
 
-// parseBank reads transfers, whose value contains from, to and amount, and reads, whose
-// result maps accounts to balances.
+// parseBank converts e, a transfer {from, to, amount} or a read, to the model's input. out holds the balances read.
 func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 	if e.Key != "" {
 		return in, out, fmt.Errorf("a %s of a bank must not have a key, found %s", e.F, e.Key)

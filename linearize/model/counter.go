@@ -15,7 +15,7 @@ type counterState struct {
 	relative bool
 }
 
-// String returns the value.
+// String returns the counter's value or, while the initial value is unknown, a signed offset such as "+3".
 func (c counterState) String() string {
 	if c.relative {
 		return fmt.Sprintf("%+d", c.n)
@@ -23,6 +23,7 @@ func (c counterState) String() string {
 	return fmt.Sprint(c.n)
 }
 
+// counterInput is an operation that adds to a counter, reads it, or both.
 type counterInput struct {
 	key string
 	// read is set if the operation returns the new value. add is 0 for a plain read.
@@ -54,7 +55,7 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 	},
 }
 
-// counterAdapter reads histories of counters.
+// counterAdapter returns the model and the entry parser for histories of integer counters.
 func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInput, int64] {
 	return &adapter[counterState, counterInput, int64]{
 		model: counterModel,
@@ -69,6 +70,7 @@ func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInpu
 	}
 }
 
+// parseCounter converts e to an operation on a counter. out is the value that a read or add-and-get returned.
 func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 	in = counterInput{key: e.Key, read: e.F == "read" || e.F == "add-and-get"}
 	if e.F != "read" {

@@ -22,52 +22,52 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 	case s.appends:
 		return "", "", errors.New("no model here supports transactions that append to lists (list-append): " +
 			"check them with Elle")
-	case s.has("txn"):
+	case s.callsAny("txn"):
 		return "multi-register", "it has txn", nil
-	case s.has("transfer"):
+	case s.callsAny("transfer"):
 		return "bank", "it has transfer", nil
-	case s.has("enqueue", "dequeue"):
+	case s.callsAny("enqueue", "dequeue"):
 		return "queue", "it has " + s.matched, nil
-	case s.has("push", "pop"):
+	case s.callsAny("push", "pop"):
 		return "stack", "it has " + s.matched, nil
-	case s.has("acquire", "release", "lock", "unlock"):
+	case s.callsAny("acquire", "release", "lock", "unlock"):
 		if s.namesClients {
 			return "", "", errors.New("acquire and release fit several models: " +
 				"use --model with one of lock, reentrant-lock, semaphore")
 		}
 		return "mutex", "it has " + s.matched, nil
-	case s.has("increment", "decrement", "add-and-get"):
+	case s.callsAny("increment", "decrement", "add-and-get"):
 		return "counter", "it has " + s.matched, nil
-	case s.has("add") && s.numbers:
+	case s.callsAny("add") && s.numbers:
 		return "counter", "it has add, and its reads return numbers", nil
-	case s.has("add") && s.lists:
+	case s.callsAny("add") && s.lists:
 		return "set", "it has add, and its reads return lists", nil
-	case s.has("add", "remove", "contains"):
+	case s.callsAny("add", "remove", "contains"):
 		return "set", "it has " + s.matched, nil
-	case s.has("cas"):
+	case s.callsAny("cas"):
 		return "cas-register", "it has cas", nil
-	case s.has("append", "get", "put"):
+	case s.callsAny("append", "get", "put"):
 		return "append-kv", "it has " + s.matched, nil
-	case s.maps && !s.has("write"):
+	case s.maps && !s.callsAny("write"):
 		return "bank", "its reads return maps of balances", nil
 	}
 	return "register", "it has " + strings.Join(s.functionOrder, " and "), nil
 }
 
-// historyShape is what Guess uses to choose a model.
+// historyShape summarizes the function names and result types in a history, from which Guess chooses a model.
 type historyShape struct {
 	functions     map[string]bool
 	functionOrder []string
-	// matched is the function that the last successful call of has matched.
+	// matched is the function name that callsAny last found. Guess quotes it as the reason for its choice.
 	matched string
-	// The types of results that reads returned.
+	// lists, maps and numbers are set if some read returned a value of that type.
 	lists, maps, numbers bool
-	// appends is set if a transaction appends to a list, and namesClients if a result names its client.
+	// appends is set if a transaction appends to a list, and namesClients if a result has a "client" field.
 	appends, namesClients bool
 }
 
-// has reports whether the history calls any of the functions.
-func (s *historyShape) has(functions ...string) bool {
+// callsAny reports whether the history calls any of functions, and stores the first match in s.matched.
+func (s *historyShape) callsAny(functions ...string) bool {
 	for _, f := range functions {
 		if s.functions[f] {
 			s.matched = f
@@ -77,6 +77,7 @@ func (s *historyShape) has(functions ...string) bool {
 	return false
 }
 
+// shapeOf collects the function names and result types that occur in entries.
 func shapeOf(entries []history.Entry) *historyShape {
 	s := &historyShape{functions: map[string]bool{}}
 	for i := range entries {
@@ -105,6 +106,7 @@ func shapeOf(entries []history.Entry) *historyShape {
 	return s
 }
 
+// hasListAppend reports whether txn, a Jepsen transaction of the form [[f key value] …], contains an append.
 func hasListAppend(txn any) bool {
 	list, _ := txn.([]any)
 	for _, item := range list {
@@ -115,10 +117,9 @@ func hasListAppend(txn any) bool {
 	return false
 }
 
-// SplitKeys separates the keys from values that are pairs [key value], as Jepsen's independent
-// generators write them, and reports whether it did. It recognizes such a history if all
-// values are pairs, including those of functions that need no value, such as a read of [7
-// nil].
+// SplitKeys returns a copy of entries with each value [key value] split into Key and Value, and true, if they come
+// from Jepsen's independent (multi-key) generators. That is assumed if all values are pairs and at least one is [key
+// nil], as in a read. Otherwise it returns entries and false.
 func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 	marked := false
 	for i := range entries {
@@ -143,7 +144,7 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 	return split, true
 }
 
-// SplitKey separates the key from the value of one operation, if it is a pair.
+// SplitKey splits e.Value into e.Key and e.Value if it is a pair [key value], and also strips the key from e.Result.
 func SplitKey(e *history.Entry) {
 	key, value, ok := asKeyValue(e.Value)
 	if !ok {
@@ -155,7 +156,7 @@ func SplitKey(e *history.Entry) {
 	}
 }
 
-// asKeyValue splits a list of a key and a value.
+// asKeyValue splits v if it is a two-element list [key value].
 func asKeyValue(v any) (key string, value any, ok bool) {
 	list, isList := v.([]any)
 	if !isList || len(list) != 2 || list[0] == nil {

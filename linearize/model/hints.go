@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Limits on the search for hints.
+// Limits on the search for hints, which suggest how a violation might be due to a mistake in recording the history.
 const (
 	maxTrialSteps     = 100_000   // for one check of a modified history
 	maxHintSteps      = 1_000_000 // for all such checks together
@@ -25,13 +25,14 @@ type hintSearch struct {
 	// entries holds the partition's operations, and historyIndices their indices in the whole history.
 	entries        []history.Entry
 	historyIndices []int
-	// subject is the subject of a hint's sentence: the key, or "it".
+	// subject is how a hint refers to the violating partition: by its key, or as "it" if there are no keys.
 	subject   string
 	key       string
 	stepsLeft int64
 	poll      func(int64) bool
 }
 
+// Hints implements Prepared. It suggests recording mistakes that would explain violation v.
 func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) []string {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return nil
@@ -55,7 +56,8 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// check checks a modified history. The verdict is undecided if the budget is used up or the history is invalid.
+// check returns the verdict for entries, starting from initial. It is undecided if the step budget for hints is used
+// up or the model rejects the input.
 func (t *hintSearch) check(entries []history.Entry, initial Initial) linearize.Verdict {
 	if t.stepsLeft <= 0 {
 		return linearize.Verdict{}
@@ -73,7 +75,8 @@ func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bo
 	return t.check(entries, initial).Result == linearize.Linearizable
 }
 
-// initialValueHints tries other initial values: first any value, then those in the history.
+// initialValueHints returns a hint if another initial value would make the history linearizable. The hint names the
+// value if one that occurs in the history works.
 func (t *hintSearch) initialValueHints() []string {
 	if t.options.Initial.forKey(t.key).observed || !t.isLinearizable(t.entries, observedInitial) {
 		return nil
@@ -110,7 +113,7 @@ func needsNoQuotes(v any) bool {
 	}) && text != ""
 }
 
-// scalarsIn returns the scalars inside a value.
+// scalarsIn flattens v, a scalar or nested lists, into its scalars. It skips maps.
 func scalarsIn(v any) []any {
 	switch v := v.(type) {
 	case []any:
@@ -125,7 +128,8 @@ func scalarsIn(v any) []any {
 	return []any{toScalar(v)}
 }
 
-// failedOpHints looks for a minimal set of failed operations that would explain the history if they had taken effect.
+// failedOpHints returns a hint if the history would be linearizable had a few operations that are recorded as failed
+// taken effect. The hint names a minimal set of them.
 func (t *hintSearch) failedOpHints() []string {
 	var failed []int
 	for i := range t.entries {
@@ -165,8 +169,8 @@ func (t *hintSearch) failedOpHints() []string {
 		t.subject, strings.Join(names, " and "))}
 }
 
-// passesIfUnknown reports whether the history is linearizable if some failed operations may have
-// happened.
+// passesIfUnknown reports whether the history becomes linearizable if the operations at the indices in failed get an
+// unknown outcome.
 func (t *hintSearch) passesIfUnknown(failed []int) bool {
 	entries := slices.Clone(t.entries)
 	for _, i := range failed {
@@ -175,8 +179,8 @@ func (t *hintSearch) passesIfUnknown(failed []int) bool {
 	return t.isLinearizable(entries, t.options.Initial)
 }
 
-// similarValueHints looks for two similar values, such as true and "true", that would explain the history if they
-// were equal.
+// similarValueHints returns a hint if treating two similar values, such as true and "true", as equal would make the
+// history linearizable.
 func (t *hintSearch) similarValueHints() []string {
 	alike := map[string][]any{}
 	var order []string
@@ -208,17 +212,17 @@ func (t *hintSearch) similarValueHints() []string {
 	return nil
 }
 
-// replaceScalar replaces a scalar by another one everywhere in a value.
-func replaceScalar(v, old, by any) any {
+// replaceScalar returns a copy of v, a scalar or nested lists, with each occurrence of old changed to replacement.
+func replaceScalar(v, old, replacement any) any {
 	if list, ok := v.([]any); ok {
 		list = slices.Clone(list)
 		for i := range list {
-			list[i] = replaceScalar(list[i], old, by)
+			list[i] = replaceScalar(list[i], old, replacement)
 		}
 		return list
 	}
 	if _, ok := v.(map[string]any); !ok && toScalar(v) == old {
-		return by
+		return replacement
 	}
 	return v
 }

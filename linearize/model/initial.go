@@ -23,16 +23,15 @@ type initialValue struct {
 	given bool
 	// observed is set if the value is unknown, and is inferred from the first response that depends on it.
 	observed bool
-	// value is a plain value, or a list of them.
+	// value is a scalar or, for a set, queue or stack, a []any of scalars.
 	value any
 }
 
 // observedInitial is an unknown initial state. Any state that explains the responses is accepted.
 var observedInitial = Initial{allKeys: initialValue{given: true, observed: true}}
 
-// ParseInitial reads initial values: VALUE for all keys, KEY=VALUE for one. A VALUE is a
-// number, nil, true, false, a text with or without quotes, a list such as [1 2], or the
-// word observed.
+// ParseInitial parses the arguments of --initial: VALUE for all keys, or KEY=VALUE for one. A VALUE is a number, nil,
+// true, false, a string with or without quotes, a list such as [1 2], or "observed" to infer it from the responses.
 func ParseInitial(args []string) (Initial, error) {
 	var i Initial
 	for _, arg := range args {
@@ -81,6 +80,7 @@ func parseInitialValue(text string) initialValue {
 	return initialValue{given: true, value: list}
 }
 
+// parseScalar parses text as nil, a boolean, an integer, or else a string with optional quotes.
 func parseScalar(text string) any {
 	switch text {
 	case "nil", "null":
@@ -102,7 +102,7 @@ func (i Initial) forKey(key string) initialValue {
 	return i.allKeys
 }
 
-// unusedKey returns the first key with an initial value that no operation uses, or "".
+// unusedKey returns the first key that has an initial value in i but does not occur in entries, or "".
 func (i Initial) unusedKey(entries []history.Entry) string {
 	if len(i.keys) == 0 {
 		return ""
@@ -125,6 +125,7 @@ func (i Initial) unusedKey(entries []history.Entry) string {
 	return ""
 }
 
+// anyObserved reports whether the initial value of any key is unknown, and must be inferred from the responses.
 func (i Initial) anyObserved() bool {
 	//castaway:unordered any one of them counts
 	for _, s := range i.keys {
@@ -135,7 +136,7 @@ func (i Initial) anyObserved() bool {
 	return i.allKeys.observed
 }
 
-// listElements returns the elements of all initial lists.
+// listElements returns the initial elements of the queues, stacks or sets of all keys, in no particular order.
 func (i Initial) listElements() []any {
 	list, _ := i.allKeys.value.([]any)
 	all := slices.Clone(list)
@@ -159,9 +160,8 @@ func (s initialValue) list() ([]any, error) {
 // errNotObservable is returned by models whose initial state can't be inferred from a response.
 var errNotObservable = errors.New("the responses can't show the initial state: give the value")
 
-// firstObserverFunc returns a predicate that reports whether an operation may be the first to reveal a key's initial
-// value: it was called before any operation on that key had returned. touched lists the keys that an operation reads
-// or writes.
+// firstObserverFunc returns a predicate that reports whether an operation called at time call may be the first to
+// reveal key's initial value, because none of ops on that key had returned yet. touched returns an operation's keys.
 func firstObserverFunc[I, O any](
 	ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string,
 ) func(call int64, key string) bool {
@@ -185,9 +185,10 @@ func firstObserverFunc[I, O any](
 // compare-and-swaps have ruled out, as sorted lines, so that states can be compared with ==.
 type unknownValue struct{ excluded string }
 
+// encode formats v, with its type, as one line of the list of ruled-out values, u.excluded.
 func (u unknownValue) encode(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
 
-// mayBe reports whether the value may be v.
+// mayBe reports whether the unknown initial value can be v, which it can unless a failed compare-and-swap expected v.
 func (u unknownValue) mayBe(v any) bool {
 	return !slices.Contains(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
 }
@@ -202,5 +203,5 @@ func (u unknownValue) exclude(v any) unknownValue {
 	return unknownValue{strings.Join(names, "")}
 }
 
-// String describes the state.
+// String returns a placeholder for the unknown initial value.
 func (u unknownValue) String() string { return "not seen yet" }

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// lockState is the owner of a lock, and how many times it has acquired it.
+// lockState is the state of a reentrant lock: its owner and the owner's hold count, which is 0 if the lock is free.
 type lockState struct {
 	owner string
 	count int
@@ -29,6 +29,7 @@ func (s lockState) String() string {
 	return fmt.Sprintf("held by %s %d times", s.owner, s.count)
 }
 
+// lockInput is an acquisition or a release of the lock named key by owner.
 type lockInput struct {
 	acquire    bool
 	key, owner string
@@ -75,7 +76,8 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 	}
 }
 
-// lockAdapter reads histories of locks with an owner.
+// lockAdapter returns a constructor of the model and the entry parser for locks that only their owner may release.
+// The owner may hold a lock up to maxDepth times; 1 means that it is not reentrant.
 func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState, lockInput, int64] {
 	return func(entries []history.Entry, _ Initial) *adapter[lockState, lockInput, int64] {
 		owners := newOwnerResolver(entries)
@@ -97,17 +99,17 @@ func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState
 	}
 }
 
-// ownerResolver identifies who acquires and releases a lock.
+// ownerResolver determines on whose behalf a lock operation runs, which history formats record in different ways.
 type ownerResolver struct {
-	// names maps processes to owners if responses name their client, as in Jepsen's tests of Hazelcast: {:client "a"
-	// :fence 7 :uid 12}.
+	// names maps Jepsen's process names to lock owners, if results name the owner, as in Jepsen's Hazelcast tests:
+	// {:client "a" :fence 7 :uid 12}.
 	names map[string]string
 	// valueIsOwner reports whether an operation's value names its owner.
 	valueIsOwner bool
 }
 
-// newOwnerResolver detects how a history names owners. If all values are distinct, they are operation IDs rather than
-// owners.
+// newOwnerResolver detects how entries identify lock owners. An operation's value counts as its owner only if some
+// value repeats, because distinct values are operation IDs.
 func newOwnerResolver(entries []history.Entry) ownerResolver {
 	o := ownerResolver{names: map[string]string{}}
 	seen := map[any]bool{}
@@ -126,6 +128,7 @@ func newOwnerResolver(entries []history.Entry) ownerResolver {
 	return o
 }
 
+// owner returns the lock owner of e: the client named in the results, or else e's value, or else its process.
 func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	if name, ok := clientOf(e); ok {
 		return name, nil
@@ -142,7 +145,7 @@ func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	return history.Text(e.Value), nil
 }
 
-// clientOf returns the client that a response names.
+// clientOf returns the "client" field of e's result, and whether the result is a map with that field.
 func clientOf(e *history.Entry) (string, bool) {
 	m, ok := e.Result.(map[string]any)
 	if !ok || m["client"] == nil {
@@ -151,7 +154,7 @@ func clientOf(e *history.Entry) (string, bool) {
 	return history.Text(m["client"]), true
 }
 
-// semaphoreState is the state of a semaphore: how many are free, and how many each client holds.
+// semaphoreState holds the number of free permits of a semaphore, and the number that each client holds.
 type semaphoreState struct {
 	free int64
 	held sortedMap
@@ -160,14 +163,14 @@ type semaphoreState struct {
 // String returns text such as `1 free`.
 func (p semaphoreState) String() string { return fmt.Sprintf("%d free", p.free) }
 
+// semaphoreInput is an acquisition or a release, by owner, of permits of the semaphore named key.
 type semaphoreInput struct {
 	acquire    bool
 	key, owner string
 	permits    int64
 }
 
-// semaphoreModel has permits. Clients acquire them while there are free ones, and release those
-// that they hold.
+// semaphoreModel is a counting semaphore. A client can acquire only free permits, and release only permits it holds.
 var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
 	Step: func(s semaphoreState, in semaphoreInput, _ *struct{}) (semaphoreState, bool) {
 		n := in.permits
@@ -192,8 +195,8 @@ var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
 	},
 }
 
-// semaphoreAdapter reads histories of semaphores. An operation's value is a number of permits, unless responses name
-// clients: then it is an operation ID.
+// semaphoreAdapter returns the model and the entry parser for semaphores. An operation's value is its number of
+// permits, unless the results in entries have a "client" field: then each operation is for one permit.
 func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreState, semaphoreInput, struct{}] {
 	owners := newOwnerResolver(entries)
 	owners.valueIsOwner = false

@@ -18,6 +18,7 @@ type mapEntry struct {
 // sortedMap is a small immutable map, sorted by key.
 type sortedMap []mapEntry
 
+// find returns the index at which key is, or would be inserted, and whether it is present.
 func (c sortedMap) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(c, key, func(c mapEntry, key string) int { return strings.Compare(c.key, key) })
 }
@@ -29,6 +30,7 @@ func (c sortedMap) get(key string) any {
 	return nil
 }
 
+// with returns a copy of c in which key maps to value.
 func (c sortedMap) with(key string, value any) sortedMap {
 	i, ok := c.find(key)
 	next := slices.Clone(c)
@@ -65,9 +67,10 @@ type microOp struct {
 	mayRevealInitial bool
 }
 
+// multiInput is a transaction on several registers: its reads and writes, in order.
 type multiInput []microOp
 
-// multiOutput has a value for each read, in order.
+// multiOutput holds the values that the reads of a transaction returned, in order.
 type multiOutput []any
 
 // multiRegisterModel returns a model of registers that transactions read and write. A
@@ -109,6 +112,7 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 	}
 }
 
+// describeMulti formats a transaction, such as "x = 1, y := 2" for a read and a write. out is nil without a response.
 func describeMulti(in multiInput, out *multiOutput) string {
 	items := make([]string, len(in))
 	reads := 0
@@ -127,11 +131,11 @@ func describeMulti(in multiInput, out *multiOutput) string {
 	return strings.Join(items, ", ")
 }
 
-// multiRegisterAdapter reads histories of transactions.
+// multiRegisterAdapter returns the model and the entry parser for transactions that read and write several registers.
 func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap, multiInput, multiOutput] {
 	return &adapter[sortedMap, multiInput, multiOutput]{
 		model: multiRegisterModel(initial), parse: parseMulti,
-		initialState: func(initialValue) (sortedMap, error) { return nil, nil }, // Step knows the initial values
+		initialState: func(initialValue) (sortedMap, error) { return nil, nil }, // Step looks up initial values
 		markFirstObservers: func(ops []linearize.Event[multiInput, multiOutput]) {
 			first := firstObserverFunc(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
 				keys := make([]string, len(op.Input))
@@ -181,7 +185,7 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	return requested, out, nil
 }
 
-// parseSingleOp reads a read or write of one register.
+// parseSingleOp converts e, a plain read or write of one register, to a transaction with one operation.
 func parseSingleOp(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	if e.Key == "" {
 		return nil, nil, fmt.Errorf("%s needs a key: "+
@@ -194,6 +198,7 @@ func parseSingleOp(e *history.Entry) (in multiInput, out multiOutput, err error)
 	return multiInput{{key: e.Key}}, multiOutput{toScalar(value)}, err
 }
 
+// parseMicroOps parses the reads and writes of a Jepsen transaction, such as [[r x nil] [w y 1]].
 func parseMicroOps(v any) ([]microOp, error) {
 	list, ok := v.([]any)
 	if !ok {

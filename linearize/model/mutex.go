@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
+// mutexInput is an acquisition or a release of the mutex named key.
 type mutexInput struct {
 	acquire bool
 	key     string
@@ -41,7 +42,7 @@ var mutexModel = linearize.Model[mutexState, mutexInput, struct{}]{
 	},
 }
 
-// mutexAdapter reads histories of locks that any client may release.
+// mutexAdapter returns the model and the entry parser for locks that any client may release.
 func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, mutexInput, struct{}] {
 	return &adapter[mutexState, mutexInput, struct{}]{
 		model:        mutexModel,
@@ -65,7 +66,7 @@ func formatLockOp(acquire bool, key string) string {
 
 func isAcquire(e *history.Entry) bool { return e.F == "acquire" || e.F == "lock" }
 
-// initiallyFree returns the initial state of a lock.
+// initiallyFree returns the zero S, an unlocked lock. It returns an error if the user gave an initial value s.
 func initiallyFree[S any](s initialValue) (S, error) { //nolint:unparam // S is the state that an adapter expects
 	var unlocked S
 	if s.given {

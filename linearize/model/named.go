@@ -11,29 +11,30 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Named is a built-in model.
+// Named is a built-in sequential model that can be selected by name, such as "register" or "queue".
 type Named struct {
 	// Name is the argument of `castaway check --model`. Doc describes the model in one
 	// line.
 	Name, Doc string
-	// Functions are the names of its operations.
+	// Functions lists the operation names that the model accepts, such as "read" and "write".
 	Functions []string
 	prepare   prepareFunc
 }
 
+// prepareFunc converts the entries of a history to one model's typed operations. It implements Named.Prepare.
 type prepareFunc func(Named, []history.Entry, Options) (Prepared, error)
 
 // Options say how a model reads a history. The zero value selects the defaults.
 type Options struct {
 	// Initial is the model's initial state.
 	Initial Initial
-	// Guessed reports whether Guess chose the model, so that errors can mention it.
+	// Guessed is set if the model was inferred by Guess rather than named by the user. Error messages then say so.
 	Guessed bool
 }
 
 // Prepared is a history that has been converted for a model, ready to be checked.
 type Prepared interface {
-	// Check checks the history.
+	// Check decides whether the history is linearizable, with linearize.CheckModel.
 	Check(linearize.Options) linearize.Verdict
 	// Porcupine returns a checker that uses porcupine alone.
 	Porcupine() *crosscheck.Checker
@@ -42,10 +43,10 @@ type Prepared interface {
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
 	// Describe describes operation i and its response.
 	Describe(i int) string
-	// Hints returns changes of the input that would make a violation disappear, one
-	// sentence each. Each change was tried.
+	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
+	// each. Each suggestion was verified by checking the corrected history.
 	Hints(linearize.Verdict, linearize.Options) []string
-	// Stream checks the history together with the entries that are still to be read.
+	// Stream returns a streaming checker that has consumed the prepared entries, and accepts the rest of the history.
 	Stream(linearize.Options) (Stream, error)
 }
 
@@ -107,6 +108,7 @@ var All = []Named{
 	},
 }
 
+// lockFunctions lists the operation names that the lock models accept.
 var lockFunctions = []string{"acquire", "release", "lock", "unlock"}
 
 // Find looks up a model by name.
@@ -133,32 +135,32 @@ func (n Named) Prepare(entries []history.Entry, options Options) (Prepared, erro
 	return n.prepare(n, entries, options)
 }
 
-// validateEntry returns an error if the model does not have the operation's function.
-func (n Named) validateEntry(e *history.Entry, guessed bool) error {
+// validateEntry returns an error if the model does not support e's operation. If modelInferred is set, the error
+// mentions that the user did not choose the model.
+func (n Named) validateEntry(e *history.Entry, modelInferred bool) error {
 	if e.Request != nil {
 		return &history.Error{Line: e.Line, Text: "this is a request to a store with revisions: " +
 			"use --model etcd or --model etcd-no-revisions"}
 	}
 	if !slices.Contains(n.Functions, e.F) {
-		return &history.Error{Line: e.Line, Text: n.unknownFunctionText(e.F, guessed)}
+		return &history.Error{Line: e.Line, Text: n.unknownFunctionText(e.F, modelInferred)}
 	}
 	return nil
 }
 
-// adapter converts the entries of a history to operations of a model.
+// adapter bundles a model with the functions that convert untyped history entries and initial values to its types.
 type adapter[S, I, O any] struct {
-	// model has no Init yet; it comes from initialState.
+	// model is the sequential specification, without its Init field, which is computed by initialState.
 	model linearize.Model[S, I, O]
 	parse func(*history.Entry) (I, O, error)
-	// initialState returns the initial state of a key.
+	// initialState converts a key's value from --initial to a state of the model.
 	initialState func(initialValue) (S, error)
-	// markFirstObservers, if not nil, marks the operations that may be the first to show the initial
-	// state. The model's ReadOnly treats these as writes. If it is nil, all answered
-	// operations are treated so.
+	// markFirstObservers, if not nil, flags the operations that may be the first to reveal an unknown initial state,
+	// and so must not be treated as read-only. If it is nil, that is assumed of every operation with a response.
 	markFirstObservers func([]linearize.Event[I, O])
 }
 
-// prepared implements Prepared.
+// prepared implements Prepared for a model with state S, input I and output O. ops holds the converted entries.
 type prepared[S, I, O any] struct {
 	named   Named
 	entries []history.Entry
@@ -168,6 +170,8 @@ type prepared[S, I, O any] struct {
 	parse   func(*history.Entry) (I, O, error)
 }
 
+// prepareWith returns the implementation of Named.Prepare for the model and parser that newAdapter creates. It hides
+// their type parameters, so that all models fit in one list.
 func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter[S, I, O]) prepareFunc {
 	return func(n Named, entries []history.Entry, options Options) (Prepared, error) {
 		r := newAdapter(entries, options.Initial)
@@ -202,7 +206,7 @@ func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter
 	}
 }
 
-// toEvents converts all entries.
+// toEvents converts entries to the model's typed operations. It stops at the first entry that can't be parsed.
 func (r *adapter[S, I, O]) toEvents(entries []history.Entry) ([]linearize.Event[I, O], error) {
 	ops := make([]linearize.Event[I, O], len(entries))
 	for i := range entries {
@@ -214,7 +218,7 @@ func (r *adapter[S, I, O]) toEvents(entries []history.Entry) ([]linearize.Event[
 	return ops, nil
 }
 
-// toEvent converts one entry.
+// toEvent converts e to a typed operation, whose input and output come from parse. An error includes e's line number.
 func toEvent[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error)) (linearize.Event[I, O], error) {
 	in, out, err := parse(e)
 	if err != nil {
@@ -225,19 +229,22 @@ func toEvent[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error
 	}, err
 }
 
+// initialError wraps err as an error in the --initial flag for model n.
 func initialError(n Named, err error) error {
 	return fmt.Errorf("--initial: the model %s: %w", n.Name, err)
 }
 
-// readOnlyIfUnknown restricts a ReadOnly to operations with an unknown outcome.
+// readOnlyIfUnknown wraps a Model.ReadOnly so that no operation with a response counts as read-only. That is needed
+// if the initial state is unknown, because a response that reveals it changes the model's state.
 func readOnlyIfUnknown[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
 	return func(in I, out *O) bool { return out == nil && readOnly != nil && readOnly(in, nil) }
 }
 
-// unknownFunctionText returns the message for a function that the model lacks. It lists the models that have it.
-func (n Named) unknownFunctionText(f string, guessed bool) string {
+// unknownFunctionText returns the error message for an operation name f that model n lacks, with the models that
+// support f. modelInferred says that the user did not choose n.
+func (n Named) unknownFunctionText(f string, modelInferred bool) string {
 	desc := fmt.Sprintf("unknown function %q: the model %s", f, n.Name)
-	if guessed {
+	if modelInferred {
 		desc += ", which was guessed,"
 	}
 	desc += " has " + strings.Join(n.Functions, ", ")
@@ -261,13 +268,13 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 	return crosscheck.ForModel(p.model, p.ops)
 }
 
-// Core discards responses, so any of the remaining ones may be the first to reveal the initial state.
+// Core implements Prepared. It returns a small set of operations whose responses cause violation v.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	return linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
 }
 
 // modelForSubset returns the model for checking only part of the history. If the initial state is unknown, any
-// response may then reveal it, and so none counts as read-only.
+// response may then be the first to reveal that state, so no operation with a response counts as read-only.
 func (p *prepared[S, I, O]) modelForSubset() linearize.Model[S, I, O] {
 	m := p.model
 	if p.options.Initial.anyObserved() {

@@ -21,6 +21,7 @@ func (p *stackNode) push(v any) *stackNode {
 	return &stackNode{v, p, hashUint(p.hashOrZero() ^ hashValue(v))}
 }
 
+// hashOrZero returns the hash of the whole stack, or 0 for the empty (nil) stack.
 func (p *stackNode) hashOrZero() uint64 {
 	if p == nil {
 		return 0
@@ -65,13 +66,14 @@ type queueState struct {
 	// hash is a polynomial rolling hash: the sum of each value's hash times hashBase^k, where k is the number of
 	// values behind it. power is hashBase^length.
 	hash, power uint64
-	// These fields describe the last step, for queueFeasible: all values ever enqueued, the kind of step, and the
-	// value that it removed. They are ignored when states are compared.
+	// These fields let queueFeasible prune the search: all values ever enqueued, the kind of the last operation, and
+	// the value that it removed. They are ignored when states are compared.
 	enqueued *stackNode
 	lastStep queueStep
 	removed  any
 }
 
+// queueStep is the kind of operation that produced a queueState.
 type queueStep uint8
 
 const (
@@ -132,14 +134,14 @@ func (l queueState) equal(m queueState) bool {
 // String returns text such as `[1 2 3]`, with the head first.
 func (l queueState) String() string { return formatList(l.list()) }
 
-// collectionInput adds a value to a queue or a stack, or removes one.
+// collectionInput is an operation on a queue or stack. It adds value if put is set, and removes a value otherwise.
 type collectionInput struct {
 	f, key string
 	put    bool
 	value  any
 }
 
-// queueModel returns values in the order in which they were added.
+// queueModel is the sequential specification of a FIFO queue. A dequeue from an empty queue returns nil.
 var queueModel = linearize.Model[queueState, collectionInput, any]{
 	Step: func(s queueState, in collectionInput, out *any) (queueState, bool) {
 		if in.put {
@@ -159,7 +161,7 @@ var queueModel = linearize.Model[queueState, collectionInput, any]{
 	Describe:  collectionInput.describe,
 }
 
-// stackModel returns the value that was added last.
+// stackModel is the sequential specification of a LIFO stack. A pop from an empty stack returns nil.
 var stackModel = linearize.Model[*stackNode, collectionInput, any]{
 	Step: func(s *stackNode, in collectionInput, out *any) (*stackNode, bool) {
 		switch {
@@ -180,6 +182,7 @@ var stackModel = linearize.Model[*stackNode, collectionInput, any]{
 // foundEmpty reports whether an operation found the queue or stack empty.
 func foundEmpty(in collectionInput, out *any) bool { return !in.put && out != nil && *out == nil }
 
+// describe formats the operation with its result, such as "dequeue: 3". out is nil if there was no response.
 func (in collectionInput) describe(out *any) string {
 	desc := withKey(in.f, in.key)
 	switch {
@@ -193,7 +196,7 @@ func (in collectionInput) describe(out *any) string {
 	return desc + ": " + history.Text(*out)
 }
 
-// queueAdapter reads histories of queues. An initial list begins with the head.
+// queueAdapter returns the model and the entry parser for queues. With --initial [1 2], 1 is dequeued first.
 func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, collectionInput, any] {
 	m := queueModel
 	m.Feasible = queueFeasible(initial.listElements())
@@ -208,7 +211,7 @@ func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, colle
 	}
 }
 
-// stackAdapter reads histories of stacks. An initial list ends with the top.
+// stackAdapter returns the model and the entry parser for stacks. With --initial [1 2], 2 is popped first.
 func stackAdapter([]history.Entry, Initial) *adapter[*stackNode, collectionInput, any] {
 	return &adapter[*stackNode, collectionInput, any]{
 		model: stackModel,
@@ -221,20 +224,20 @@ func stackAdapter([]history.Entry, Initial) *adapter[*stackNode, collectionInput
 	}
 }
 
-// eachElement calls put with each initial value.
-func (s initialValue) eachElement(put func(any)) error {
+// eachElement calls visit for each initial element of a queue or stack. It fails if s is given but is not a list.
+func (s initialValue) eachElement(visit func(any)) error {
 	if s.observed {
 		return errNotObservable
 	}
 	list, err := s.list()
 	for _, v := range list {
-		put(toScalar(v))
+		visit(toScalar(v))
 	}
 	return err
 }
 
-// parseCollectionOp reads the functions that add a value and those that remove one. A removal
-// returns nil if there was none.
+// parseCollectionOp converts e, an enqueue, dequeue, push or pop, to the model's input. out is the value removed, or
+// nil if the collection was empty.
 func parseCollectionOp(e *history.Entry) (in collectionInput, out any, err error) {
 	in = collectionInput{f: e.F, key: e.Key, put: e.F == "enqueue" || e.F == "push"}
 	if !in.put {

@@ -7,7 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// orderLookback is the number of earlier values with which queueFeasible compares a new one.
+// orderLookback is the number of previously enqueued values against which queueFeasible checks a new value's FIFO
+// order.
 const orderLookback = 32
 
 // dequeueInterval is the time interval in which a value was dequeued.
@@ -42,9 +43,9 @@ func queueFeasible(initial []any) func([]linearize.Event[collectionInput, any]) 
 	}
 }
 
-// dequeueIntervals returns when each value was dequeued, and which values were enqueued more than once. An enqueue
-// with an unknown outcome need not have happened if no dequeue returned its value. Such a value gets a negative
-// interval, so that queueFeasible rejects states that contain it.
+// dequeueIntervals returns when each value was dequeued in ops, and which values were enqueued more than once,
+// counting the initial elements. A value that was never dequeued, and whose enqueue has an unknown outcome, gets a
+// negative interval: the search can assume that this enqueue never happened.
 func dequeueIntervals(
 	initial []any, ops []linearize.Event[collectionInput, any],
 ) (intervals map[any]dequeueInterval, duplicated map[any]bool) {
@@ -74,8 +75,9 @@ func dequeueIntervals(
 	return intervals, duplicated
 }
 
-// boundUnobservedDequeues sets the earliest dequeue time for each value that no dequeue returned. Only a dequeue with
-// an unknown outcome can have removed such a value, and each one enqueued earlier uses up another of those.
+// boundUnobservedDequeues sets, in intervals, the earliest dequeue time of each unique value that no dequeue
+// returned. Only dequeues with an unknown outcome can remove such values, so the n-th value can't leave the queue
+// before the n-th of those dequeues is called.
 func boundUnobservedDequeues(
 	ops []linearize.Event[collectionInput, any], intervals map[any]dequeueInterval, duplicated map[any]bool,
 ) {

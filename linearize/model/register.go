@@ -16,6 +16,7 @@ type registerInput struct {
 	mayRevealInitial bool
 }
 
+// registerFunc is the kind of a register operation: read, write or compare-and-swap.
 type registerFunc uint8
 
 const (
@@ -76,8 +77,8 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	},
 }
 
-// step reads or swaps a value that no response has shown: the new response shows it. A swap
-// without a response either found the expected value or did nothing.
+// step is Model.Step for a read or compare-and-swap on a register whose initial value is still unknown. It returns
+// the next state, using what out reveals about the value, and whether out is possible.
 func (u unknownValue) step(in *registerInput, out *registerOutput) (any, bool) {
 	switch {
 	case in.f == read && out == nil:
@@ -113,7 +114,7 @@ func (in *registerInput) describeResult(out *registerOutput) string {
 	return "ok"
 }
 
-// registerAdapter reads histories of registers.
+// registerAdapter returns the model and the entry parser for registers with read, write and compare-and-swap.
 func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, registerOutput] {
 	return &adapter[any, *registerInput, registerOutput]{
 		model: registerModel,
@@ -138,7 +139,7 @@ func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, reg
 	}
 }
 
-// parseRegister reads read, write and cas, whose value is a pair [old new].
+// parseRegister converts e, a read, a write or a cas with the value [old new], to the model's input and output.
 func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err error) {
 	in = &registerInput{key: e.Key}
 	switch e.F {

@@ -10,14 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// bitSet is a copy-on-write set of small integers. A change copies one page, and the list of pages.
+// bitSet is a copy-on-write set of small integers. The bits are split into pages, so that a change copies only one
+// page and the list of pages.
 type bitSet struct {
 	pages []*bitPage
 	size  int
 	hash  uint64
 }
 
-// bitPage has a bit for each of 2,048 numbers.
+// bitPage is a block of 2,048 bits of a bitSet, the unit of copy-on-write.
 type bitPage [32]uint64
 
 const pageBits = 64 * len(bitPage{})
@@ -40,7 +41,7 @@ func (e bitSet) with(n int, present bool) bitSet {
 	return e
 }
 
-// toggle adds n or removes it, in place: no other set may share its page.
+// toggle flips the membership of n in place. The page that holds n must not be shared with another set.
 func (e *bitSet) toggle(n int) {
 	for len(e.pages) <= n/pageBits {
 		e.pages = append(e.pages, new(bitPage))
@@ -55,8 +56,8 @@ func (e *bitSet) toggle(n int) {
 	}
 }
 
-// allWords reports whether fits holds for each word of e and the same word of f.
-func (e bitSet) allWords(f bitSet, fits func(a, b uint64) bool) bool {
+// allWords reports whether pred is true for each 64-bit word of e and the corresponding word of f.
+func (e bitSet) allWords(f bitSet, pred func(a, b uint64) bool) bool {
 	var none bitPage
 	for i, p := range e.pages {
 		q := &none
@@ -64,7 +65,7 @@ func (e bitSet) allWords(f bitSet, fits func(a, b uint64) bool) bool {
 			q = f.pages[i]
 		}
 		for k, word := range p {
-			if !fits(word, q[k]) {
+			if !pred(word, q[k]) {
 				return false
 			}
 		}
@@ -86,7 +87,7 @@ func (e bitSet) equal(f bitSet) bool {
 	return e.size == f.size && e.hash == f.hash && e.subsetOf(f)
 }
 
-// format lists the first elements by name.
+// format lists up to 20 elements of e, printing element n as names[n].
 func (e bitSet) format(names []any) string {
 	const maxListed = 20
 	var desc []string
@@ -108,7 +109,7 @@ func (e bitSet) format(names []any) string {
 type setState struct {
 	present, absent bitSet
 	partial         bool
-	// names maps element numbers to their values in the history.
+	// names maps bit indices in present and absent to the elements as they appear in the history.
 	names *[]any
 }
 
@@ -120,6 +121,7 @@ func (c setState) String() string {
 	return c.present.format(*c.names)
 }
 
+// setInput is an operation on a set. element is the index of its argument in *names.
 type setInput struct {
 	f       string // read, add, remove or contains
 	key     string
@@ -127,13 +129,13 @@ type setInput struct {
 	names   *[]any
 }
 
-// setOutput contains all elements that were read, or says whether a single one was found.
+// setOutput is the result of a set operation: all elements for "read", or the boolean has for "contains".
 type setOutput struct {
 	all bitSet
 	has bool
 }
 
-// setModel contains each element at most once.
+// setModel is the sequential specification of a set with add, remove, contains, and a read of all elements.
 var setModel = linearize.Model[setState, setInput, setOutput]{
 	Step: func(s setState, in setInput, out *setOutput) (setState, bool) {
 		switch {
@@ -181,8 +183,8 @@ func (c setState) with(n int, present bool) setState {
 	return c
 }
 
-// setFeasible implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest
-// set that was read.
+// setFeasible returns a predicate that prunes the search (Model.Feasible), or nil if ops contain a remove. Without
+// removes a set only grows, so a valid state must be a subset or a superset of the largest set that a read returned.
 func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool {
 	var largest bitSet
 	for _, op := range ops {
@@ -196,7 +198,7 @@ func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool
 	return func(s setState) bool { return s.partial || s.present.subsetOf(largest) || largest.subsetOf(s.present) }
 }
 
-// setAdapter reads histories of sets, and numbers their elements.
+// setAdapter returns the model and the entry parser for sets. The parser maps each distinct element to a bit index.
 func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput] {
 	names := new([]any)
 	numbers := map[any]int{}

@@ -10,19 +10,20 @@ type Stream interface {
 	// Add checks the next operation, in the order of calls. It returns false when further
 	// operations can't change the result. The error is a *history.Error.
 	Add(*history.Entry) (more bool, err error)
-	// Finish returns the verdict and, for a violation, its explanation.
+	// Finish checks the remaining operations, and returns the verdict and any operations that contradict each other.
 	Finish() (linearize.Verdict, linearize.Contradiction)
 	// AroundViolation returns the operations around a violation, in the order of calls.
 	AroundViolation() []linearize.CoreOperation
 }
 
+// stream implements Stream by parsing each history entry and passing it to a linearize.ModelStream.
 type stream[S, I, O any] struct {
 	*linearize.ModelStream[S, I, O]
 	named   Named
 	guessed bool
 	model   linearize.Model[S, I, O]
 	parse   func(*history.Entry) (I, O, error)
-	// clients maps numbers to names.
+	// clients maps client IDs to their names in the history file.
 	clients map[int]string
 }
 
@@ -48,6 +49,7 @@ func (s *stream[S, I, O]) Add(e *history.Entry) (more bool, err error) {
 	return s.add(e, op)
 }
 
+// add checks op, the parsed form of e. more is false once further operations can't change the result.
 func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more bool, err error) {
 	s.clients[e.Client] = e.Name
 	if more, err = s.ModelStream.Add(op); err != nil {

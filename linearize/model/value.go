@@ -16,8 +16,8 @@ import (
 // with a space is not mistaken for two.
 type composite string
 
-// toScalar makes a value comparable. Lists and maps become composites. A string that is an integer becomes that
-// integer, because Redis clients return "7" for 7.
+// toScalar makes v comparable with ==, by encoding lists and maps as strings of type composite. A string that is an
+// integer becomes that integer, because Redis clients return "7" for 7.
 func toScalar(v any) any {
 	switch v := v.(type) {
 	case nil, bool, int64, composite:
@@ -42,7 +42,7 @@ func toScalar(v any) any {
 	return text
 }
 
-// formatElement formats an element of a composite.
+// formatElement formats v, an element of a list or map. It quotes strings, so that the encoding is unambiguous.
 func formatElement(v any) string {
 	v = toScalar(v)
 	if text, ok := v.(string); ok {
@@ -51,8 +51,8 @@ func formatElement(v any) string {
 	return history.Text(v)
 }
 
-// readResult returns the result of a read. A read is called without a value, or with the
-// value of its response, as Knossos writes it.
+// readResult returns the result of the read e. It fails if e has an argument, unless the argument just repeats the
+// result, as in the histories of the Knossos checker.
 func readResult(e *history.Entry) (any, error) {
 	if e.Outcome != linearize.Answered || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
 		return e.Result, nil
@@ -66,8 +66,7 @@ func readResult(e *history.Entry) (any, error) {
 		e.F, history.Text(e.Value))
 }
 
-// expectAck returns an error unless the result only signals success: it is missing, true, ok, or the operation's
-// own value.
+// expectAck returns an error unless e's result is a plain acknowledgment: missing, true, "ok", or e's own argument.
 func expectAck(e *history.Entry) error {
 	if e.Outcome != linearize.Answered {
 		return nil
@@ -113,7 +112,7 @@ func withOutcome(desc string, hasResponse bool) string {
 	return desc + ": no response"
 }
 
-// withKey returns a function's name with its key.
+// withKey returns the operation name f followed by key, such as "read x", or just f if key is empty.
 func withKey(f, key string) string {
 	if key == "" {
 		return f

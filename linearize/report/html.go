@@ -12,9 +12,8 @@ import (
 
 const pageStyle = ".picture { overflow-x: auto; border: 1px solid var(--line); border-radius: 6px; }"
 
-// HTML writes a page about a verdict: the explanation in words, the picture, and the
-// explanation as JSON in a separate element. The page loads nothing and runs no script.
-// HTML returns the first error of out.
+// HTML writes a self-contained page with the title name to out. It shows the explanation e and the timeline p, and
+// embeds e as JSON. The page runs no script.
 func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error {
 	w := markup.NewPage(name, pageStyle)
 	w.Printf("<h1>%s</h1>\n", name)
@@ -62,7 +61,7 @@ func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error
 	return err
 }
 
-// closeUp returns a picture of only the core.
+// closeUp returns a copy of p with only the operations that contradict each other (p.Core).
 func (p *Picture) closeUp() *Picture {
 	core := &Picture{Bands: p.Bands, Core: p.Core}
 	for _, b := range p.Bars {
@@ -80,8 +79,7 @@ func capitalize(s string) string {
 	return string(bytes.ToUpper([]byte(s[:1]))) + s[1:]
 }
 
-// Model writes a page about a verdict of linearize.CheckModel. It returns the first error
-// of out.
+// Model writes an HTML report with the title name to out, for the verdict v of linearize.CheckModel on m and history.
 func Model[S, I, O any](
 	out io.Writer, name string, m linearize.Model[S, I, O], history []linearize.Event[I, O], v linearize.Verdict,
 ) error {

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Bar is an operation to draw.
+// Bar is an operation, drawn as a horizontal bar from its call to its return.
 type Bar struct {
 	// Op is the operation's index in the history.
 	Op int
@@ -23,51 +23,52 @@ type Bar struct {
 	Description string
 }
 
-// Picture is a history to draw.
+// Picture is a timeline diagram of a history, with a bar for each operation and a shaded band for each fault.
 type Picture struct {
 	Bars  []Bar
 	Bands []history.Band
 	// Order is the linearization, as indexes of operations. For a violation it is the longest one found.
 	Order []int
-	// Core are the operations that contradict each other.
+	// Core holds the history indices of the operations that contradict each other, which are highlighted.
 	Core []int
 }
 
-// maxBars limits the operations that are drawn. Of a longer history, those around the core are drawn, or else the
-// first.
+// maxBars limits the operations that are drawn. A longer history is cut down to the operations around the violation
+// or, without a violation, to its beginning.
 const maxBars = 1000
 
-// contextBars is the number of operations that are drawn before and after each one of a core.
+// contextBars is the number of operations drawn before and after each contradicting operation in a long history.
 const contextBars = 60
 
-// placedBar is a bar with its place in the picture.
-type placedBar struct {
+// positionedBar is an operation's bar with its position on the time axis and in the linearization.
+type positionedBar struct {
 	Bar
-	// from and to are the ranks of its call and return among all times. An open bar has no
-	// return.
+	// from and to are the columns of the call and the return, as indices into layout.times. open is set if the
+	// operation never returned, and core if it is one of the contradicting operations.
 	from, to int
 	open     bool
 	core     bool
-	// effect is the place in the linearization order, from 1, or 0 if it has none. at is the
-	// rank after which it takes effect.
-	effect, at int
+	// ordinal is the operation's 1-based position in the linearization, or 0 if it has none. effectColumn is the
+	// column of its linearization point.
+	ordinal, effectColumn int
 }
 
-// layout is a picture whose time axis counts ranks: two consecutive times are one step
-// apart, however much time passed between them.
+// layout holds the geometry of a Picture. Each distinct call or return time gets one column of the time axis, however
+// much time passed in between. The axis wraps into rows.
 type layout struct {
-	bars []placedBar
-	// clients in the order of their lanes.
+	bars []positionedBar
+	// clients holds the client names in the order in which their lanes are drawn, top to bottom.
 	clients []string
 	times   []int64
 	bands   []history.Band
 	// omitted is the number of operations that are not drawn.
 	omitted   int
 	violation bool
-	// step is the width of a rank in pixels.
-	step int
+	// columnWidth is the distance in pixels between consecutive call or return times.
+	columnWidth int
 }
 
+// layout selects the operations to draw and computes their positions.
 func (p *Picture) layout() *layout {
 	l := &layout{violation: len(p.Core) > 0}
 	bars := p.visibleBars()
@@ -83,15 +84,15 @@ func (p *Picture) layout() *layout {
 	}
 	slices.Sort(l.times)
 	l.times = slices.Compact(l.times)
-	l.step = max(step, min(maxStep, step*perRow/(len(l.times)+1)))
+	l.columnWidth = max(minColumnWidth, min(maxColumnWidth, minColumnWidth*columnsPerRow/(len(l.times)+1)))
 	slices.SortStableFunc(l.clients, compareNames)
 	for _, b := range bars {
-		d := placedBar{
-			Bar: b, from: l.rank(b.Call), core: slices.Contains(p.Core, b.Op), open: b.Outcome == linearize.Unknown,
+		d := positionedBar{
+			Bar: b, from: l.column(b.Call), core: slices.Contains(p.Core, b.Op), open: b.Outcome == linearize.Unknown,
 		}
 		d.to = len(l.times)
 		if !d.open {
-			d.to = l.rank(b.Return)
+			d.to = l.column(b.Return)
 		}
 		l.bars = append(l.bars, d)
 	}
@@ -131,10 +132,10 @@ func (p *Picture) visibleBars() []Bar {
 	return some
 }
 
-// assignOrder gives bars their places in the linearization order. Each takes effect as early as
-// possible: after its own call and after those before it.
+// assignOrder numbers the bars by their position in the linearization order (history indices), and puts each
+// linearization point as early as possible: not before the operation's call or the preceding point.
 func (l *layout) assignOrder(order []int) {
-	byOp := make(map[int]*placedBar, len(l.bars))
+	byOp := make(map[int]*positionedBar, len(l.bars))
 	for i := range l.bars {
 		byOp[l.bars[i].Op] = &l.bars[i]
 	}
@@ -142,22 +143,23 @@ func (l *layout) assignOrder(order []int) {
 	for n, op := range order {
 		if d := byOp[op]; d != nil {
 			at = max(at, d.from)
-			d.effect, d.at = n+1, at
+			d.ordinal, d.effectColumn = n+1, at
 		}
 	}
 }
 
-// rank returns the number of times before the given one.
-func (l *layout) rank(time int64) int {
+// column returns the position of time on the time axis: the number of distinct call and return times before it.
+func (l *layout) column(time int64) int {
 	n, _ := slices.BinarySearch(l.times, time)
 	return n
 }
 
-// compareNames orders names that are numbers by their value.
+// compareNames orders client names: non-numeric names alphabetically, followed by numeric names in numeric order.
 func compareNames(a, b string) int {
 	return cmp.Or(cmp.Compare(len(digits(a)), len(digits(b))), cmp.Compare(a, b))
 }
 
+// digits returns s if it consists only of digits, and "" otherwise.
 func digits(s string) string {
 	for _, r := range s {
 		if r < '0' || r > '9' {

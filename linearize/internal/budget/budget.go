@@ -12,7 +12,7 @@ const (
 	MaxSearchBytes = 256 << 20
 )
 
-// Budget counts the steps of a check.
+// Budget limits a check to Limit steps, each roughly one operation applied to the model. Steps is the number used.
 type Budget struct {
 	Steps, Limit int64
 	// Poll, if not nil, can cancel the check by returning false.
@@ -21,7 +21,7 @@ type Budget struct {
 	Exhausted bool
 }
 
-// Spend takes one step. It returns false if there is none left.
+// Spend uses one step of the budget. It returns false if the limit is reached or Poll cancels the check.
 func (b *Budget) Spend() bool {
 	if b.Exhausted || b.Steps >= b.Limit {
 		b.Exhausted = true

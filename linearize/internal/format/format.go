@@ -9,10 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// maxBytes limits the part of a reason that a single request, response or value can take.
+// maxBytes limits the length of a single request, response or value in a verdict's message.
 const maxBytes = 100
 
-// Shorten truncates text that came from a client.
+// Shorten truncates s to maxBytes plus an ellipsis, so that long keys and values do not flood a message.
 func Shorten(s string) string {
 	if len(s) <= maxBytes {
 		return s

@@ -29,7 +29,7 @@ func Header(r kv.Revision) kv.Header { return kv.Header{Revision: r} }
 // PutOK returns the response to a put that created revision r.
 func PutOK(r kv.Revision) kv.Response { return kv.PutResponse{Header: Header(r)} }
 
-// Deleted returns the response to a deletion of n keys.
+// Deleted returns the response, at revision r, to a deletion of n keys.
 func Deleted(r kv.Revision, n int64) kv.Response {
 	return kv.DeleteRangeResponse{Header: Header(r), Deleted: n}
 }
@@ -46,7 +46,7 @@ func Found(r kv.Revision, key, value string, created kv.Revision, version int64)
 	}}}
 }
 
-// Answered returns an operation with a response.
+// Answered returns an operation in which client sent r at time call and received resp at time ret.
 func Answered(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
 	return linearize.Operation{
 		Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp,
@@ -56,12 +56,12 @@ func Answered(client int, call, ret int64, r kv.Request, resp kv.Response) linea
 // ErrTimeout is the error of operations with an unknown outcome.
 var ErrTimeout = errors.New("timed out")
 
-// Unknown returns an operation that timed out.
+// Unknown returns an operation in which client sent r at time call and timed out.
 func Unknown(client int, call int64, r kv.Request) linearize.Operation {
 	return linearize.Operation{Client: client, Call: call, Request: r, Outcome: linearize.Unknown, Err: ErrTimeout}
 }
 
-// Granted returns a successful lease grant at revision 1.
+// Granted returns an operation, from time call to ret, in which client was granted lease id at revision 1.
 func Granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
 	return Answered(client, call, ret,
 		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})

@@ -17,7 +17,8 @@ type Chooser = func(n int) int
 // Seeded returns a deterministic Chooser.
 func Seeded(seed uint64) Chooser { return rand.New(rand.NewPCG(seed, 0)).IntN }
 
-// RapidChooser returns a Chooser whose choices rapid can shrink.
+// RapidChooser returns a Chooser that draws from t, so that the property-testing library rapid can shrink its
+// choices.
 func RapidChooser(t *rapid.T) Chooser {
 	return func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 }
@@ -112,7 +113,8 @@ func Generate(choose Chooser, r Params) linearize.History {
 	return h
 }
 
-// injectFault corrupts one operation, and returns the store to continue with.
+// injectFault corrupts op with bug f, and returns the store to continue with. before and after are the store's states
+// around op, and older is an earlier state for stale reads.
 func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveStore) *NaiveStore {
 	switch f {
 	case StaleRead:
@@ -137,7 +139,7 @@ func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveSt
 		if put, ok := op.Response.(kv.PutResponse); ok && put.Revision > 2 {
 			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision - 1}}
 		}
-	case Reordered: // it took effect before its call
+	case Reordered: // move the call to after the operation took effect
 		op.Call += 100
 		op.Return = op.Call + 5
 	default:
@@ -146,18 +148,20 @@ func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveSt
 	return after
 }
 
-// freeClient returns a client that is idle at the given time, if there is one.
-func freeClient(choose Chooser, free []int64, moment int64) int {
-	c := choose(len(free))
-	for range free {
-		if free[c] <= moment {
+// freeClient returns a random client, if possible one that is idle at time now. Client c is idle from idleAt[c] on.
+func freeClient(choose Chooser, idleAt []int64, now int64) int {
+	c := choose(len(idleAt))
+	for range idleAt {
+		if idleAt[c] <= now {
 			return c
 		}
-		c = (c + 1) % len(free)
+		c = (c + 1) % len(idleAt)
 	}
 	return c
 }
 
+// RandomRequest returns a random put, delete, range or transaction on one of r.Keys keys. If r.PastReads is set, it
+// may read at any revision that store has reached.
 func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 	key := string(rune('a' + choose(r.Keys)))
 	value := fmt.Sprint(choose(4))
@@ -183,12 +187,11 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 	return kv.RangeRequest{Span: kv.Span{Key: key}}
 }
 
-// CorruptRead changes a value in the first non-empty read that satisfies a predicate. It reports whether there was
-// one.
-func CorruptRead(h linearize.History, which func(*linearize.Operation) bool) bool {
+// CorruptRead changes a value in the first non-empty read of h that match accepts, and reports whether it found one.
+func CorruptRead(h linearize.History, match func(*linearize.Operation) bool) bool {
 	i := slices.IndexFunc(h, func(op linearize.Operation) bool {
 		get, ok := op.Response.(kv.RangeResponse)
-		return ok && which(&op) && len(get.KVs) > 0
+		return ok && match(&op) && len(get.KVs) > 0
 	})
 	if i < 0 {
 		return false

@@ -8,14 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// leaseTTL is the TTL of all generated leases.
+// leaseTTL is the TTL of all generated leases, in seconds.
 const leaseTTL = 5
 
 func isAlive(s *spec.Store, id kv.LeaseID) bool {
 	return slices.Contains(slices.Collect(s.LiveLeases()), id)
 }
 
-// randomLeaseRequest returns a lease request, a compaction, or a put or read that depends on them.
+// randomLeaseRequest returns a lease request, a compaction, a put that may use a lease, or a read at a past revision.
 func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	id := kv.LeaseID(1 + choose(2))
 	switch choose(9) {
@@ -37,7 +37,7 @@ func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
 }
 
-// respond executes a request and returns its response, or nil if it is refused.
+// respond executes r on s and returns the response, or nil if s rejects r.
 func respond(s *spec.Store, r kv.Request) kv.Response {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
@@ -78,8 +78,8 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 	return s.Response(r)
 }
 
-// LeaseHistory returns a concurrent history with leases, expiries and compactions. If corrupt is set, one operation
-// may be falsified.
+// LeaseHistory returns a random linearizable history with leases, expiries and compactions. If corrupt is set, it
+// alters one operation, which may cause a violation.
 func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.History {
 	s := spec.New(spec.Options{KeepPast: true})
 	var h linearize.History
@@ -112,6 +112,7 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 	return h
 }
 
+// corruptLeaseHistory alters the request, response or times of a random operation in h, which may cause a violation.
 func corruptLeaseHistory(choose Chooser, h linearize.History) {
 	op := &h[choose(len(h))]
 	switch resp := op.Response.(type) {

@@ -38,7 +38,8 @@ func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 	return resp
 }
 
-func (n *NaiveStore) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) kv.Response {
+// run executes r on the working copy pairs, and sets *wrote if a key changes. It returns nil if r is rejected.
+func (n *NaiveStore) run(r kv.Request, pairs map[string]kv.KeyValue, wrote *bool) kv.Response {
 	at := func() kv.Header {
 		if *wrote {
 			return kv.Header{Revision: n.Revision() + 1}
@@ -48,23 +49,23 @@ func (n *NaiveStore) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) 
 	switch r := r.(type) {
 	case kv.PutRequest:
 		*wrote = true
-		p := now[r.Key]
+		p := pairs[r.Key]
 		p.Key, p.Value, p.ModRevision = r.Key, r.Value, at().Revision
 		p.Version++
 		if p.Version == 1 {
 			p.CreateRevision = p.ModRevision
 		}
-		now[r.Key] = p
+		pairs[r.Key] = p
 		return kv.PutResponse{Header: at()}
 	case kv.DeleteRangeRequest:
-		keys := keysIn(now, r.Span)
+		keys := keysIn(pairs, r.Span)
 		for _, k := range keys {
 			*wrote = true
-			delete(now, k)
+			delete(pairs, k)
 		}
 		return kv.DeleteRangeResponse{Header: at(), Deleted: int64(len(keys))}
 	case kv.RangeRequest:
-		from := now
+		from := pairs
 		if r.Revision > n.Revision() {
 			return nil
 		}
@@ -81,15 +82,17 @@ func (n *NaiveStore) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) 
 		}
 		return resp
 	case kv.TxnRequest:
-		return n.txn(r, now, wrote)
+		return n.txn(r, pairs, wrote)
 	}
 	panic("no such request")
 }
 
-func (n *NaiveStore) txn(r kv.TxnRequest, now map[string]kv.KeyValue, wrote *bool) kv.Response {
+// txn executes transaction r on the working copy pairs, and sets *wrote if a key changes. It returns nil if r is
+// rejected. Only equality comparisons of values and mod revisions are supported.
+func (n *NaiveStore) txn(r kv.TxnRequest, pairs map[string]kv.KeyValue, wrote *bool) kv.Response {
 	branch := r.Failure
 	resp := kv.TxnResponse{Succeeded: !slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
-		p, ok := now[c.Key]
+		p, ok := pairs[c.Key]
 		if c.Target == kv.TargetValue {
 			return !ok || p.Value != c.Value
 		}
@@ -99,7 +102,7 @@ func (n *NaiveStore) txn(r kv.TxnRequest, now map[string]kv.KeyValue, wrote *boo
 		branch = r.Success
 	}
 	for _, op := range branch {
-		inner := n.run(op, now, wrote)
+		inner := n.run(op, pairs, wrote)
 		if inner == nil {
 			return nil
 		}

@@ -45,6 +45,7 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 	return nil
 }
 
+// execute validates and executes r, which must not be a lease request, and leaves the response in s.out.
 func (s *Store) execute(r kv.Request) error {
 	s.out.reset()
 	switch r := r.(type) {
@@ -76,6 +77,7 @@ func (s *Store) execute(r kv.Request) error {
 	return nil
 }
 
+// checkPut returns an error if r's lease can't exist, or if r keeps the value or lease of a missing key.
 func (s *Store) checkPut(r *kv.PutRequest) error {
 	if r.Lease != 0 && !s.observeAlive(r.Lease) {
 		return kv.ErrLeaseNotFound
@@ -88,6 +90,7 @@ func (s *Store) checkPut(r *kv.PutRequest) error {
 	return nil
 }
 
+// put executes the validated request r, and writes its response to out.
 func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 	c := s.ensureKey(r.Key)
 	s.changed = true
@@ -111,6 +114,7 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 	out.revision = now
 }
 
+// deleteRange executes the validated request r, and writes its response to out.
 func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 	s.eachInSpan(r.Span, func(c *KeyState) bool {
 		if c.live {
@@ -125,7 +129,7 @@ func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
 	out.revision = s.pendingRevision()
 }
 
-// deleteKey deletes a key as part of the current request.
+// deleteKey replaces key c by a tombstone at the revision that the current request creates.
 func (s *Store) deleteKey(c *KeyState) {
 	s.changed = true
 	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()}, false)
@@ -155,10 +159,12 @@ func (s *Store) txn(r kv.TxnRequest) error {
 	return nil
 }
 
-// openEndedDeletes lists a transaction's deletions without an upper bound so far. A later put does not see the keys
-// that they deleted.
+// openEndedDeletes lists the ranges without an upper bound that a transaction has deleted so far. A later put with
+// IgnoreValue or IgnoreLease in such a range must fail, because its key is gone.
 type openEndedDeletes []kv.Span
 
+// checkTxn evaluates the comparisons of r and of its nested transactions into s.branchesTaken, and returns the first
+// error that the chosen operations would cause. cleared accumulates their unbounded range deletions.
 func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
 	succeeded := true
 	for _, c := range r.Compare {
@@ -193,9 +199,8 @@ func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
 	return nil
 }
 
-// checkReadInTxn refuses the reads at explicit revisions that etcd refuses in a
-// transaction. Elsewhere, etcd takes such a revision for the newest one, but a transaction
-// can't name the revision that it is about to make.
+// checkReadInTxn returns the error, if any, for a read at revision r inside a transaction. As in etcd, only 0 is
+// always valid there: a negative revision is compared with the compaction revision like any other.
 func (s *Store) checkReadInTxn(r kv.Revision) error {
 	switch {
 	case r == 0:
@@ -210,6 +215,7 @@ func (s *Store) checkReadInTxn(r kv.Revision) error {
 	return nil
 }
 
+// branchOf returns r.Success if succeeded is set, and r.Failure otherwise.
 func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
 	if succeeded {
 		return r.Success
@@ -217,7 +223,8 @@ func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
 	return r.Failure
 }
 
-// runTxn executes the branches that checkTxn chose. It leaves the header empty, as etcd does for nested transactions.
+// runTxn executes the branches of r that checkTxn chose, and writes the response to out. *next is r's index in
+// s.branchesTaken, and is advanced. The header stays empty, as in etcd's nested transactions.
 func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
 	out.succeeded = s.branchesTaken[*next]
 	*next++
@@ -236,8 +243,8 @@ func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
 	}
 }
 
-// evalCompare reports whether a comparison is true for every key of its span, or for a missing
-// key if the span is empty.
+// evalCompare reports whether c is true for every live key in its range. If the range has no live key, c is evaluated
+// against a zero kv.KeyValue, except that a comparison of values is false.
 func (s *Store) evalCompare(c kv.Compare) bool {
 	found, all := false, true
 	s.eachInSpan(c.Span(), func(k *KeyState) bool {
@@ -253,8 +260,8 @@ func (s *Store) evalCompare(c kv.Compare) bool {
 	return c.Target != kv.TargetValue && operatorAccepts(compareTarget(&kv.KeyValue{}, &c), c.Operator)
 }
 
-// compareTarget returns the sign of the difference between the actual and the given value. As
-// in etcd, an unknown target compares as equal.
+// compareTarget compares the field of p that c targets with c's operand, and returns −1, 0 or +1. As in etcd, an
+// unknown target compares as equal.
 func compareTarget(p *kv.KeyValue, c *kv.Compare) int {
 	switch c.Target {
 	case kv.TargetVersion:
@@ -271,10 +278,10 @@ func compareTarget(p *kv.KeyValue, c *kv.Compare) int {
 	return 0
 }
 
-// operatorAccepts reports whether an operator accepts a sign. As in etcd, an unknown operator
-// accepts every sign.
-func operatorAccepts(sign int, by kv.Operator) bool {
-	switch by {
+// operatorAccepts reports whether sign, the result of a three-way comparison, satisfies op. As in etcd, an unknown
+// operator is always satisfied.
+func operatorAccepts(sign int, op kv.Operator) bool {
+	switch op {
 	case kv.Equal:
 		return sign == 0
 	case kv.Greater:

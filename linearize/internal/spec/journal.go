@@ -21,16 +21,16 @@ type undoRecord struct {
 	digest              Digest
 }
 
-// SetJournaling turns the journal on or off, and returns the previous setting.
+// SetJournaling turns the recording of changes for Undo on or off, and returns the previous setting.
 func (s *Store) SetJournaling(on bool) (previous bool) {
 	previous, s.journaling = s.journaling, on
 	return previous
 }
 
-// Mark returns the current position in the journal, for Undo.
+// Mark returns the current position in the undo journal. Passing it to Undo restores the current state.
 func (s *Store) Mark() int { return len(s.journal) }
 
-// journalStart journals the store's revisions and digest, once per request, before its first change.
+// journalStart saves the store's revisions and digest for Undo, once per request, before the request's first change.
 func (s *Store) journalStart() {
 	if s.journaling && !s.startJournaled {
 		s.startJournaled = true
@@ -38,7 +38,7 @@ func (s *Store) journalStart() {
 	}
 }
 
-// Undo reverts all changes since a mark.
+// Undo reverts all changes made since Mark returned mark.
 func (s *Store) Undo(mark int) {
 	for len(s.journal) > mark {
 		last := &s.journal[len(s.journal)-1]
@@ -60,16 +60,17 @@ func (s *Store) Undo(mark int) {
 	s.changed = false
 }
 
-// ClearJournal makes all changes permanent, and invalidates all marks.
+// ClearJournal discards the undo journal. Positions that Mark has returned become invalid.
 func (s *Store) ClearJournal() { s.journal = s.journal[:0] }
 
-// TrimJournal makes the changes before a mark permanent. The caller must subtract it from all later marks.
+// TrimJournal discards the undo records before position mark. The caller must subtract mark from the later positions
+// that it holds.
 func (s *Store) TrimJournal(mark int) { s.journal = slices.Delete(s.journal, 0, mark) }
 
 // ChangedKeys returns the keys that the last request changed. The slice is valid until the next request.
 func (s *Store) ChangedKeys() []*KeyState { return s.touched }
 
-// EventsSince returns the watch events of the last request, which began at the given journal mark.
+// EventsSince returns the watch events of the last request. mark is the result of Mark just before that request.
 func (s *Store) EventsSince(mark int) []kv.Event {
 	var events []kv.Event
 	for k := mark; k < len(s.journal); k++ {
@@ -94,7 +95,8 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 	return events
 }
 
-// pairAtMark returns the key-value pair that a key had at a journal mark, or nil if the key did not exist.
+// pairAtMark returns the key-value pair that c had at position mark of the undo journal, or nil if the key was not
+// live. c must have changed since then.
 func (s *Store) pairAtMark(c *KeyState, mark int) *kv.KeyValue {
 	for k := mark; k < len(s.journal); k++ {
 		if s.journal[k].key == c {

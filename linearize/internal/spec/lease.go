@@ -14,18 +14,20 @@ type lease struct {
 	id    kv.LeaseID
 	state leaseState
 	ttl   kv.TTL
-	// keys holds the attached keys. It is not journaled, because undoing a change to a key reattaches it.
+	// keys holds the attached keys. It needs no undo records, because Undo reattaches each key that it restores.
 	keys map[*KeyState]struct{}
 }
 
+// leaseState says whether a lease currently exists.
 type leaseState uint8
 
 const (
-	// leaseAbsent: the lease was never granted, or has ended.
+	// leaseAbsent means that the lease was never granted, or has ended.
 	leaseAbsent leaseState = iota
 	leaseAlive
 )
 
+// ensureLease returns the record for lease id. If there is none, it creates one in state leaseAbsent.
 func (s *Store) ensureLease(id kv.LeaseID) *lease {
 	l := s.leases[id]
 	if l == nil {
@@ -35,7 +37,7 @@ func (s *Store) ensureLease(id kv.LeaseID) *lease {
 	return l
 }
 
-// setLease changes a lease's state.
+// setLease sets l's state and granted TTL (0 if unknown), and updates the undo journal and the store's hash.
 func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 	if s.journaling {
 		s.journalStart()
@@ -46,6 +48,7 @@ func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 	s.toggleLeaseDigest(l)
 }
 
+// toggleLeaseDigest XORs the hash of l, if it is alive, into the store's digest. A second call removes it again.
 func (s *Store) toggleLeaseDigest(l *lease) {
 	if s.digesting && l.state == leaseAlive {
 		var h mix.Hash
@@ -80,13 +83,14 @@ type unknownGrant struct {
 	call int64
 }
 
-// AddUnknownGrant records a grant with an unknown outcome that was called at the given time. The store creates the
-// lease when another request needs it.
+// AddUnknownGrant records the lease grant r, which was sent at time call and has an unknown outcome. The store
+// creates the lease lazily, when another request needs it.
 func (s *Store) AddUnknownGrant(r kv.LeaseGrantRequest, call int64) {
 	s.unknownGrants = append(s.unknownGrants, unknownGrant{r.ID, call})
 }
 
-// SetGrantDeadline restricts the following requests to the unknown grants that were called no later than t.
+// SetGrantDeadline sets which lease grants with an unknown outcome may have taken effect before the following
+// requests: those called no later than time t.
 func (s *Store) SetGrantDeadline(t int64) { s.grantDeadline = t }
 
 // UsesLeases reports whether the store has held any lease, even one that has since ended or been undone.
@@ -116,8 +120,8 @@ func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
 	return ids
 }
 
-// observeAlive reports whether the lease can be alive now, perhaps because of a grant
-// without a response.
+// observeAlive reports whether lease id can be alive now. If only a grant with an unknown outcome can explain that,
+// it creates the lease.
 func (s *Store) observeAlive(id kv.LeaseID) bool {
 	l := s.leases[id]
 	if l != nil && l.state == leaseAlive {
@@ -130,7 +134,8 @@ func (s *Store) observeAlive(id kv.LeaseID) bool {
 	return true
 }
 
-// MayGrant reports whether a grant with an unknown outcome can have created the lease by now.
+// MayGrant reports whether a grant with an unknown outcome, called by the time passed to SetGrantDeadline, can have
+// created lease id.
 func (s *Store) MayGrant(id kv.LeaseID) bool {
 	for _, grant := range s.unknownGrants {
 		if (grant.id == id || grant.id == 0) && grant.call <= s.grantDeadline {
@@ -140,9 +145,8 @@ func (s *Store) MayGrant(id kv.LeaseID) bool {
 	return false
 }
 
-// observeTTL reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's
-// outcome is unknown, the first observed TTL counts. A lease without keys may also have expired and been recreated by
-// such a grant.
+// observeTTL reports whether lease id can have been granted with ttl, and if so records that TTL. Any TTL is possible
+// if none is known yet, or if the lease has no keys and a grant with an unknown outcome may have recreated it.
 func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
 	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.MayGrant(id) {
@@ -151,7 +155,7 @@ func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	return l.ttl == ttl
 }
 
-// observeGone reports whether the lease can be gone now, and if so removes it.
+// observeGone reports whether lease id is absent or, having no keys, can have expired unnoticed. If so, it ends it.
 func (s *Store) observeGone(id kv.LeaseID) bool {
 	l := s.leases[id]
 	if l == nil || l.state == leaseAbsent {
@@ -164,8 +168,8 @@ func (s *Store) observeGone(id kv.LeaseID) bool {
 	return true
 }
 
-// Expire lets a lease expire: its keys are deleted in one revision. It reports whether the
-// lease existed and had keys.
+// Expire ends lease id and deletes its keys in one revision. It does nothing and returns false unless the lease is
+// alive and has keys.
 func (s *Store) Expire(id kv.LeaseID) bool {
 	l := s.leases[id]
 	if l == nil || l.state != leaseAlive || len(l.keys) == 0 {
@@ -185,7 +189,7 @@ func (s *Store) revoke(l *lease) {
 	s.setLease(l, leaseAbsent, 0)
 }
 
-// ForgetLeases drops the leases that ended before the journal begins.
+// ForgetLeases frees the records of ended leases that Undo can no longer restore.
 func (s *Store) ForgetLeases() {
 	journaled := map[*lease]bool{}
 	for i := range s.journal {
@@ -210,23 +214,24 @@ func (l *lease) sortedKeys() []*KeyState {
 	return all
 }
 
-// ApplyLease executes a request on leases and reports whether it can have had this response. A
-// nil response means that the outcome is unknown. The remaining TTL depends on clocks and
-// elections, which a history does not show, so that any value is accepted.
-func (s *Store) ApplyLease(r kv.Request, seen kv.Response) bool {
+// ApplyLease executes the lease request r, and reports whether it can have had the response observed, which is nil if
+// the outcome is unknown. Any remaining TTL is accepted, because a history does not show clocks and elections.
+func (s *Store) ApplyLease(r kv.Request, observed kv.Response) bool {
 	s.beginRequest()
-	ok := s.executeLease(r, seen)
+	ok := s.executeLease(r, observed)
 	if ok {
 		s.commitRequest()
-		ok = seen == nil || s.valuesOnly || seen.At() == s.revision
+		ok = observed == nil || s.valuesOnly || observed.At() == s.revision
 	}
 	return ok
 }
 
-func (s *Store) executeLease(r kv.Request, seen kv.Response) bool {
+// executeLease executes the lease request r, and reports whether observed (nil if unknown) is a valid response, apart
+// from its header revision.
+func (s *Store) executeLease(r kv.Request, observed kv.Response) bool {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
-		return s.grant(r, seen)
+		return s.grant(r, observed)
 	case kv.LeaseRevokeRequest:
 		if !s.observeAlive(r.ID) {
 			return false
@@ -234,7 +239,7 @@ func (s *Store) executeLease(r kv.Request, seen kv.Response) bool {
 		s.revoke(s.leases[r.ID])
 		return true
 	case kv.LeaseKeepAliveRequest:
-		if resp, ok := seen.(kv.LeaseKeepAliveResponse); ok {
+		if resp, ok := observed.(kv.LeaseKeepAliveResponse); ok {
 			if resp.ID != r.ID {
 				return false
 			}
@@ -243,20 +248,20 @@ func (s *Store) executeLease(r kv.Request, seen kv.Response) bool {
 			}
 			return s.observeGone(r.ID)
 		}
-		return seen == nil
+		return observed == nil
 	case kv.LeaseTimeToLiveRequest:
-		return s.timeToLive(r, seen)
+		return s.timeToLive(r, observed)
 	case kv.LeaseListRequest:
-		return s.listLeases(seen)
+		return s.listLeases(observed)
 	}
 	return false
 }
 
-// grant takes the lease's ID from the response, because the request may leave the choice to
-// the store.
-func (s *Store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
+// grant creates the lease that r requests, and reports whether observed (nil if unknown) is a valid response. It
+// takes the lease's ID from the response, because r may leave the choice to the store.
+func (s *Store) grant(r kv.LeaseGrantRequest, observed kv.Response) bool {
 	id, ttl := r.ID, r.TTL
-	if resp, ok := seen.(kv.LeaseGrantResponse); ok {
+	if resp, ok := observed.(kv.LeaseGrantResponse); ok {
 		if r.ID != 0 && resp.ID != r.ID || resp.TTL < r.TTL || resp.ID == 0 {
 			return false
 		}
@@ -269,10 +274,11 @@ func (s *Store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
 	return true
 }
 
-func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
-	resp, ok := seen.(kv.LeaseTimeToLiveResponse)
+// timeToLive reports whether observed (nil if unknown) is a valid response to r, and records what it reveals.
+func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, observed kv.Response) bool {
+	resp, ok := observed.(kv.LeaseTimeToLiveResponse)
 	if !ok {
-		return seen == nil
+		return observed == nil
 	}
 	if resp.ID != r.ID {
 		return false
@@ -290,11 +296,12 @@ func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
 	return slices.EqualFunc(cells, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
 }
 
-// listLeases checks a list of leases: those in it are alive, and all others are gone.
-func (s *Store) listLeases(seen kv.Response) bool {
-	resp, ok := seen.(kv.LeaseListResponse)
+// listLeases reports whether observed is a valid LeaseList response: the listed leases can be alive, and all others
+// can be gone. It updates the leases accordingly.
+func (s *Store) listLeases(observed kv.Response) bool {
+	resp, ok := observed.(kv.LeaseListResponse)
 	if !ok {
-		return seen == nil
+		return observed == nil
 	}
 	for _, id := range resp.Leases {
 		if !s.observeAlive(id) {
@@ -309,6 +316,7 @@ func (s *Store) listLeases(seen kv.Response) bool {
 	return true
 }
 
+// leaseIDs returns the sorted IDs of all recorded leases, including ended ones.
 func (s *Store) leaseIDs() []kv.LeaseID {
 	all := make([]kv.LeaseID, 0, len(s.leases))
 	//castaway:unordered they are sorted next

@@ -28,7 +28,7 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 	if r.Revision > 0 {
 		at = r.Revision
 	}
-	keep := int64(-1) // all
+	keep := int64(-1) // the number of pairs to collect, or −1 for all
 	switch {
 	case r.CountOnly:
 		keep = 0
@@ -54,7 +54,7 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 	}
 }
 
-// finishRange sorts the pairs, applies the limit, and removes what was not requested.
+// finishRange sorts out.kvs, applies r.Limit, and strips the values if r.KeysOnly is set.
 func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	sortPairs(r, out.kvs)
 	found := int64(len(out.kvs))
@@ -84,7 +84,8 @@ func (s *Store) finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	}
 }
 
-// scansInKeyOrder reports whether the response begins with the first keys of the range.
+// scansInKeyOrder reports whether r's sort order lets etcd apply the limit while it scans the keys in ascending
+// order.
 func scansInKeyOrder(r *kv.RangeRequest) bool {
 	return r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
 }
@@ -94,6 +95,7 @@ func HasRevisionBounds(r *kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
+// inRevisionBounds reports whether p passes r's filters on mod and create revision.
 func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
 	if !HasRevisionBounds(r) {
 		return true

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// IsLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
+// IsLeaseRequest reports whether r is a lease grant, revoke, keep-alive, time-to-live or list request.
 func IsLeaseRequest(r kv.Request) bool {
 	switch r.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest,
@@ -17,8 +17,8 @@ func IsLeaseRequest(r kv.Request) bool {
 	return false
 }
 
-// IsSerializable reports whether a request allows a stale response: it is a serializable range,
-// or a transaction that contains nothing else.
+// IsSerializable reports whether r allows a stale response: r is a serializable range, or a transaction that consists
+// only of serializable ranges.
 func IsSerializable(r kv.Request) bool {
 	switch r := r.(type) {
 	case kv.RangeRequest:
@@ -104,8 +104,7 @@ func EachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
 	}
 }
 
-// EachOp visits the operations that a request may execute: itself, or those in both
-// branches of a transaction.
+// EachOp calls visit for r or, if r is a transaction, recursively for each operation in both of its branches.
 func EachOp(r kv.Request, visit func(kv.Request)) {
 	txn, ok := r.(kv.TxnRequest)
 	if !ok {
@@ -119,7 +118,7 @@ func EachOp(r kv.Request, visit func(kv.Request)) {
 	}
 }
 
-// EachKey visits the keys that a request names. It returns false if the request may access others too.
+// EachKey calls visit for each key that r names. complete is false if r may access other keys too, as a range does.
 func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 	complete = true
 	visitSpan := func(s kv.Span) {

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// NotRecorded matches every revision, version, lease ID or count in a response.
+// NotRecorded stands for a revision, version, lease ID or count that a history omits. It matches every number.
 const NotRecorded = -1
 
 // Matches reports whether resp is a correct response to r, which must be the request last passed to Apply.
@@ -18,8 +18,8 @@ func (s *Store) Matches(r kv.Request, resp kv.Response) bool {
 // Response returns the response to r, which must be the request last passed to Apply.
 func (s *Store) Response(r kv.Request) kv.Response { return s.out.response(r) }
 
-// MatchesRange reports whether resp contains the correct pairs for a read. It ignores compactions and the revision
-// in the header, so that a read can be checked after the store has moved on.
+// MatchesRange reports whether resp contains the correct key-value pairs for r. It ignores compactions and the header
+// revision, so that a read at an explicit revision can be checked after later requests were applied.
 func (s *Store) MatchesRange(r kv.RangeRequest, resp kv.Response) bool {
 	s.out.reset()
 	s.readRange(&r, &s.out)
@@ -39,7 +39,8 @@ type responseBuffer struct {
 	hasPrev   bool
 	succeeded bool
 	inner     []responseBuffer
-	// tieEnds splits kvs into runs of pairs that compare equal in the requested order. It is empty for key order.
+	// tieEnds holds the end index in kvs of each run of pairs that tie in the requested sort order, and so may be
+	// returned in any order. It is empty when sorting by key.
 	tieEnds []int
 }
 
@@ -62,52 +63,53 @@ func (a *responseBuffer) appendInner() *responseBuffer {
 
 // matchOptions says which parts of a response are compared.
 type matchOptions struct {
-	// valuesOnly excludes revisions and versions.
+	// valuesOnly makes comparisons ignore revisions and versions.
 	valuesOnly bool
 }
 
-// matches reports whether this is the response that a client saw. Pairs that are equal for
-// the requested sort order can be in any order.
-func (a *responseBuffer) matches(r kv.Request, seen kv.Response, by matchOptions) bool {
-	if !by.valuesOnly && a.revision != seen.At() {
+// matches reports whether seen, the response to r that a client received, equals the expected response a. Key-value
+// pairs that tie in the requested sort order can be in any order.
+func (a *responseBuffer) matches(r kv.Request, seen kv.Response, opts matchOptions) bool {
+	if !opts.valuesOnly && a.revision != seen.At() {
 		return false
 	}
 	switch seen := seen.(type) {
 	case kv.RangeResponse:
-		return sameNumber(seen.Count, a.count) && a.more == seen.More && a.matchesSorted(seen.KVs, by)
+		return sameNumber(seen.Count, a.count) && a.more == seen.More && a.matchesSorted(seen.KVs, opts)
 	case kv.PutResponse:
 		if !a.hasPrev || seen.PrevKV == nil {
 			return !a.hasPrev && seen.PrevKV == nil
 		}
-		return matchPair(&a.prev, seen.PrevKV, by)
+		return matchPair(&a.prev, seen.PrevKV, opts)
 	case kv.DeleteRangeResponse:
-		return a.count == seen.Deleted && matchPairs(a.kvs, seen.PrevKVs, by)
+		return a.count == seen.Deleted && matchPairs(a.kvs, seen.PrevKVs, opts)
 	case kv.TxnResponse:
-		return a.matchesTxn(r.(kv.TxnRequest), &seen, by)
+		return a.matchesTxn(r.(kv.TxnRequest), &seen, opts)
 	case kv.CompactResponse:
 		return true
 	}
 	return false
 }
 
-func (a *responseBuffer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, by matchOptions) bool {
+// matchesTxn reports whether seen, a client's response to r, has the expected branch and inner responses.
+func (a *responseBuffer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, opts matchOptions) bool {
 	if a.succeeded != seen.Succeeded || len(a.inner) != len(seen.Responses) {
 		return false
 	}
 	branch := branchOf(r, seen.Succeeded)
 	for i := range a.inner {
-		if !a.inner[i].matches(branch[i], seen.Responses[i], by) {
+		if !a.inner[i].matches(branch[i], seen.Responses[i], opts) {
 			return false
 		}
 	}
 	return true
 }
 
-func matchPair(a, b *kv.KeyValue, by matchOptions) bool {
-	if by.valuesOnly {
+func matchPair(a, b *kv.KeyValue, opts matchOptions) bool {
+	if opts.valuesOnly {
 		return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease)
 	}
-	return *a == *b || SamePair(a, b) // the first comparison is faster, and mostly enough
+	return *a == *b || SamePair(a, b) // == is a fast path for fully recorded pairs
 }
 
 // SamePair reports whether two key-value pairs are equal in all fields that were recorded.
@@ -117,23 +119,24 @@ func SamePair(a, b *kv.KeyValue) bool {
 		sameNumber(a.Version, b.Version)
 }
 
-// sameNumber reports whether two numbers are equal, as far as they were recorded.
+// sameNumber reports whether a equals b, or either is NotRecorded.
 func sameNumber[N ~int64](a, b N) bool {
 	return a == b || a == NotRecorded || b == NotRecorded
 }
 
 // matchPairs reports whether two lists have the same pairs in the same order.
-func matchPairs(a, b []kv.KeyValue, by matchOptions) bool {
+func matchPairs(a, b []kv.KeyValue, opts matchOptions) bool {
 	same := len(a) == len(b)
 	for i := 0; same && i < len(a); i++ {
-		same = matchPair(&a[i], &b[i], by)
+		same = matchPair(&a[i], &b[i], opts)
 	}
 	return same
 }
 
-// matchesSorted compares the pairs of a range. Tied pairs can be in any order, because etcd's sort is not stable.
-func (a *responseBuffer) matchesSorted(seen []kv.KeyValue, by matchOptions) bool {
-	if same := matchPairs(a.kvs, seen, by); same || len(a.tieEnds) == 0 || len(seen) != len(a.kvs) {
+// matchesSorted reports whether seen holds the expected pairs a.kvs in a valid order. Pairs that tie in the sort
+// order can be permuted, because etcd's sort is not stable.
+func (a *responseBuffer) matchesSorted(seen []kv.KeyValue, opts matchOptions) bool {
+	if same := matchPairs(a.kvs, seen, opts); same || len(a.tieEnds) == 0 || len(seen) != len(a.kvs) {
 		return same
 	}
 	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
@@ -143,7 +146,7 @@ func (a *responseBuffer) matchesSorted(seen []kv.KeyValue, by matchOptions) bool
 		slices.SortFunc(got[start:end], byKey)
 		start = end
 	}
-	return matchPairs(want, got, by)
+	return matchPairs(want, got, opts)
 }
 
 // response copies the buffer into a kv.Response of the type that r requires.

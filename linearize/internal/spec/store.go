@@ -22,9 +22,9 @@ type Store struct {
 	keys      map[string]*KeyState
 	sorted    sortedKeys
 	leases    map[kv.LeaseID]*lease
-	// changed reports whether the current request has made revision+1.
+	// changed is set once the current request has modified a key, and so will increment the revision.
 	changed bool
-	// oldestKept is the revision below which the past was dropped to save memory.
+	// oldestKept is the revision below which old versions of keys were dropped to save memory.
 	oldestKept kv.Revision
 	// branchesTaken holds the outcome of the current transaction's comparisons, and those of nested ones, in
 	// depth-first order.
@@ -40,7 +40,7 @@ type Store struct {
 	// journaling is set while changes are recorded in journal, for Undo.
 	journaling bool
 	journal    []undoRecord
-	// startJournaled is set once the journal has an entry for the start of the current request.
+	// startJournaled is set once the undo journal holds the revisions and digest from before the current request.
 	startJournaled bool
 	// touched holds the keys that the last request changed. It is maintained only while journaling.
 	touched []*KeyState
@@ -85,7 +85,7 @@ type Options struct {
 	KeepPast bool
 	// Journal records changes, for Undo, ChangedKeys and EventsSince.
 	Journal bool
-	// Digest maintains the result of Store.Digest.
+	// Digest maintains an incremental hash of the keys and leases, which Store.Digest returns.
 	Digest bool
 	// ValuesOnly excludes revisions and versions from digests and from comparisons of responses.
 	ValuesOnly bool
@@ -137,7 +137,8 @@ func (s *Store) pendingRevision() kv.Revision {
 	return s.revision
 }
 
-// setKey changes a key as part of the current request.
+// setKey sets key c to pair, which is a tombstone unless live is set. It updates the key's past versions, its lease,
+// the undo journal and the store's hash.
 func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
 	grew := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
 	if s.journaling {
@@ -160,7 +161,7 @@ func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
 	s.changed = true
 }
 
-// pairAt returns the key's pair at a revision, or nil if the key did not exist.
+// pairAt returns the key-value pair as of revision r, or nil if the key did not exist then.
 func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
 	if c.pair.ModRevision <= r {
 		if !c.live {
@@ -190,7 +191,7 @@ func (s *Store) ForgetBefore(r kv.Revision) {
 		switch {
 		case c.pair.ModRevision <= r:
 			c.past = nil
-		case n > 1: // the last one before the revision is the key's state at that time
+		case n > 1: // keep the newest version at or below r, which a read at r sees
 			c.past = append([]keyVersion(nil), c.past[n-1:]...)
 		}
 	}
@@ -217,7 +218,7 @@ func (s *Store) LimitPast(maxVersions int) {
 // SetOldestKept makes reads below revision r return ErrForgotten, as they must after ForgetBefore(r).
 func (s *Store) SetOldestKept(r kv.Revision) { s.oldestKept = r }
 
-// toggleKeyDigest adds a key to the digest, or removes it if it is already included.
+// toggleKeyDigest XORs the hash of key c, if it is live, into the store's digest. A second call removes it again.
 func (s *Store) toggleKeyDigest(c *KeyState) {
 	if !c.live {
 		return
@@ -238,7 +239,7 @@ func (s *Store) toggleKeyDigest(c *KeyState) {
 	s.digest.b ^= b.Sum()
 }
 
-// beginRequest starts a request.
+// beginRequest resets the state that the store tracks per request.
 func (s *Store) beginRequest() {
 	s.changed = false
 	s.branchesTaken = s.branchesTaken[:0]
@@ -246,7 +247,7 @@ func (s *Store) beginRequest() {
 	s.startJournaled = false
 }
 
-// commitRequest ends a request.
+// commitRequest increments the store's revision if the current request changed a key.
 func (s *Store) commitRequest() {
 	if !s.changed {
 		return
@@ -254,7 +255,7 @@ func (s *Store) commitRequest() {
 	s.revision++
 	s.changed = false
 	if s.digesting && s.keepPast && !s.valuesOnly {
-		// Past states can be read, so they are part of the state.
+		// Old revisions can be read, so scramble the digest to make it depend on the order of writes too.
 		s.digest.a = mix.Bits(s.digest.a + 1)
 		s.digest.b = mix.Bits(s.digest.b + 2)
 	}
@@ -263,6 +264,7 @@ func (s *Store) commitRequest() {
 // sortedKeys holds all keys in ascending order. It is split into chunks, so that an insertion moves few of them.
 type sortedKeys struct{ chunks [][]*KeyState }
 
+// chunkSize is the number of keys above which a chunk of sortedKeys is split in half.
 const chunkSize = 256
 
 func (o *sortedKeys) insert(c *KeyState) {
@@ -293,6 +295,7 @@ func (o *sortedKeys) chunkIndex(key string) int {
 	return n
 }
 
+// findKey returns the index at which key is, or would be inserted, in the sorted chunk, and whether it is present.
 func findKey(chunk []*KeyState, key string) (int, bool) {
 	return slices.BinarySearchFunc(chunk, key, func(c *KeyState, key string) int {
 		return strings.Compare(c.pair.Key, key)

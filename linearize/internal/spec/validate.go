@@ -6,10 +6,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// checkRequest returns the error with which etcd refuses a request regardless of the
-// store's contents. budget is the number of operations that a transaction may still have.
-func checkRequest(r kv.Request, budget int) error {
-	if err := checkShape(r, budget); err != nil {
+// checkRequest returns the error with which etcd rejects r regardless of the store's contents, or nil. maxOps limits
+// the operations in a transaction.
+func checkRequest(r kv.Request, maxOps int) error {
+	if err := checkShape(r, maxOps); err != nil {
 		return err
 	}
 	txn, ok := r.(kv.TxnRequest)
@@ -24,10 +24,10 @@ func checkRequest(r kv.Request, budget int) error {
 	return nil
 }
 
-// checkShape looks for missing keys and operations, fields that exclude each other, and too
-// many operations (etcd's checkTxnRequest). A nested transaction gets the budget that the
-// longest of the outer one's three lists leaves.
-func checkShape(r kv.Request, budget int) error {
+// checkShape returns an error if r has an empty key or operation, mutually exclusive fields, or more than maxOps
+// operations, like etcd's checkTxnRequest. For a nested transaction, maxOps is reduced by the length of the longest
+// of the parent's Compare, Success and Failure.
+func checkShape(r kv.Request, maxOps int) error {
 	switch r := r.(type) {
 	case nil:
 		return kv.ErrKeyNotFound
@@ -39,7 +39,7 @@ func checkShape(r kv.Request, budget int) error {
 		return checkKey(r.Key)
 	case kv.TxnRequest:
 		longest := max(len(r.Compare), len(r.Success), len(r.Failure))
-		if longest > budget {
+		if longest > maxOps {
 			return kv.ErrTooManyOps
 		}
 		for _, c := range r.Compare {
@@ -49,7 +49,7 @@ func checkShape(r kv.Request, budget int) error {
 		}
 		for _, branch := range [][]kv.Request{r.Success, r.Failure} {
 			for _, op := range branch {
-				if err := checkShape(op, budget-longest); err != nil {
+				if err := checkShape(op, maxOps-longest); err != nil {
 					return err
 				}
 			}
@@ -58,6 +58,7 @@ func checkShape(r kv.Request, budget int) error {
 	return nil
 }
 
+// checkRange returns an error if r has an empty key or an invalid sort option.
 func checkRange(r *kv.RangeRequest) error {
 	switch {
 	case r.Key == "":
@@ -68,6 +69,7 @@ func checkRange(r *kv.RangeRequest) error {
 	return nil
 }
 
+// checkPutShape returns an error if r has an empty key, or sets a value or lease that it also asks to ignore.
 func checkPutShape(r *kv.PutRequest) error {
 	switch {
 	case r.Key == "":
@@ -87,17 +89,16 @@ func checkKey(key string) error {
 	return nil
 }
 
-// writeSet are the keys that a list of operations may change.
+// writeSet holds the keys that a transaction's branch may put, and the ranges that it may delete.
 type writeSet struct {
 	puts []string
 	dels []kv.Span
 }
 
-// writeSetOf refuses a list that changes a key twice, with etcd's exceptions (its
-// checkIntervals). Deletions may overlap each other. The end "\x00" is taken literally, so
-// that such a deletion covers nothing. Nested transactions see only the deletions of their
-// list and of those before them. The two branches of one transaction may change the same
-// key.
+// writeSetOf returns the keys that ops may change, or ErrDuplicateKey if ops change a key twice. The exceptions
+// follow etcd's checkIntervals: deletions may overlap, a deletion with the range end "\x00" covers nothing, the two
+// branches of a transaction may change the same key, and a nested transaction's puts are not compared with the
+// deletions of later nested transactions.
 func writeSetOf(ops []kv.Request) (writeSet, error) {
 	var all writeSet
 	for _, op := range ops {
@@ -123,6 +124,7 @@ func writeSetOf(ops []kv.Request) (writeSet, error) {
 	return all, nil
 }
 
+// addTxn adds the writes of both branches of txn to c. It returns ErrDuplicateKey if txn puts a key already in c.
 func (c *writeSet) addTxn(txn kv.TxnRequest) error {
 	success, err := writeSetOf(txn.Success)
 	if err != nil {
@@ -132,7 +134,7 @@ func (c *writeSet) addTxn(txn kv.TxnRequest) error {
 	if err != nil {
 		return err
 	}
-	// Both branches are compared with what came before the transaction.
+	// Check both branches before adding either: only one of them runs, so they may write the same key.
 	for _, branch := range []writeSet{success, failure} {
 		if slices.ContainsFunc(branch.puts, c.contains) {
 			return kv.ErrDuplicateKey
