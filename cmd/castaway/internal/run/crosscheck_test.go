@@ -37,7 +37,7 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 // the histories that a false pass needs; without one, the change causes false alarms.
 var checkerBugs = []struct{ name, file, old, planted, storeBug string }{
 	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !PLANTED", "local-leader-read"},
-	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, at)", " && !PLANTED", "retry-without-session"},
+	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !PLANTED", "retry-without-session"},
 	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !PLANTED", ""},
 	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif PLANTED { return 0 }", ""},
 }
