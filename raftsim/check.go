@@ -24,38 +24,37 @@ func (w *World) reportViolation(v *trace.Violation) {
 	w.emit(e)
 }
 
-// violate reports a violation of a property.
+// violate ends the run with a violation of the named property by members. format and args describe the violation.
 func (w *World) violate(property string, members []raft.ID, format string, args ...any) {
 	w.reportViolation(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
 }
 
-// responseCheck holds the state of the property Responsiveness: without faults, every request gets
-// a response.
+// responseCheck holds the state of the property Responsiveness: without faults, every request gets a response.
 //
-// A client's timeout proves nothing, because it may be short or the backlog long. So the check
-// looks at what members send, and proceeds in rounds that adapt to the load. A round lasts at least
-// responseRound, and until every member has applied what the leader's log held at its start. A
-// request that arrives in one round is in that log by the end of the next, is applied in the
-// third, and the fourth leaves time for a message from the leader.
+// A client's timeout proves nothing, because it may be short or the backlog long. So the check looks at what members
+// send, and proceeds in rounds that adapt to the load. A round lasts at least responseRound, and until every member has
+// applied what the leader's log held at its start. A request that arrives in one round is in that log by the end of the
+// next, is applied in the third, and the fourth leaves time for a message from the leader.
 type responseCheck struct {
-	// disabled is set from the first fault on, and if the network drops or queues messages.
+	// disabled turns the check off: from the first fault on, or always if the network is lossy or rate-limited.
 	disabled bool
 	// pending are the requests without a response, oldest first.
 	pending []pendingRequest
-	// The current round began at roundStart, when the leader's log ended at roundIndex.
+	// round numbers the current round, which began at roundStart, when the leader's log ended at roundIndex.
 	round      int
 	roundStart unit.Time
 	roundIndex raft.Index
 }
 
-// pendingRequest is a request that has arrived at a member, in a round of responseCheck.
+// pendingRequest is a client request that reached member in the given round of responseCheck, and has no response
+// yet.
 type pendingRequest struct {
 	attempt attempt
 	member  raft.ID
 	round   int
 }
 
-// maxResponseRounds is the number of rounds after which a request is overdue.
+// maxResponseRounds is the number of responseCheck rounds after which an unanswered request violates Responsiveness.
 const maxResponseRounds = 4
 
 // disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
@@ -64,9 +63,9 @@ func disturbsCluster(a action.Action) bool {
 	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot,
 		action.Settle, action.EndFaults:
 		return false
-	case action.Timeout: // see excusePending
+	case action.Timeout: // an election is not a fault, and excusePending covers the requests that it loses
 		return false
-	case action.When, action.Each: // their actions count when they are executed
+	case action.When, action.Each: // only wrappers: the inner actions are classified when they are executed
 		return false
 	}
 	return true
@@ -76,13 +75,13 @@ func disturbsCluster(a action.Action) bool {
 // and a member that installs a snapshot never learns the results of the proposals in it.
 func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
 
-// remove records that a request has its response.
+// remove stops tracking request attempt a, because its member has sent a response.
 func (c *responseCheck) remove(a attempt) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a })
 }
 
-// expectResponse records the arrival of a request. A member that knows no leader drops requests
-// when their clients give up, so these are not tracked.
+// expectResponse starts tracking request attempt a, which has just reached member h, for the Responsiveness check. It
+// does nothing unless h knows the current leader, because h may otherwise drop the request when the client gives up.
 func (w *World) expectResponse(h *host, a attempt) {
 	c := &w.responses
 	if !c.disabled && w.Leader() != 0 && h.replica.Node().Leader() == w.Leader() {
@@ -90,13 +89,13 @@ func (w *World) expectResponse(h *host, a attempt) {
 	}
 }
 
-// responseRound returns a time that suffices for a follower to repeat a read, and for several
-// exchanges between members with a sync before each message.
+// responseRound returns the minimum length of a responseCheck round: enough for a follower to retry a read, and for
+// several round trips between members with a sync before each message.
 func (c *Config) responseRound() unit.Time {
 	return c.Timing.Election.Max + 10*(c.Network.Latency.Max+c.Disk.Write.Max+c.Disk.Sync.Max)
 }
 
-// checkResponses ends the current round if it is complete, and reports an overdue request.
+// checkResponses ends the current responseCheck round if it is complete, and reports an overdue client request.
 func (w *World) checkResponses() {
 	c := &w.responses
 	if len(c.pending) == 0 || w.now < c.roundStart+w.config.responseRound() {
@@ -113,8 +112,9 @@ func (w *World) checkResponses() {
 	}
 }
 
+// formatPending describes the unanswered request p for a violation message.
 func (w *World) formatPending(p pendingRequest) string {
-	op := w.record.Op(p.attempt.op())
+	op := w.record.Op(p.attempt.opIndex())
 	return fmt.Sprintf("%s has not responded to the request of client %s at %v: %v",
 		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

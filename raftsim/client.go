@@ -19,43 +19,44 @@ import (
 // ErrConnectionRefused is the error of a request that arrives at a member that is down.
 var ErrConnectionRefused = errors.New("connection refused")
 
-// client is the state of a client.
+// client is the runtime state of a simulated client: its workload, current operation, connections and watch.
 type client struct {
-	// workload is nil when it has finished.
+	// workload generates the client's requests. It is nil if the client has none, or once the workload has finished.
 	workload Workload
 	source   turnSource
-	// lastResult is the result of the workload's last request, until the workload has seen it. nextRequest is a
-	// request that Turn.Pause delays.
+	// lastResult is the outcome of the workload's last request, kept for the next call of Workload.Next. nextRequest
+	// is a request that Next has returned, but that waits for Turn.Pause to elapse.
 	lastResult  *LastResult
 	nextRequest kv.Request
-	// turnScheduled reports whether a doTurn event for this client is in the queue.
+	// turnScheduled is set while a doTurn event, which gets the workload's next request, is in the event queue.
 	turnScheduled bool
-	// lockHold is the index of the client's current record.LockHold, or −1.
+	// lockHold is the index in record.Log.LockHolds of the lock that the client believes it holds, or −1.
 	lockHold int
 
-	// op is the index of the current operation, or −1. target selects the member to send it to.
+	// op is the history index of the operation in progress, or −1. target selects the member that gets its request.
 	op     int
 	target action.Target
-	// isManual is set if the operation comes from an Invoke action, and arrived once it has reached its member.
+	// isManual is set if the current operation comes from an Invoke action. arrived is set once its request has
+	// reached the member.
 	isManual, arrived bool
-	// timer is the timeout of the current attempt.
+	// timer expires when the request in flight times out.
 	timer timer
 	// lastOpPlusOne is the index of the last finished operation plus one, or 0.
 	lastOpPlusOne int
-	// backingOff is set during the pause between two attempts, when no request is in flight.
+	// backingOff is set while the client waits to retry a failed request, so that no request is in flight.
 	backingOff bool
-	// responseFault is a fault to apply to the response when the member sends it.
+	// responseFault is an injected drop or delay that waits for the member to send the current request's response.
 	responseFault pendingResponseFault
-	// manual is the current manual request.
+	// manual is the Invoke action that started the current operation, if isManual is set.
 	manual action.Invoke
-	// queued holds the manual requests that wait for the current operation or a pause to end.
+	// queued holds the Invoke actions that wait until the client is neither busy with an operation nor paused.
 	queued []action.Invoke
 
 	// endpoint is the member to which requests for AnyMember go.
 	endpoint raft.ID
 	// connections is indexed by member ID minus one.
 	connections []connection
-	// choices counts this client's random choices, except those of its workload.
+	// choices counts the client's random choices (not its workload's), so that each choice gets a distinct key.
 	choices uint64
 	pause   clientPause
 	watcher watcher
@@ -68,7 +69,7 @@ type connection struct {
 }
 
 const (
-	// maxQueuedRequests limits the queued manual requests of a client.
+	// maxQueuedRequests limits the Invoke actions that wait for one busy or paused client. Further ones are skipped.
 	maxQueuedRequests = 100
 	// minBackoff is the minimum pause of a client after a refusal. maxBackoff limits the pause
 	// between two attempts of the same request.
@@ -76,14 +77,16 @@ const (
 	maxBackoff = 500 * unit.Millisecond
 )
 
-// backoff returns the pause before the next attempt, which doubles with each earlier failure.
+// backoff returns a client's delay before a retry: minBackoff doubled for each earlier failure, up to maxBackoff.
 func backoff(failures int) unit.Time { return min(minBackoff<<min(failures, 10), maxBackoff) }
 
+// reply is a member's result for a client request: a response or a definite error.
 type reply struct {
 	response kv.Response
 	err      error
 }
 
+// newClient returns the initial state of Config.Clients[i], and schedules its first request or watch.
 func (w *World) newClient(i int) client {
 	c := client{op: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
 	config := &w.config.Clients[i]
@@ -112,13 +115,13 @@ func (c *client) clone() client {
 	return d
 }
 
-// nextKey returns the key for the next random choice of client i.
-func (c *client) nextKey(d random.Purpose, i int) random.Key {
+// nextKey returns a fresh key that identifies the client's next random choice. i is the client's own index.
+func (c *client) nextKey(purpose random.Purpose, i int) random.Key {
 	c.choices++
-	return random.Key{Purpose: d, From: uint16(i), Ordinal: c.choices}
+	return random.Key{Purpose: purpose, From: uint16(i), Ordinal: c.choices}
 }
 
-// connection returns the connection to a member.
+// connection returns the client's connection to member, creating it on first use.
 func (c *client) connection(member raft.ID) *connection {
 	for len(c.connections) < int(member) {
 		c.connections = append(c.connections, connection{})
@@ -126,7 +129,7 @@ func (c *client) connection(member raft.ID) *connection {
 	return &c.connections[member-1]
 }
 
-// sendToMember schedules the arrival of a client's message x at a member.
+// sendToMember schedules the arrival of c's message x at member, after a random latency but in FIFO order.
 func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	at := &c.connection(member).lastRequestArrival
 	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range))
@@ -134,7 +137,7 @@ func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	w.queue.add(*at, x)
 }
 
-// sendToClient schedules the arrival of a member's message x at a client.
+// sendToClient schedules the arrival of member's message x at x.client, after a random latency but in FIFO order.
 func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
@@ -148,8 +151,8 @@ func (w *World) clientIndex(name string) int {
 	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
 }
 
-// memberFor returns the member to which a client's request for t goes now. If t is the leader
-// and there is none, it returns the first member that is up.
+// memberFor resolves target t to the member that gets client c's next request. If t selects no member, for example
+// because there is no leader, memberFor returns the first member that is up.
 func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	if t == action.AnyMember {
 		return c.endpoint
@@ -165,7 +168,8 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	return 1
 }
 
-// invoke starts an operation.
+// invoke records a new operation of client i in the history, and sends its request to target. manual is true if the
+// request comes from an Invoke action.
 func (w *World) invoke(i int, target action.Target, request kv.Request, manual bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
@@ -173,7 +177,7 @@ func (w *World) invoke(i int, target action.Target, request kv.Request, manual b
 	w.sendRequest(i, trace.OpInvoked)
 }
 
-// sendRequest sends the request of the client's current operation.
+// sendRequest sends client i's current request and starts its timeout. kind is trace.OpInvoked or trace.OpRetried.
 func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
 	op := w.record.Op(c.op)
@@ -187,8 +191,7 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
 }
 
-// handleClientEvent handles messages to a client and the client's own timers. If the client is
-// paused, they are postponed.
+// handleClientEvent handles x, a message to a client or one of its timers. If the client is paused, x is postponed.
 func (w *World) handleClientEvent(x scheduledEvent) {
 	c := &w.clients[x.client]
 	if w.isPaused(c) && x.kind != doResume {
@@ -215,10 +218,10 @@ func (w *World) handleClientEvent(x scheduledEvent) {
 	}
 }
 
-// deliverRequest delivers a request to its member.
+// deliverRequest passes the client request x to x.member, or replies ErrConnectionRefused if that member is down.
 func (w *World) deliverRequest(x scheduledEvent) {
 	a := attempt(x.number)
-	h, op := w.host(x.member), w.record.Op(a.op())
+	h, op := w.host(x.member), w.record.Op(a.opIndex())
 	if h.replica != nil && w.isAwaiting(x.client, a) {
 		w.clients[x.client].arrived = true
 	}
@@ -226,7 +229,7 @@ func (w *World) deliverRequest(x scheduledEvent) {
 		return
 	}
 	e := trace.Event{
-		Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent,
+		Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.opIndex(), Request: op.Request, Sent: x.sent,
 	}
 	if h.replica == nil {
 		e.Cause = trace.CauseDown
@@ -240,12 +243,12 @@ func (w *World) deliverRequest(x scheduledEvent) {
 	w.stepMember(h, replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: timeout})
 }
 
-// isAwaiting reports whether a client still waits for the result of an attempt.
+// isAwaiting reports whether the client still waits for request attempt a, having neither given up nor retried.
 func (w *World) isAwaiting(client int, a attempt) bool {
-	return w.clients[client].op == a.op() && w.record.Op(a.op()).Retries == a.retries()
+	return w.clients[client].op == a.opIndex() && w.record.Op(a.opIndex()).Retries == a.retries()
 }
 
-// sendReply sends a member's reply to the client.
+// sendReply sends member's reply r to the client, or the simulated operator, that r.Ticket identifies.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	if r.Ticket >= operatorTicket {
 		w.handleOperatorReply(r.Ticket, r.Err)
@@ -255,7 +258,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	w.responses.remove(a)
 	x := scheduledEvent{
 		kind:        doReply,
-		client:      w.record.Op(a.op()).Client,
+		client:      w.record.Op(a.opIndex()).Client,
 		incarnation: w.host(member).incarnation,
 		number:      uint64(a),
 		reply:       &reply{r.Response, r.Err},
@@ -264,7 +267,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	w.applyResponseFault(&w.clients[x.client], a)
 }
 
-// breakConnections notifies the clients that wait for a crashed member.
+// breakConnections reports a lost connection to each client whose request was pending at the stopped member id.
 func (w *World) breakConnections(id raft.ID) {
 	for i := range w.clients {
 		c := &w.clients[i]
@@ -283,7 +286,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 	if !w.isAwaiting(x.client, attempt(x.number)) {
 		return
 	}
-	number := attempt(x.number).op()
+	number := attempt(x.number).opIndex()
 	op := w.record.Op(number)
 	e := trace.Event{
 		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
@@ -303,45 +306,46 @@ func (w *World) receiveReply(x scheduledEvent) {
 	w.endAttempt(number, op, e)
 }
 
-// queueFollowUps queues the requests that follow a response, before all other waiting requests.
+// queueFollowUps puts the requests that Invoke.FollowUps derives from op's response at the front of c's queue.
 func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
 		c.queued = slices.Insert(c.queued, i, action.Invoke{Client: op.Name, Member: c.target, Request: request})
 	}
 }
 
-// onConnectionLost handles the loss of the connection on which a client waits.
+// onConnectionLost gives the request attempt that x names an unknown outcome, if the client still awaits it.
 func (w *World) onConnectionLost(x scheduledEvent) {
 	if w.isAwaiting(x.client, attempt(x.number)) {
-		w.endWithoutResponse(attempt(x.number).op(), trace.CauseConnection)
+		w.endWithoutResponse(attempt(x.number).opIndex(), trace.CauseConnection)
 	}
 }
 
-// endWithoutResponse ends an attempt without a reply.
-func (w *World) endWithoutResponse(number int, cause trace.Cause) {
-	op := w.record.Op(number)
+// endWithoutResponse ends the current attempt of operation opIndex with an unknown outcome, such as a timeout.
+func (w *World) endWithoutResponse(opIndex int, cause trace.Cause) {
+	op := w.record.Op(opIndex)
 	op.Outcome, op.Cause, op.Err = linearize.Unknown, cause, nil
-	w.endAttempt(number, op, trace.Event{
-		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: number, Request: op.Request, Cause: cause,
+	w.endAttempt(opIndex, op, trace.Event{
+		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: opIndex, Request: op.Request, Cause: cause,
 	})
 }
 
-// endAttempt ends an attempt. It finishes the operation or schedules a retry.
-func (w *World) endAttempt(number int, op record.Op, e trace.Event) {
+// endAttempt handles the outcome, already set in op, of one attempt of operation opIndex. It either schedules a
+// retry, or records the end of the operation, emits e, and lets the client continue with its next request.
+func (w *World) endAttempt(opIndex int, op record.Op, e trace.Event) {
 	c := &w.clients[op.Client]
 	c.timer.deadline, c.arrived = never, false
 	w.chooseEndpoint(c, op)
 	if w.mayRetry(op) {
-		w.retryLater(number, op)
+		w.retryLater(opIndex, op)
 		return
 	}
-	w.record.EndOp(number, &op, w.now)
+	w.record.EndOp(opIndex, &op, w.now)
 	w.emit(e)
-	c.op, c.lastOpPlusOne = -1, number+1
+	c.op, c.lastOpPlusOne = -1, opIndex+1
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
-	if c.watcher.resyncOpPlusOne == number+1 {
+	if c.watcher.resyncOpPlusOne == opIndex+1 {
 		w.finishResync(&op)
 	}
 	if !w.invokeQueued(op.Client) && c.workload != nil {
@@ -353,7 +357,7 @@ func (w *World) endAttempt(number int, op record.Op, e trace.Event) {
 	}
 }
 
-// invokeQueued starts the next manual request. It reports whether there is one.
+// invokeQueued starts the first queued Invoke action of client i. It returns false if none is queued.
 func (w *World) invokeQueued(i int) bool {
 	c := &w.clients[i]
 	if len(c.queued) == 0 {
@@ -365,13 +369,13 @@ func (w *World) invokeQueued(i int) bool {
 	return true
 }
 
+// mayRetry reports whether op's client retries it: retries remain, the failure is transient, and resending is safe.
 func (w *World) mayRetry(op record.Op) bool {
 	return op.Retries < w.config.Clients[op.Client].Retries && isTransient(op) &&
 		w.config.Rules.Client.MayRetry(op.Request, op.Outcome)
 }
 
-// isTransient reports whether another attempt can have a different result. An error from the
-// store itself is final.
+// isTransient reports whether op failed in a way that a retry may fix. An error from the store itself is final.
 func isTransient(op record.Op) bool {
 	var notLeader *replica.NotLeaderError
 	return op.Outcome == linearize.Unknown || errors.Is(op.Err, ErrConnectionRefused) ||
@@ -381,17 +385,17 @@ func isTransient(op record.Op) bool {
 		errors.Is(op.Err, replica.ErrTransferring) || errors.Is(op.Err, replica.ErrTooManyRequests)
 }
 
-// retryLater schedules another attempt of the current operation.
-func (w *World) retryLater(number int, op record.Op) {
+// retryLater schedules a retry of op, which is at opIndex in the history, with exponential backoff.
+func (w *World) retryLater(opIndex int, op record.Op) {
 	w.clients[op.Client].backingOff = true
 	op.Retries++
 	op.Outcome = linearize.Unknown
-	w.record.SetOp(number, op)
+	w.record.SetOp(opIndex, op)
 	w.queue.add(w.now+backoff(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
 }
 
-// chooseEndpoint switches members after a failed attempt: to the leader if the error names one, and otherwise to the
-// next member.
+// chooseEndpoint makes client c fail over if op failed and was addressed to AnyMember: to the leader if op.Err names
+// one, and otherwise to the next member.
 func (w *World) chooseEndpoint(c *client, op record.Op) {
 	if c.target != 0 || op.Outcome == linearize.Answered {
 		return
@@ -403,10 +407,11 @@ func (w *World) chooseEndpoint(c *client, op record.Op) {
 	}
 }
 
-// nextEndpoint returns the member after id, in a ring.
+// nextEndpoint returns the member ID after id, wrapping around to 1, for round-robin failover.
 func (w *World) nextEndpoint(id raft.ID) raft.ID { return id%raft.ID(len(w.hosts)) + 1 }
 
-// failedCompares explains a failed transaction. It returns nil for any other response.
+// failedCompares returns the comparisons that made a transaction fail, or nil if response is not a failed
+// transaction.
 func (w *World) failedCompares(request kv.Request, response kv.Response) []trace.FailedCompare {
 	txn, isTxn := request.(kv.TxnRequest)
 	result, ok := response.(kv.TxnResponse)
@@ -416,21 +421,23 @@ func (w *World) failedCompares(request kv.Request, response kv.Response) []trace
 	return trace.FailedCompares(w.CommittedStore(), txn, result)
 }
 
-// attempt identifies one attempt of an operation: the lower half is the operation's number, the
-// upper half the number of previous attempts. Its ticket is one higher, because 0 means no
-// ticket.
+// attempt identifies one try of a client operation: the low 32 bits are the operation's index in the history, the
+// high 32 bits the number of earlier tries. The request ID that replicas see (ticket) is attempt+1, because 0 means
+// none.
 type attempt uint64
 
 func newAttempt(op, retries int) attempt { return attempt(uint64(retries)<<32 | uint64(op)) }
 
-func (a attempt) op() int        { return int(uint32(a)) }
-func (a attempt) retries() int   { return int(a >> 32) }
+func (a attempt) opIndex() int { return int(uint32(a)) }
+func (a attempt) retries() int { return int(a >> 32) }
+
+// ticket returns the nonzero request ID with which a replica tags its reply to this attempt.
 func (a attempt) ticket() uint64 { return uint64(a) + 1 }
 
-// opOfTicket returns the index of the operation that a ticket belongs to, or −1 if it is not a client's ticket.
+// opOfTicket returns the history index of the operation with request ID ticket, or −1 if no client sent the request.
 func opOfTicket(ticket uint64) int {
 	if ticket == 0 || ticket >= operatorTicket {
 		return -1
 	}
-	return attempt(ticket - 1).op()
+	return attempt(ticket - 1).opIndex()
 }

@@ -18,45 +18,42 @@ type Client struct {
 	// Name of the client in the history; unique, without spaces. A/2, A/3 and so on are further
 	// connections of client A: a Pattern for A also matches them.
 	Name string
-	// Workload decides what the client does.
+	// Workload generates the client's requests, one at a time.
 	Workload Workload
-	// Watch makes the client a pure watcher.
+	// Watch, if set, makes the client watch a key range instead of running a workload.
 	Watch *action.Watch
-	// Manual clients only do what the schedule says.
+	// Manual means that the client is idle except for scheduled actions, such as Invoke and StartWatch.
 	Manual bool
-	// Endpoint is the member to which the client sends its requests. With AnyMember it starts with
-	// a random one, follows refusals to the leader, and tries the next member if there is no
-	// reply. With Leader it chooses the current leader for each request, or any member that
-	// is up if there is no leader.
+	// Endpoint is the member to which the client sends its requests. With AnyMember it starts with a random one,
+	// follows refusals to the leader, and tries the next member if there is no reply. With Leader it chooses the
+	// current leader for each request, or any member that is up if there is no leader.
 	Endpoint action.Target
-	// Think is the pause between a reply and the client's next turn. For a watcher, it is the
-	// time to process one response.
+	// Think is the range of the random think time between a reply and the client's next request. For a watching
+	// client, it is the time to process one watch response.
 	Think unit.Range
 	// Timeout is how long the client waits for a reply. After that, the outcome is unknown. For a
 	// watch, see Watch.Progress.
 	Timeout unit.Time
-	// Retries is how often the client repeats a request after a timeout, a broken connection
-	// or a temporary refusal, as client libraries do. Each attempt has its own timeout, and the
-	// pauses between them become longer. The client repeats a request only if Rules.Client allows
-	// it. In the history, all attempts are one operation.
+	// Retries is how often the client repeats a request after a timeout, a broken connection or a temporary refusal, as
+	// client libraries do. Each attempt has its own timeout, and the pauses between them become longer. The client
+	// repeats a request only if Rules.Client allows it. In the history, all attempts are one operation.
 	Retries int
 }
 
-// ClientRules are the client-side decisions that correctness depends on. A run can replace one to show why it is
-// needed.
+// ClientRules are the client-side decisions that correctness depends on. Replacing one injects a bug.
 type ClientRules struct {
-	// MayRetry: a request may be repeated if it changes nothing, or if it certainly had no
-	// effect. A write with an unknown outcome may already have taken effect, and would then
-	// take effect twice.
+	// MayRetry reports whether request r may be resent after outcome o. The standard rule allows it only for reads
+	// and refused requests, because a write with an unknown outcome could take effect twice.
 	MayRetry func(r kv.Request, o linearize.Outcome) bool
-	// MustRead: a client that needs the events from revision next on, while oldest is the first
-	// one that is not compacted, can't know what happened in between. It must read the keys
-	// before it watches again.
+	// MustRead reports whether a watching client must reread its keys before it resumes at revision next, given the
+	// oldest uncompacted revision. The standard rule is next < oldest, because the events in between are lost.
 	MustRead func(next, oldest kv.Revision) bool
 }
 
+// mustRead is the standard ClientRules.MustRead: reread the watched keys if the resume revision next is compacted.
 func mustRead(next, oldest kv.Revision) bool { return next < oldest }
 
+// mayRetry is the standard ClientRules.MayRetry: resend only reads, and requests that certainly had no effect.
 func mayRetry(r kv.Request, o linearize.Outcome) bool {
 	return o == linearize.Refused || kv.ReadOnly(r)
 }

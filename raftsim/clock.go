@@ -10,29 +10,29 @@ import (
 // clock is a member's monotonic clock. It has its own rate, continues while the member is down
 // or paused, and never runs backward.
 type clock struct {
-	// reading was the clock's value at the world time since. From then on, it runs fast by rate parts per million.
+	// reading is the value that the clock had when the simulation time was since. From then on, the clock runs fast
+	// by rate parts per million.
 	reading, since unit.Time
 	rate           int64
-	// latest is the highest value returned so far. After a jump backward, the clock stands
-	// still at it.
+	// latest is the highest value that read has returned. After a backward jump, read returns it until it is passed.
 	latest time.Duration
 }
 
 const million = 1_000_000
 
-// rawReading returns the clock's value without the guarantee that it is monotonic.
+// rawReading returns the clock's value at simulation time now. Unlike read, it decreases after a backward jump.
 func (c *clock) rawReading(now unit.Time) unit.Time {
 	d, rate := now-c.since, unit.Time(million+c.rate)
 	return c.reading + d/million*rate + d%million*rate/million
 }
 
-// read returns the clock's current value.
+// read returns the clock's value at simulation time now, but never less than an earlier result.
 func (c *clock) read(now unit.Time) time.Duration {
 	c.latest = max(c.latest, time.Duration(c.rawReading(now)))
 	return c.latest
 }
 
-// timeOfReading returns the first time, not before now, at which the clock reaches t.
+// timeOfReading returns the earliest simulation time, not before now, at which the clock shows t.
 func (c *clock) timeOfReading(t time.Duration, now unit.Time) unit.Time {
 	if t == raft.Never {
 		return never
@@ -44,8 +44,7 @@ func (c *clock) timeOfReading(t time.Duration, now unit.Time) unit.Time {
 	return max(now, c.since+x/rate*million+(x%rate*million+rate-1)/rate)
 }
 
-// toWorldTime converts t to the world's time, approximately. It assumes the current rate for the
-// past as well.
+// toWorldTime converts clock reading t to simulation time, approximately: it ignores earlier rates and jumps.
 func (c *clock) toWorldTime(t time.Duration) unit.Time {
 	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
 	return c.since + x/rate*million + x%rate*million/rate
@@ -56,7 +55,7 @@ func (c *clock) setRate(now unit.Time, rate int64) {
 	c.reading, c.since, c.rate = c.rawReading(now), now, rate
 }
 
-// jump changes the clock's value at once.
-func (c *clock) jump(now, by unit.Time) {
-	c.reading, c.since = c.rawReading(now)+by, now
+// jump steps the clock by delta, which may be negative, at simulation time now.
+func (c *clock) jump(now, delta unit.Time) {
+	c.reading, c.since = c.rawReading(now)+delta, now
 }

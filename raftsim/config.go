@@ -20,23 +20,22 @@ import (
 // Limits of a configuration. Package action defines those that also apply to actions.
 const (
 	MaxClients = 1000
-	// MaxBatch limits the entries of one message.
+	// MaxBatch is the upper limit of Config.Batch, the number of log entries per AppendEntries message.
 	MaxBatch = 1024
-	// MinHeartbeat prevents a run that consists of nothing but heartbeats.
+	// MinHeartbeat is the shortest valid heartbeat interval. It keeps heartbeats from swamping a run.
 	MinHeartbeat = unit.Millisecond
 )
 
 // never is later than any moment of a run.
 const never = unit.Time(1<<63 - 1)
 
-// Config describes a run. It determines everything that happens in it.
+// Config describes a simulation run: cluster, network, disks, clients and faults. Equal Configs give identical runs.
 type Config struct {
-	// Members is the initial size of the cluster, from 1 to MaxMembers. The members are called
-	// S1, S2, …
+	// Members is the initial size of the cluster, from 1 to MaxMembers. The members are called S1, S2, …
 	Members int
 	// Seed of all random choices.
 	Seed uint64
-	// Choices pins individual random choices. Each key may occur at most once.
+	// Choices overrides individual random choices with fixed values. Each key may occur at most once.
 	Choices []random.Choice
 	// Benign ignores the seed: every choice that is not in Choices is 0, which means the shortest delay and no loss.
 	Benign bool
@@ -44,16 +43,16 @@ type Config struct {
 	// input. It returns a number below n, or false to leave the choice to Seed and Benign. It
 	// must always return the same value for the same key, also in clones of the world.
 	Choose func(k random.Key, n uint64) (value uint64, ok bool)
-	// OnChoice, if set, is called for each choice that is not benign. It can be called more than
-	// once for the same choice.
+	// OnChoice, if set, is called for each random choice whose value is not 0 (the harmless default). It can be
+	// called more than once for the same choice.
 	OnChoice func(random.Choice)
 	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
-	// Core replaces the consensus core of the members; nil means our own. Like the rules, it is
-	// not part of a scenario's text. A world with another core can't be cloned.
+	// Core replaces the members' Raft implementation; nil means package raft. Scenario files can't express it, and a
+	// World with another implementation can't be cloned.
 	Core   replica.RestoreFunc
 	Timing Timing
 	Clocks Clocks
@@ -71,9 +70,8 @@ type Config struct {
 	Machine  machine.StateMachine
 	Clients  []Client
 	Schedule []action.Scheduled
-	// BeyondModel permits faults that no replication can survive, such as a disk that loses
-	// synced data without leaving a trace. Violations after such a fault are excused, see
-	// Violation.Excuse.
+	// BeyondModel permits faults that no replication can survive, such as a disk that loses synced data without leaving
+	// a trace. Violations after such a fault are excused, see Violation.Excuse.
 	BeyondModel bool
 	// SkipInvariants disables the Raft core's internal assertions, which often catch a replaced rule long before data
 	// is lost. Without them, the run continues to the failure that the rule prevents. Cluster-wide properties are
@@ -106,15 +104,15 @@ func StandardRules() Rules {
 	}
 }
 
-// Timing configures the Raft cores.
+// Timing holds the members' Raft election timeout and heartbeat interval.
 type Timing struct {
-	// Election is the range of election timeouts. Each attempt uses a new random one.
+	// Election is the range from which each randomized election timeout is chosen.
 	Election unit.Range
 	// Heartbeat is the time between two heartbeats of a leader.
 	Heartbeat unit.Time
 }
 
-// Clocks configures the clocks of the members.
+// Clocks bounds the offset and drift between the members' simulated clocks.
 type Clocks struct {
 	// Offset is the maximum initial difference between two clocks.
 	Offset unit.Time
@@ -123,7 +121,7 @@ type Clocks struct {
 	Drift int64
 }
 
-// Disk configures the disk of each member.
+// Disk holds the latency ranges of each member's simulated disk.
 type Disk struct {
 	// Write is the duration of a write to the page cache, Sync that of an fsync.
 	Write, Sync unit.Range
@@ -241,6 +239,7 @@ type configScope Config
 
 func (c *configScope) InitialMembers() int { return c.Members }
 
+// Joins reports whether a scheduled membership change adds member to the cluster.
 func (c *configScope) Joins(member action.Target) bool {
 	return slices.ContainsFunc(c.Schedule, func(s action.Scheduled) bool {
 		change, ok := action.Innermost(s.Action).(action.Reconfigure)
@@ -252,6 +251,7 @@ func (c *configScope) HasClient(name string) bool {
 	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name })
 }
 
+// IsManual reports whether the named client exists and is driven only by scheduled actions.
 func (c *configScope) IsManual(name string) bool {
 	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name && x.Manual })
 }

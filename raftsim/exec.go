@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// runAction executes an action, or traces why it is skipped.
+// runAction executes a. If a is impossible in the current state, it emits an ActionSkipped event with the reason.
 func (w *World) runAction(a action.Action) {
 	if disturbsCluster(a) {
 		w.responses = responseCheck{disabled: true}
@@ -18,11 +18,11 @@ func (w *World) runAction(a action.Action) {
 	}
 }
 
-// traceAction traces an action that was executed.
+// traceAction emits the ActionDone trace event for a.
 func (w *World) traceAction(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
 
-// exec executes and traces an action. It returns the reason why the action is impossible now, or NoCause.
-func (w *World) exec(a action.Action) trace.Cause {
+// exec executes and traces a. Like every execX method, it returns why the action had to be skipped, or NoCause.
+func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	switch a := a.(type) {
 	case action.Crash:
 		return w.execCrash(a)
@@ -116,7 +116,8 @@ func (w *World) exec(a action.Action) trace.Cause {
 	panic(fmt.Sprintf("raftsim: World.exec has no case for %T", a))
 }
 
-// resolveTarget returns the member that a target selects now, or nil if there is none.
+// resolveTarget returns the machine of the member that t (an ID or action.Leader) selects now, or nil if there is
+// none.
 func (w *World) resolveTarget(t action.Target) *host {
 	id := raft.ID(t)
 	if t == action.Leader {
@@ -128,8 +129,8 @@ func (w *World) resolveTarget(t action.Target) *host {
 	return w.host(id)
 }
 
-// onMember calls do for the member that t selects, or returns why there is none.
-func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Cause {
+// onMember calls do for the member that t selects, and returns do's result. Without such a member, it returns why.
+func (w *World) onMember(t action.Target, do func(*host) trace.Cause) (skipReason trace.Cause) {
 	h := w.resolveTarget(t)
 	if h == nil {
 		return missingTargetCause(t)
@@ -137,9 +138,9 @@ func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Caus
 	return do(h)
 }
 
-// onMembers is like onMember, but also accepts AllMembers, which excludes abandoned members. It then succeeds if do
-// succeeds for any member.
-func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) trace.Cause {
+// onMembers is like onMember, but also accepts AllMembers. It then calls do for each member of the current cluster,
+// and returns NoCause (success) if any call does.
+func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) (skipReason trace.Cause) {
 	if t != action.AllMembers {
 		return w.onMember(t, do)
 	}
@@ -160,13 +161,14 @@ func missingTargetCause(t action.Target) trace.Cause {
 	return trace.CauseAbsent
 }
 
-func (w *World) execWhen(a action.When) trace.Cause {
+// execWhen arms a, so that its inner action runs once trace events match a.Pattern.
+func (w *World) execWhen(a action.When) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.triggers = append(w.triggers, trigger{When: a})
 	return trace.NoCause
 }
 
-// trigger is the state of an executed action.When.
+// trigger is an armed action.When: a conditional action that waits for trace events that match its pattern.
 type trigger struct {
 	action.When
 	// matches counts the matching events. disarmed is set once the trigger has fired or was canceled.
@@ -174,7 +176,7 @@ type trigger struct {
 	disarmed bool
 }
 
-// fireTriggers schedules the actions of the triggers that e completes.
+// fireTriggers matches e against the armed When actions, and schedules each one that has now matched often enough.
 func (w *World) fireTriggers(e *trace.Event) {
 	for i := range w.triggers {
 		x := &w.triggers[i]
@@ -188,7 +190,7 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the executed When actions that have not fired.
+// PendingTriggers returns the When actions that were armed, but whose event pattern has not matched often enough.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
 		if x.matches < max(1, x.Times) {
@@ -198,7 +200,8 @@ func (w *World) PendingTriggers() (list []action.When) {
 	return list
 }
 
-func (w *World) execEach(a action.Each) trace.Cause {
+// execEach runs every action that a expands to.
+func (w *World) execEach(a action.Each) (skipReason trace.Cause) {
 	for _, one := range a.Expand() {
 		w.runAction(one)
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// execInvoke starts the request, or queues it behind the client's current operation.
-func (w *World) execInvoke(a action.Invoke) trace.Cause {
+// execInvoke makes a.Client send a.Request, or queues the request if the client is busy or paused.
+func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient
@@ -25,7 +25,8 @@ func (w *World) execInvoke(a action.Invoke) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execStartWatch(a action.StartWatch) trace.Cause {
+// execStartWatch makes a.Client start watching, replacing its current watch, if any.
+func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	c := &w.clients[i]
 	w.traceAction(a)
@@ -38,7 +39,8 @@ func (w *World) execStartWatch(a action.StartWatch) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execStopWatch(a action.StopWatch) trace.Cause {
+// execStopWatch cancels the watch of a.Client.
+func (w *World) execStopWatch(a action.StopWatch) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	if w.clients[i].watcher.watch == nil {
 		return trace.CauseNoWatch
@@ -51,7 +53,8 @@ func (w *World) execStopWatch(a action.StopWatch) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execRequestProgress(a action.RequestProgress) trace.Cause {
+// execRequestProgress makes a.Client request a progress notification on its open watch stream.
+func (w *World) execRequestProgress(a action.RequestProgress) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	c := &w.clients[i]
 	if c.watcher.stream == 0 {
@@ -62,8 +65,8 @@ func (w *World) execRequestProgress(a action.RequestProgress) trace.Cause {
 	return trace.NoCause
 }
 
-// execPauseClient pauses the client. If it is already paused, the later end counts.
-func (w *World) execPauseClient(a action.PauseClient) trace.Cause {
+// execPauseClient suspends a.Client for the duration a.For. It never shortens a pause in progress.
+func (w *World) execPauseClient(a action.PauseClient) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient
@@ -86,20 +89,19 @@ type clientPause struct {
 	postponed []scheduledEvent
 }
 
-// isPaused reports whether a client is paused.
+// isPaused reports whether action.PauseClient has suspended c.
 func (w *World) isPaused(c *client) bool { return c.pause.until > 0 }
 
 // postpone keeps an event of a paused client until the client resumes.
 func (w *World) postpone(c *client, x scheduledEvent) {
 	if x.kind == doTimeout {
-		c.timer.queuedAt = never // resumeClient checks whether it has expired
+		c.timer.queuedAt = never // resumeClient checks whether the request has timed out
 		return
 	}
 	c.pause.postponed = append(c.pause.postponed, x)
 }
 
-// resumeClient resumes a paused client. It processes the postponed events first, and then an expired
-// timeout.
+// resumeClient ends client i's pause if it is over. Postponed events run first, and then an expired request timeout.
 func (w *World) resumeClient(i int) {
 	c := &w.clients[i]
 	if !w.isPaused(c) || w.now < c.pause.until {
@@ -118,7 +120,7 @@ func (w *World) resumeClient(i int) {
 	}
 }
 
-// resumeAllClients resumes all paused clients.
+// resumeAllClients ends the pause of every paused client early.
 func (w *World) resumeAllClients() {
 	for i := range w.clients {
 		if c := &w.clients[i]; w.isPaused(c) {
@@ -128,7 +130,8 @@ func (w *World) resumeAllClients() {
 	}
 }
 
-func (w *World) execRequestFault(a action.RequestFault) trace.Cause {
+// execRequestFault drops or delays the request or response of a.Client's newest pending operation.
+func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause) {
 	i := w.clientWithNewestOp(a.Client)
 	if i < 0 {
 		return trace.CauseNotInFlight
@@ -146,8 +149,8 @@ func (w *World) execRequestFault(a action.RequestFault) trace.Cause {
 	return trace.NoCause
 }
 
-// clientWithNewestOp returns the client whose operation in progress began last, or −1. With a name, it considers only
-// that client's connections.
+// clientWithNewestOp returns the index of the client with the most recently started pending operation, or −1. If name
+// is not empty, only that client and its extra connections (name/2, name/3, …) are considered.
 func (w *World) clientWithNewestOp(name string) int {
 	found := -1
 	for i := range w.clients {
@@ -159,21 +162,22 @@ func (w *World) clientWithNewestOp(name string) int {
 	return found
 }
 
-// pendingResponseFault is a fault for a response that has not been sent yet. ticket identifies the attempt.
+// pendingResponseFault is a drop or delay to apply once a member responds to the request whose ID is ticket.
 type pendingResponseFault struct {
 	ticket uint64
 	fault  action.RequestFault
 }
 
-// applyResponseFault applies the client's pending fault, if any, to the response that was just sent.
+// applyResponseFault drops or delays the response just sent for attempt current, if c.responseFault targets it.
 func (w *World) applyResponseFault(c *client, current attempt) {
 	if c.responseFault.ticket == current.ticket() {
-		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(current.op()).Client, doReply, current)
+		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(current.opIndex()).Client, doReply, current)
 		c.responseFault = pendingResponseFault{}
 	}
 }
 
-// applyRequestFault drops or delays a request or a response. It reports whether that message was in flight.
+// applyRequestFault drops or delays, as a specifies, the request (kind doRequest) or response (doReply) of the
+// client's current attempt. It reports whether that message was in flight.
 func (q *queue) applyRequestFault(a action.RequestFault, client int, kind scheduledKind, current attempt) bool {
 	list := q.remove(func(x *scheduledEvent) bool {
 		return x.kind == kind && x.client == client && attempt(x.number) == current
@@ -186,7 +190,8 @@ func (q *queue) applyRequestFault(a action.RequestFault, client int, kind schedu
 	return len(list) > 0
 }
 
-func (w *World) execDisconnect(a action.Disconnect) trace.Cause {
+// execDisconnect breaks a.Client's connection, which ends its request in flight and its watch stream.
+func (w *World) execDisconnect(a action.Disconnect) (skipReason trace.Cause) {
 	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient

@@ -9,29 +9,34 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-func (w *World) execSlowDisk(a action.SlowDisk) trace.Cause {
+// execSlowDisk multiplies the latency of a.Member's disk by a.Factor.
+func (w *World) execSlowDisk(a action.SlowDisk) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a.Factor) })
 }
 
-func (w *World) execFillDisk(a action.FillDisk) trace.Cause {
+// execFillDisk leaves only a.Bytes of free space on a.Member's disk.
+func (w *World) execFillDisk(a action.FillDisk) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
 }
 
-func (w *World) execFailSync(a action.FailSync) trace.Cause {
+// execFailSync makes a.Member's next fsync return an error.
+func (w *World) execFailSync(a action.FailSync) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) {
 		h.storage.MarkFault()
 		h.storage.FailNextSync()
 	})
 }
 
-func (w *World) execLoseSync(a action.LoseSync) trace.Cause {
+// execLoseSync makes a.Member's next fsync report success without persisting the data.
+func (w *World) execLoseSync(a action.LoseSync) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) {
 		h.storage.MarkFault()
 		h.storage.LoseNextSync()
 	})
 }
 
-func (w *World) execRepairDisk(a action.RepairDisk) trace.Cause {
+// execRepairDisk restores the normal speed of a.Member's disk and clears its injected faults.
+func (w *World) execRepairDisk(a action.RepairDisk) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, w.repairDisk)
 }
 
@@ -40,7 +45,8 @@ func (w *World) repairDisk(h *host) {
 	h.storage.ClearFaults()
 }
 
-func (w *World) execWipe(a action.Wipe) trace.Cause {
+// execWipe crashes a.Member and erases its disk.
+func (w *World) execWipe(a action.Wipe) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		if h.replica != nil {
 			w.crashMember(h, false)
@@ -54,8 +60,8 @@ func (w *World) execWipe(a action.Wipe) trace.Cause {
 	})
 }
 
-// onDisk traces a disk action with its target resolved, and calls do for that member.
-func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.Cause {
+// onDisk executes disk action a by tracing it and calling do for the member that t selects, if there is one.
+func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) (skipReason trace.Cause) {
 	return w.onMember(t, func(h *host) trace.Cause {
 		resolved := action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: resolved})
@@ -64,22 +70,25 @@ func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.C
 	})
 }
 
-func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
+// execFlipBit flips one bit in a.Member's newest WAL segment or snapshot file.
+func (w *World) execFlipBit(a action.FlipBit) (skipReason trace.Cause) {
 	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
 		h.storage.FlipBit(name, 8*at)
 	})
 }
 
-func (w *World) execUnreadableSector(a action.UnreadableSector) trace.Cause {
+// execUnreadableSector makes reads of one sector of a.Member's newest WAL segment or snapshot file fail.
+func (w *World) execUnreadableSector(a action.UnreadableSector) (skipReason trace.Cause) {
 	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
 		h.storage.MakeUnreadable(name, int(at/disk.SectorSize))
 	})
 }
 
-// damageByte applies do to one byte of a part of the disk.
+// damageByte executes corruption action a on member t. It calls do with the newest log or snapshot file (part), and
+// the offset that is fromEnd bytes before the file's last byte, or a random offset if fromEnd is negative.
 func (w *World) damageByte(
 	t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64),
-) trace.Cause {
+) (skipReason trace.Cause) {
 	h := w.resolveTarget(t)
 	if h == nil {
 		return missingTargetCause(t)
@@ -107,11 +116,13 @@ func (w *World) damageByte(
 	return trace.NoCause
 }
 
-func (w *World) execCopyDisk(a action.CopyDisk) trace.Cause {
+// execCopyDisk saves a copy of a.Member's disk for a later RevertDisk.
+func (w *World) execCopyDisk(a action.CopyDisk) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, func(h *host) { h.storage.SaveCopy() })
 }
 
-func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
+// execRevertDisk stops a.Member and rolls its disk back to the copy that CopyDisk saved.
+func (w *World) execRevertDisk(a action.RevertDisk) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case !h.storage.HasCopy():
@@ -130,7 +141,8 @@ func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
 	})
 }
 
-func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
+// execCorruptValue silently corrupts the value of a.Key in a.Member's store. It requires Config.BeyondModel.
+func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica == nil:

@@ -7,7 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-func (w *World) execCrash(a action.Crash) trace.Cause {
+// execCrash cuts the power of a.Member, which may lose unsynced writes.
+func (w *World) execCrash(a action.Crash) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		if h.replica == nil {
 			return trace.CauseDown
@@ -17,7 +18,8 @@ func (w *World) execCrash(a action.Crash) trace.Cause {
 	})
 }
 
-func (w *World) execKill(a action.Kill) trace.Cause {
+// execKill ends a.Member's process. Unlike in a crash, unsynced writes survive in the page cache.
+func (w *World) execKill(a action.Kill) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		if h.replica == nil {
 			return trace.CauseDown
@@ -28,7 +30,8 @@ func (w *World) execKill(a action.Kill) trace.Cause {
 	})
 }
 
-func (w *World) execRestart(a action.Restart) trace.Cause {
+// execRestart starts the stopped members that a.Member selects, recovering them from their disks.
+func (w *World) execRestart(a action.Restart) (skipReason trace.Cause) {
 	return w.onMembers(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica != nil:
@@ -43,7 +46,8 @@ func (w *World) execRestart(a action.Restart) trace.Cause {
 	})
 }
 
-func (w *World) execPause(a action.Pause) trace.Cause {
+// execPause suspends a.Member's process, like SIGSTOP.
+func (w *World) execPause(a action.Pause) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica == nil:
@@ -57,7 +61,8 @@ func (w *World) execPause(a action.Pause) trace.Cause {
 	})
 }
 
-func (w *World) execResume(a action.Resume) trace.Cause {
+// execResume continues the paused members that a.Member selects, like SIGCONT.
+func (w *World) execResume(a action.Resume) (skipReason trace.Cause) {
 	return w.onMembers(a.Member, func(h *host) trace.Cause {
 		if !h.paused {
 			return trace.CauseUp
@@ -68,7 +73,8 @@ func (w *World) execResume(a action.Resume) trace.Cause {
 	})
 }
 
-func (w *World) execTimeout(a action.Timeout) trace.Cause {
+// execTimeout makes a.Member campaign, as if its election timeout had expired.
+func (w *World) execTimeout(a action.Timeout) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica == nil:
@@ -84,7 +90,8 @@ func (w *World) execTimeout(a action.Timeout) trace.Cause {
 	})
 }
 
-func (w *World) execTransfer(a action.Transfer) trace.Cause {
+// execTransfer asks the current leader to transfer leadership to a.To.
+func (w *World) execTransfer(a action.Transfer) (skipReason trace.Cause) {
 	return w.onMember(a.To, func(h *host) trace.Cause {
 		leader := w.resolveTarget(action.Leader)
 		switch {
@@ -102,7 +109,7 @@ func (w *World) execTransfer(a action.Transfer) trace.Cause {
 	})
 }
 
-// transferObstacle returns the reason why a leader can't hand over to a member now, or NoCause.
+// transferObstacle returns the reason why leader can't transfer leadership to member h now, or NoCause.
 func (w *World) transferObstacle(leader, h *host) trace.Cause {
 	members := leader.core().Members()
 	switch {
@@ -123,36 +130,39 @@ func (w *World) transferObstacle(leader, h *host) trace.Cause {
 	}
 }
 
-func (w *World) execClockRate(a action.ClockRate) trace.Cause {
+// execClockRate sets the drift of a.Member's clock to a.Rate parts per million.
+func (w *World) execClockRate(a action.ClockRate) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, a.Rate, 0) })
 }
 
-func (w *World) execClockJump(a action.ClockJump) trace.Cause {
+// execClockJump steps a.Member's clock by a.By.
+func (w *World) execClockJump(a action.ClockJump) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, h.clock.rate, a.By) })
 }
 
-func (w *World) execSetWallClock(a action.SetWallClock) trace.Cause {
+// execSetWallClock only traces the action, because members use nothing but their monotonic clocks.
+func (w *World) execSetWallClock(a action.SetWallClock) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		w.traceAction(action.SetWallClock{Member: action.Target(h.id), By: a.By})
 		return trace.NoCause
 	})
 }
 
-// setClock changes the rate and the value of a member's clock. With lease reads, a larger drift
-// than Clocks.Drift is beyond the fault model, and so is any jump: forward, it ends a follower's
-// support of a lease early, and backward, it extends the leader's lease (thesis §6.4.1).
-func (w *World) setClock(h *host, rate int64, by unit.Time) trace.Cause {
-	drifts := by != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
+// setClock sets the drift of h's clock to rate parts per million, and steps the clock by delta. With lease reads, a
+// drift above Clocks.Drift is outside the fault model, and so is any step: forward, it ends a follower's support of a
+// lease early, and backward, it extends the leader's lease (thesis §6.4.1).
+func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace.Cause) {
+	drifts := delta != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
 	if drifts && w.config.Options.LeaseRead &&
 		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow") {
 		return trace.CauseBeyondModel
 	}
-	if by != 0 {
-		w.traceAction(action.ClockJump{Member: action.Target(h.id), By: by})
+	if delta != 0 {
+		w.traceAction(action.ClockJump{Member: action.Target(h.id), By: delta})
 	} else {
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
-	h.clock.jump(w.now, by)
+	h.clock.jump(w.now, delta)
 	h.clock.setRate(w.now, rate)
 	w.armMemberTimer(h)
 	return trace.NoCause

@@ -9,7 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-func (w *World) execPartition(a action.Partition) trace.Cause {
+// execPartition blocks the network links between the member groups a.A and a.B.
+func (w *World) execPartition(a action.Partition) (skipReason trace.Cause) {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
 		w.network.Partition(s)
@@ -18,7 +19,8 @@ func (w *World) execPartition(a action.Partition) trace.Cause {
 	return cause
 }
 
-func (w *World) execMultiPartition(a action.MultiPartition) trace.Cause {
+// execMultiPartition partitions each member group in a.Parts from all the other groups.
+func (w *World) execMultiPartition(a action.MultiPartition) (skipReason trace.Cause) {
 	for i, part := range a.Parts[:len(a.Parts)-1] {
 		rest := slices.Concat(a.Parts[i+1:]...)
 		if cause := w.execPartition(action.Partition{A: part, B: rest}); cause != trace.NoCause {
@@ -28,7 +30,8 @@ func (w *World) execMultiPartition(a action.MultiPartition) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execHeal(a action.Heal) trace.Cause {
+// execHeal unblocks the network links between the member groups a.A and a.B.
+func (w *World) execHeal(a action.Heal) (skipReason trace.Cause) {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
 		w.network.Heal(s)
@@ -37,7 +40,8 @@ func (w *World) execHeal(a action.Heal) trace.Cause {
 	return cause
 }
 
-func (w *World) execBridge(a action.Bridge) trace.Cause {
+// execBridge partitions the members other than a.Member into two halves, both of which still reach a.Member.
+func (w *World) execBridge(a action.Bridge) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		others := w.targetsOf(network.Everyone &^ (1 << h.id))
 		w.traceAction(action.Bridge{Member: action.Target(h.id)})
@@ -45,7 +49,8 @@ func (w *World) execBridge(a action.Bridge) trace.Cause {
 	})
 }
 
-func (w *World) execRing(a action.Ring) trace.Cause {
+// execRing partitions the network into a ring, in which each member reaches only its two neighbors by ID.
+func (w *World) execRing(a action.Ring) (skipReason trace.Cause) {
 	all := w.targetsOf(network.Everyone)
 	w.traceAction(a)
 	for i, t := range all {
@@ -58,7 +63,8 @@ func (w *World) execRing(a action.Ring) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execFlap(a action.Flap) trace.Cause {
+// execFlap starts a partition between the member groups a.A and a.B that toggles on and off every a.Period.
+func (w *World) execFlap(a action.Flap) (skipReason trace.Cause) {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
 		w.toggleFlap(w.network.AddFlap(s, a.Period))
@@ -66,7 +72,7 @@ func (w *World) execFlap(a action.Flap) trace.Cause {
 	return cause
 }
 
-// toggleFlap starts the next phase of a flapping partition, unless it has been healed.
+// toggleFlap blocks or unblocks flapping partition id and schedules the next toggle, unless it has been healed.
 func (w *World) toggleFlap(id uint64) {
 	if f, ok := w.network.ToggleFlap(id); ok {
 		a := action.Flap{A: w.targetsOf(f.A), B: w.targetsOf(f.B), OneWay: f.OneWay, Period: f.Period}
@@ -75,7 +81,8 @@ func (w *World) toggleFlap(id uint64) {
 	}
 }
 
-func (w *World) execSetLink(a action.SetLink) trace.Cause {
+// execSetLink applies the settings a.Link, such as latency and loss, to the links between groups a.A and a.B.
+func (w *World) execSetLink(a action.SetLink) (skipReason trace.Cause) {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause != trace.NoCause {
 		return cause
@@ -89,8 +96,8 @@ func (w *World) execSetLink(a action.SetLink) trace.Cause {
 	return trace.NoCause
 }
 
-// resolveLinks resolves two groups of members. An empty b means all members that are not in a. If both
-// are empty, both mean all members.
+// resolveLinks returns the network links between member groups a and b. An empty a means all members; an empty b
+// means those not in a, or all if a is empty too. cause is NoCause unless a target selects no member.
 func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkSet, cause trace.Cause) {
 	s.OneWay = oneWay
 	if s.A, cause = w.resolveSet(a); cause != trace.NoCause {
@@ -111,7 +118,7 @@ func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkS
 	return s, trace.NoCause
 }
 
-// resolveSet returns the set of the given members. The cause is set if one does not exist.
+// resolveSet converts group to a set of member IDs. If a target selects no member, the Cause says why.
 func (w *World) resolveSet(group []action.Target) (network.MemberSet, trace.Cause) {
 	set := network.MemberSet(0)
 	for _, t := range group {
@@ -124,7 +131,7 @@ func (w *World) resolveSet(group []action.Target) (network.MemberSet, trace.Caus
 	return set, trace.NoCause
 }
 
-// targetsOf returns the members of a set.
+// targetsOf lists the existing members in set as action targets, in order of ID.
 func (w *World) targetsOf(set network.MemberSet) []action.Target {
 	var list []action.Target
 	for i := range w.hosts {
@@ -135,7 +142,7 @@ func (w *World) targetsOf(set network.MemberSet) []action.Target {
 	return list
 }
 
-// isIsolated reports whether partitions separate a member from every majority.
+// isIsolated reports whether partitions keep member id from exchanging messages directly with a majority.
 func (w *World) isIsolated(id raft.ID) bool {
 	reached, all := 1, 0
 	for i := range w.hosts {
@@ -151,7 +158,8 @@ func (w *World) isIsolated(id raft.ID) bool {
 	return reached <= all/2
 }
 
-func (w *World) execMessageFault(a action.MessageFault) trace.Cause {
+// execMessageFault drops, duplicates, delays or immediately delivers the in-flight Raft message a.Message.
+func (w *World) execMessageFault(a action.MessageFault) (skipReason trace.Cause) {
 	list := w.queue.remove(func(x *scheduledEvent) bool { return x.kind == doDeliver && x.name == a.Message })
 	if len(list) == 0 {
 		return trace.CauseNotInFlight

@@ -33,7 +33,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 	return r, report, nil
 }
 
-// configsInUse returns the configuration of each member of the current cluster.
+// configsInUse returns the Raft membership configuration as each member of the current cluster sees it.
 func (w *World) configsInUse() (configs []raft.Configuration) {
 	for i := range w.hosts {
 		if n := w.hosts[i].core(); n != nil && !w.isAbandoned(&w.hosts[i]) {
@@ -43,15 +43,16 @@ func (w *World) configsInUse() (configs []raft.Configuration) {
 	return configs
 }
 
-// isAwareOfLoss reports whether a member that has lost data knows, or should know, the full extent of the loss.
+// isAwareOfLoss reports whether member h, recovered as r, knows from its recovery report how much acknowledged data
+// it has lost. It is also true if only an injected bug kept recovery from detecting the loss.
 func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
 	if report.Loss == nil && report.SnapshotErr == nil {
-		return w.isLossDetectable(h) // if a replaced rule overlooks the loss, that bug must take effect
+		return w.isLossDetectable(h) // if an injected bug overlooks the loss, the loss must not be undone
 	}
 	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), report.Lost.Index)
 }
 
-// openUnchecked recovers a member from its disk without enforcing the fault model.
+// openUnchecked recovers member h from its disk as it is. Unlike openReplica, it never undoes undetected data loss.
 func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, error) {
 	found, err := h.storage.Contents()
 	if err != nil {
@@ -60,7 +61,7 @@ func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, er
 	return replica.Open(w.replicaConfig(h), found)
 }
 
-// isLossDetectable reports whether recovery with the standard rules would detect a loss on a member's disk.
+// isLossDetectable reports whether correct WAL recovery, without injected bugs, would detect data loss on h's disk.
 func (w *World) isLossDetectable(h *host) bool {
 	found, err := h.storage.Contents()
 	if err != nil {
@@ -76,14 +77,14 @@ func isFatal(err error) bool {
 	return errors.Is(err, replica.ErrWiped) || errors.As(err, &noBase)
 }
 
-// allowBeyondModel reports whether the run permits a fault beyond the fault model. If so, the
-// fault excuses all later violations.
-func (w *World) allowBeyondModel(h *host, what string) bool {
+// allowBeyondModel reports whether Config.BeyondModel permits a fault of member h that is outside the fault model. If
+// so, description is recorded as the reason why later violations are not bugs (see World.Excuse).
+func (w *World) allowBeyondModel(h *host, description string) bool {
 	if !w.config.BeyondModel {
 		return false
 	}
 	if w.excuse == "" {
-		w.excuse = fmt.Sprintf("%s: %s", raft.Name(h.id), what)
+		w.excuse = fmt.Sprintf("%s: %s", raft.Name(h.id), description)
 	}
 	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true

@@ -17,21 +17,20 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// HostRules are the safety decisions of the code that does a replica's I/O. A run can replace one to show why it is
-// needed.
+// HostRules are the safety decisions of the code that does a replica's I/O. Replacing one injects a bug.
 type HostRules struct {
-	// TrustsDisk: a failed fsync can lose data although the page cache still contains it and
-	// the next fsync succeeds. Therefore the member stops after an error, and restarts from the
-	// data on the medium.
+	// TrustsDisk reports whether a member keeps running after an fsync returned err. The standard rule stops on any
+	// error: a failed fsync can lose data even though the page cache still has it and the next fsync succeeds.
 	TrustsDisk func(err error) bool
 }
 
+// trustsDisk is the standard HostRules.TrustsDisk: a member keeps running only if its fsync succeeded.
 func trustsDisk(err error) bool { return err == nil }
 
-// host is the machine on which a member runs.
+// host is the simulated machine of one member: its disk, its clock and, while the member is up, its replica.
 type host struct {
 	id raft.ID
-	// cluster is the number of the cluster to which the member belongs, see World.cluster.
+	// cluster is the generation of the member's cluster. Each disaster recovery starts a new one; see World.cluster.
 	cluster int
 	// absent reports that the member does not exist yet.
 	absent bool
@@ -48,20 +47,20 @@ type host struct {
 	fatalErr error
 	// removedAt is the index of the entry that removed the member from the cluster, or 0.
 	removedAt raft.Index
-	// offlineCore is the core that a stopped member would start with, or nil if it can't start.
+	// offlineCore is the Raft node as recovered from a stopped member's disk, or nil if recovery fails.
 	offlineCore replica.Core
-	// incarnation counts the starts.
+	// incarnation is the number of times that the member's process has started.
 	incarnation int
-	// timer expires when the replica wants to be called, by the world's clock.
+	// timer wakes the replica for its next timeout. Its deadline is wakeAt, converted to simulation time.
 	timer timer
-	// role and term are the last values in the trace, for detecting changes.
+	// role and term are the member's most recently traced role and term, kept to detect changes.
 	role raft.Role
 	term raft.Term
-	// wakeAt is the time at which the replica wants to be stepped, by its own clock.
+	// wakeAt is the deadline of the replica's next timeout, on the member's own clock.
 	wakeAt time.Duration
 	// diskSlowdown multiplies the duration of all disk operations.
 	diskSlowdown int64
-	// logSyncs counts the syncs of the log in this incarnation.
+	// logSyncs counts the WAL syncs since the member last started, so that each gets its own random latency.
 	logSyncs uint64
 	// damageChoices counts the random offsets chosen for disk damage, so that each has its own key.
 	damageChoices uint64
@@ -80,7 +79,7 @@ func (h *host) clone() host {
 // isResponsive reports whether the member is up, and neither paused nor stalled.
 func (h *host) isResponsive() bool { return h.replica != nil && !h.paused && !h.stalled }
 
-// postponeIfSuspended postpones an event if the member is paused or stalled. It reports whether it did.
+// postponeIfSuspended queues x for later if the member is paused or blocked on a sync, and reports whether it did.
 func (h *host) postponeIfSuspended(x scheduledEvent) bool {
 	if !h.paused && !h.stalled {
 		return false
@@ -89,7 +88,7 @@ func (h *host) postponeIfSuspended(x scheduledEvent) bool {
 	return true
 }
 
-// addHost creates the machine of a member.
+// addHost creates the simulated machine of member id, with a random clock offset and drift, but does not start it.
 func (w *World) addHost(id raft.ID) {
 	for len(w.hosts) < int(id) {
 		w.network.AddMember()
@@ -108,7 +107,7 @@ func (w *World) addHost(id raft.ID) {
 	}
 }
 
-// replicaConfig returns the configuration of a member.
+// replicaConfig derives the replica.Config of member h from the run's Config.
 func (w *World) replicaConfig(h *host) replica.Config {
 	c := &w.config
 	var members raft.Configuration
@@ -133,7 +132,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	}
 }
 
-// startMember starts a new incarnation of a member.
+// startMember recovers member h from its disk and starts it. It does nothing if h is already up.
 func (w *World) startMember(h *host) {
 	if h.absent || h.replica != nil {
 		return
@@ -168,7 +167,7 @@ func (w *World) startMember(h *host) {
 	w.connectLater(h)
 }
 
-// failStart records that a member can't start from its disk.
+// failStart traces that recovery of member h failed with err, and marks h as permanently dead if err is fatal.
 func (w *World) failStart(h *host, err error) {
 	if isFatal(err) {
 		h.fatalErr = err
@@ -176,7 +175,7 @@ func (w *World) failStart(h *host, err error) {
 	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
 }
 
-// crashMember simulates a power failure of a member.
+// crashMember simulates a power failure of member h. If torn is set, unsynced sectors may be partially written.
 func (w *World) crashMember(h *host, torn bool) {
 	w.emit(trace.Event{Kind: trace.MemberCrashed, Member: h.id, Term: h.term, N: uint64(h.incarnation)})
 	w.powerLoss(h, torn)
@@ -194,14 +193,14 @@ func (w *World) stopMember(h *host) {
 	w.breakStreams(h.id)
 }
 
-// fireMemberTimer handles the member's expired timer.
+// fireMemberTimer wakes h's replica because its next timeout, such as an election or heartbeat timeout, is due.
 func (w *World) fireMemberTimer(h *host) {
 	h.timer = stoppedTimer
 	w.emit(trace.Event{Kind: trace.TimerFired, Member: h.id})
 	w.stepMember(h, replica.Wake{})
 }
 
-// resumeMember continues a member after a pause or a stall. All postponed events happen now, in order.
+// resumeMember continues member h after a pause or a blocking sync. Its postponed events run now, in order.
 func (w *World) resumeMember(h *host) {
 	h.paused = false
 	for _, x := range h.inbox {
@@ -211,14 +210,14 @@ func (w *World) resumeMember(h *host) {
 	w.armMemberTimer(h)
 }
 
-// armMemberTimer sets the timer to the time at which the replica wants to be called.
+// armMemberTimer schedules a wake-up for the next timeout of h's replica, unless h is down or suspended.
 func (w *World) armMemberTimer(h *host) {
 	if h.isResponsive() {
 		w.setTimer(&h.timer, h.clock.timeOfReading(h.wakeAt, w.now), scheduledEvent{kind: doMemberTimer, member: h.id})
 	}
 }
 
-// stepMember passes an input to a member and executes the effects.
+// stepMember passes in to h's replica, performs the resulting disk writes, sends and replies, and checks safety.
 func (w *World) stepMember(h *host, in replica.Input) {
 	w.lastStepped = h.id
 	e := h.replica.Step(h.clock.read(w.now), in)
@@ -276,7 +275,7 @@ func (w *World) sendEnvelope(h *host, s *replica.Envelope) bool {
 	return true
 }
 
-// traceRoleChange traces a change of role or term.
+// traceRoleChange emits RoleChanged and runs the election safety checks, if member h's role or term has changed.
 func (w *World) traceRoleChange(h *host) {
 	n := h.replica.Node()
 	if n.Role() == h.role && n.Term() == h.term {
@@ -302,7 +301,7 @@ func (w *World) traceRoleChange(h *host) {
 	}
 }
 
-// traceApplied traces and checks an applied entry.
+// traceApplied emits EntryApplied for entry a on member h, and checks that a agrees with what other members applied.
 func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	first := a.Position.Index > w.safety.AppliedIndex() && !w.isAbandoned(h)
 	w.emit(trace.Event{
@@ -318,7 +317,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	}
 }
 
-// recordFirstApply records the cluster-wide effects of an entry that no other member has applied yet.
+// recordFirstApply records entry a, with any membership change or alarm, when h is the first member to apply it.
 func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
 	w.record.Apply(a, opOfTicket(a.Ticket), w.now, w.steps)
 	term, index := a.Position.Term, a.Position.Index

@@ -28,7 +28,7 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	}
 }
 
-// duplicateMessage sends a duplicate of a message in flight.
+// duplicateMessage schedules a copy of the in-flight Raft message x, with a new ID, to arrive at the given time.
 func (w *World) duplicateMessage(x scheduledEvent, at unit.Time) {
 	x.number = w.network.NextID()
 	w.emit(trace.Event{
@@ -38,7 +38,7 @@ func (w *World) duplicateMessage(x scheduledEvent, at unit.Time) {
 	w.queue.add(at, x)
 }
 
-// deliverMessage delivers a message to its receiver.
+// deliverMessage delivers Raft message x, or drops it if the receiver is partitioned, down or in another cluster.
 func (w *World) deliverMessage(x scheduledEvent) {
 	to := w.host(x.member)
 	if to.postponeIfSuspended(x) {

@@ -22,13 +22,13 @@ type operator struct {
 	requests, ticket uint64
 	// retryAt is the time at which the request in flight times out.
 	retryAt unit.Time
-	// startedAt is when work on changes[0] began. lastObstacle is the last reason traced for its delay.
+	// startedAt is when work on changes[0] began. lastObstacle is the last traced reason why that change is blocked.
 	startedAt    unit.Time
 	lastObstacle string
 }
 
 const (
-	// operatorTicket distinguishes the operator's tickets from those of clients.
+	// operatorTicket is the bit that distinguishes the operator's request IDs (tickets) from those of clients.
 	operatorTicket = uint64(1) << 63
 	// operatorInterval is the time between two steps of the operator. operatorTimeout is its request timeout, and
 	// also how long a change may take before the trace explains the delay.
@@ -42,15 +42,15 @@ func (o *operator) clone() operator {
 	return c
 }
 
-// adds reports whether a change that is not complete adds a member.
-func (o *operator) adds(id raft.ID) bool {
+// hasPendingAdd reports whether a pending membership change adds member id.
+func (o *operator) hasPendingAdd(id raft.ID) bool {
 	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool {
 		return slices.Contains(a.NewMembers(), action.Target(id))
 	})
 }
 
-// removes reports whether a change that is not complete removes a member.
-func (o *operator) removes(id raft.ID) bool {
+// hasPendingRemoval reports whether a pending membership change removes member id.
+func (o *operator) hasPendingRemoval(id raft.ID) bool {
 	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool {
 		return slices.Contains(a.Remove, action.Target(id))
 	})
@@ -59,10 +59,10 @@ func (o *operator) removes(id raft.ID) bool {
 // committedMembers returns the members of the newest committed configuration.
 func (w *World) committedMembers() []raft.ID { return w.safety.Config().Members() }
 
-// membersAfter returns the number of members after all queued changes and a.
-func (w *World) membersAfter(a action.Reconfigure) int {
+// clusterSizeAfter returns the number of members once all pending membership changes, and then change, are applied.
+func (w *World) clusterSizeAfter(change action.Reconfigure) int {
 	members := slices.Clone(w.committedMembers())
-	for _, x := range append(slices.Clone(w.operator.changes), a) {
+	for _, x := range append(slices.Clone(w.operator.changes), change) {
 		for _, t := range x.NewMembers() {
 			if id := raft.ID(t); !slices.Contains(members, id) {
 				members = append(members, id)
@@ -75,7 +75,7 @@ func (w *World) membersAfter(a action.Reconfigure) int {
 	return len(members)
 }
 
-// enqueueChange adds a change to the operator's list.
+// enqueueChange queues membership change a for the simulated operator, and wakes the operator if it is idle.
 func (w *World) enqueueChange(a action.Reconfigure) {
 	o := &w.operator
 	if len(o.changes) == 0 {
@@ -88,7 +88,8 @@ func (w *World) enqueueChange(a action.Reconfigure) {
 	}
 }
 
-// stepOperator continues with the first membership change and schedules the next step.
+// stepOperator polls the oldest pending membership change: it dequeues the change if it is complete, or else submits
+// it to the leader if possible. It reschedules itself while changes remain.
 func (w *World) stepOperator() {
 	o := &w.operator
 	if o.running = len(o.changes) > 0; !o.running {
@@ -118,9 +119,9 @@ func (w *World) isChangePending() bool {
 	return errors.Is(err, replica.ErrChangePending)
 }
 
-// dropSupersededChange cancels the current change if it waits for a new member that a queued change removes, and
-// moves the queued change to the front. If the queued change adds a replacement, it also takes over the removals of
-// the canceled one.
+// dropSupersededChange cancels the current membership change if it waits to promote a learner that a later queued
+// change removes. The later change moves to the front; if it adds a replacement member, it also inherits the canceled
+// change's removals.
 func (w *World) dropSupersededChange() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
@@ -138,7 +139,7 @@ func (w *World) dropSupersededChange() {
 	}
 }
 
-// traceObstacle traces why the current change is taking long, once for each new reason.
+// traceObstacle emits ReconfigureBlocked if the current membership change is overdue, once for each new reason.
 func (w *World) traceObstacle() {
 	o := &w.operator
 	if w.now < o.startedAt+operatorTimeout || w.isChangeComplete(o.changes[0]) {
@@ -197,7 +198,7 @@ func plural(n int, one, many string) string {
 	return many
 }
 
-// toChange converts an action whose targets are resolved to the request for the leader.
+// toChange converts a, whose targets must be member IDs, to the membership change request for the leader.
 func toChange(a action.Reconfigure) replica.Change {
 	return replica.Change{
 		Add:        toIDs(a.Add),
@@ -216,7 +217,7 @@ func toIDs(list []action.Target) []raft.ID {
 	return out
 }
 
-// isChangeComplete reports whether a change is complete, no matter who requested it.
+// isChangeComplete reports whether the committed configuration reflects membership change a, whoever requested it.
 func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	members := w.safety.Config()
 	for _, t := range slices.Concat(a.Add, a.AddVoter, a.Promote) {
@@ -237,8 +238,8 @@ func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	return true
 }
 
-// handleOperatorReply handles the leader's response to the operator. After a temporary error, the
-// operator tries again later.
+// handleOperatorReply handles err, the leader's result for the membership change request whose ID is ticket. After a
+// temporary error, the change stays queued and is retried.
 func (w *World) handleOperatorReply(ticket uint64, err error) {
 	o := &w.operator
 	if ticket != o.ticket {
@@ -261,22 +262,22 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 	}
 }
 
-// finishChange removes the first change from the list.
+// finishChange dequeues the operator's current membership change, so that work on the next one can begin.
 func (w *World) finishChange() {
 	o := &w.operator
 	o.changes = o.changes[1:]
 	o.ticket, o.startedAt, o.lastObstacle = 0, w.now, ""
 }
 
-// execReconfigure creates the new members and queues the change for the operator.
-func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
+// execReconfigure creates any new members of membership change a, and queues a for the simulated operator.
+func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 	for _, t := range a.NewMembers() {
 		if int(t) <= len(w.hosts) && !w.host(raft.ID(t)).absent {
 			return w.duplicateMemberCause(raft.ID(t))
 		}
 	}
-	// A canceled change may have left too many members, so only growth is rejected.
-	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
+	// A canceled change may have left the cluster above MaxMembers, so reject only changes that enlarge it further.
+	if n := w.clusterSizeAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
 		return trace.CauseTooMany
 	}
 	a.Promote, a.Remove = slices.Clone(a.Promote), slices.Clone(a.Remove) // the schedule is shared
@@ -300,9 +301,9 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 	return trace.NoCause
 }
 
-// duplicateMemberCause returns why an ID that has already been used can't be added again.
+// duplicateMemberCause returns why the already used member id can't be added again: CauseExists or CauseRemoved.
 func (w *World) duplicateMemberCause(id raft.ID) trace.Cause {
-	if w.safety.Config().IsMember(id) || w.operator.adds(id) {
+	if w.safety.Config().IsMember(id) || w.operator.hasPendingAdd(id) {
 		return trace.CauseExists
 	}
 	return trace.CauseRemoved

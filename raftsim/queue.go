@@ -22,9 +22,9 @@ type queue struct {
 	sequence uint64
 }
 
-// heapKey determines the order of scheduled events. From the highest bit down, order contains
-// the class, the sequence number and the event's slot in the arena. A timer has its owner's
-// number instead of a sequence number, so that it does not matter when it was added.
+// heapKey is the sort key of a scheduled event. order breaks ties between equal times: from the highest bit down, it
+// packs the priority class, the sequence number and the event's index in queue.arena. A timer uses its member's or
+// client's number as the sequence number, so that its order does not depend on when it was set.
 type heapKey struct {
 	at    unit.Time
 	order uint64
@@ -47,6 +47,7 @@ func (a heapKey) before(b heapKey) bool {
 	return a.at < b.at || a.at == b.at && a.order < b.order
 }
 
+// slot returns the index of the key's event in queue.arena.
 func (a heapKey) slot() uint32 { return uint32(a.order & (1<<slotBits - 1)) }
 
 // add schedules x for the given time.
@@ -64,10 +65,10 @@ func (q *queue) add(at unit.Time, x scheduledEvent) {
 		q.arena = append(q.arena, x)
 	}
 	q.heap = append(q.heap, heapKey{at, q.rank(&q.arena[slot])<<slotBits | uint64(slot)})
-	q.up(len(q.heap) - 1)
+	q.siftUp(len(q.heap) - 1)
 }
 
-// rank returns an event's position among those of the same time: class and sequence.
+// rank returns the tie-breaker that orders x among simultaneous events: its priority class, then a sequence number.
 func (q *queue) rank(x *scheduledEvent) uint64 {
 	switch x.kind {
 	case doMemberTimer:
@@ -77,7 +78,7 @@ func (q *queue) rank(x *scheduledEvent) uint64 {
 	case doStart:
 		return classStart | q.nextSequence()
 	case doAction:
-		return classAction // before triggered actions
+		return classAction // sequence number 0: scheduled actions run before actions that a When has fired
 	case doTrigger:
 		return classAction | q.nextSequence()
 	default:
@@ -104,7 +105,7 @@ func (q *queue) pop() (unit.Time, scheduledEvent) {
 	last := len(q.heap) - 1
 	q.heap[0] = q.heap[last]
 	q.heap = q.heap[:last]
-	q.down(0)
+	q.siftDown(0)
 	slot := k.slot()
 	x := q.arena[slot]
 	q.arena[slot] = scheduledEvent{}
@@ -112,17 +113,17 @@ func (q *queue) pop() (unit.Time, scheduledEvent) {
 	return k.at, x
 }
 
-// reschedule moves every event to the time that the function returns for it.
+// reschedule changes the time of every queued event x from at to move(x, at).
 func (q *queue) reschedule(move func(x *scheduledEvent, at unit.Time) unit.Time) {
 	for i := range q.heap {
 		q.heap[i].at = move(&q.arena[q.heap[i].slot()], q.heap[i].at)
 	}
 	for i := len(q.heap)/2 - 1; i >= 0; i-- {
-		q.down(i)
+		q.siftDown(i)
 	}
 }
 
-func (q *queue) up(i int) {
+func (q *queue) siftUp(i int) {
 	for i > 0 {
 		parent := (i - 1) / 2
 		if !q.heap[i].before(q.heap[parent]) {
@@ -133,7 +134,7 @@ func (q *queue) up(i int) {
 	}
 }
 
-func (q *queue) down(i int) {
+func (q *queue) siftDown(i int) {
 	for {
 		child := 2*i + 1
 		if child >= len(q.heap) {
@@ -179,7 +180,7 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	}
 	q.heap = slices.DeleteFunc(q.heap, func(k heapKey) bool { return slices.Contains(found, k) })
 	for i := len(q.heap)/2 - 1; i >= 0; i-- {
-		q.down(i)
+		q.siftDown(i)
 	}
 	return list
 }
@@ -204,8 +205,8 @@ func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	}
 }
 
-// skipIfEarly pops x, the timer's event at the head of the queue, if the deadline has moved to a later time. It
-// reports whether it did.
+// skipIfEarly handles x, timer t's event at the head of the queue, queued for time at. If t has since been postponed
+// or stopped, skipIfEarly pops x, requeues it if necessary, and returns true.
 func (w *World) skipIfEarly(t *timer, at unit.Time, x scheduledEvent) bool {
 	if t.deadline <= at {
 		return false
@@ -218,22 +219,23 @@ func (w *World) skipIfEarly(t *timer, at unit.Time, x scheduledEvent) bool {
 	return true
 }
 
-// scheduledEvent is an event that will happen at a given time, unless it has become irrelevant.
+// scheduledEvent is an entry of the event queue, such as a message arrival or a timer. kind says which fields are
+// set.
 type scheduledEvent struct {
 	kind   scheduledKind
 	member raft.ID
 	from   raft.ID
-	// incarnation of the member to which the event belongs.
+	// incarnation is the member's start count when the event was scheduled. It exposes events from before a restart.
 	incarnation int
-	// number identifies an attempt, a message, a stream, a flap or a trigger, depending on kind.
+	// number identifies a request attempt, message, watch stream, flapping partition or When, depending on kind.
 	number  uint64
 	client  int
 	sent    unit.Time
 	message raft.Message
-	// name of the message.
+	// name identifies the Raft message, so that an action.MessageFault can select it.
 	name  action.MessageName
 	reply *reply
-	// response of a watch stream, or the cause of its end.
+	// response is the payload of a doWatchResponse event. cause says why the stream of a doStreamLost event ended.
 	response *watch.Response
 	cause    trace.Cause
 	// snapshot is the snapshot being synced. syncEnded is set if the sync has ended but the member, being suspended,
@@ -263,7 +265,7 @@ const (
 	doWatchCredit
 	doWatchProgress
 	doWatchClose
-	// The following events belong to clients.
+	// The remaining kinds are messages to clients and client timers; see World.handleClientEvent.
 	doTurn
 	doReply
 	doConnectionLost
@@ -278,8 +280,8 @@ const (
 	doStreamAlive
 )
 
-// skipEarlyTimers removes timers that are not due yet from the head of the queue. It runs after every
-// event, so that the head is always a real event.
+// skipEarlyTimers pops the stale events of postponed or stopped timers from the head of the queue. It runs after
+// every step, so that the head is always an event that will really run.
 func (w *World) skipEarlyTimers() {
 	for stale := true; stale && len(w.queue.heap) > 0; {
 		k := w.queue.heap[0]

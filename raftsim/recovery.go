@@ -20,31 +20,31 @@ import (
 // From then on, the world checks only the new cluster. The other members are abandoned: they can still run, and even
 // elect a leader among themselves, but no message passes between the two clusters.
 
-// isAbandoned reports whether a member belongs to a former cluster.
+// isAbandoned reports whether member h was left behind in an old cluster when disaster recovery created a new one.
 func (w *World) isAbandoned(h *host) bool { return h.cluster != w.cluster }
 
-// createCluster turns stopped members into a new cluster that keeps the committed log up to kept. Later entries are
-// lost.
-func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
+// createCluster completes a disaster recovery: it turns the stopped members into a new cluster that inherits the
+// committed log up to index lastKept. Later entries are lost.
+func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 	w.cluster++
-	w.clusterCreatedAt, w.inheritedIndexes = w.now, append(slices.Clip(w.inheritedIndexes), kept)
+	w.clusterCreatedAt, w.inheritedIndexes = w.now, append(slices.Clip(w.inheritedIndexes), lastKept)
 	for _, id := range members.Voters {
 		h := w.host(id)
 		h.cluster, h.fatalErr, h.removedAt = w.cluster, nil, 0
 	}
 	first, before := members.Voters[0], w.safety.CommitIndex()
-	w.safety.NewCluster(members, kept, w.host(first).offlineCore.Snapshot().Last.Index)
-	lostOps := w.record.DiscardAfter(kept, w.now)
+	w.safety.NewCluster(members, lastKept, w.host(first).offlineCore.Snapshot().Last.Index)
+	lostOps := w.record.DiscardAfter(lastKept, w.now)
 	w.emit(trace.Event{
-		Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(lostOps)), Members: &members,
+		Kind: trace.ClusterCreated, Member: first, Index: lastKept, N: uint64(len(lostOps)), Members: &members,
 	})
 	for _, number := range lostOps {
 		op := w.record.Op(number)
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
-	if kept < before {
+	if lastKept < before {
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d",
-			raft.Names(members.Voters), kept))
+			raft.Names(members.Voters), lastKept))
 	}
 	for _, a := range w.operator.changes {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: trace.CauseNewCluster})
@@ -57,14 +57,13 @@ func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 	}
 }
 
-// reportSplitBrain records that a former cluster has a leader, and so accepts writes that the new cluster never sees.
+// reportSplitBrain records that h leads a cluster that disaster recovery has replaced, so their writes can diverge.
 func (w *World) reportSplitBrain(h *host) {
 	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads a former cluster (split brain)", raft.Name(h.id)))
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
 }
 
-// committedPrefix returns the last index up to which the log of a stopped member agrees with the committed
-// one.
+// committedPrefix returns the last index up to which the log of stopped member h matches the committed log.
 func (w *World) committedPrefix(h *host) raft.Index {
 	limit := w.safety.CommitIndex()
 	for _, kept := range w.inheritedIndexes[h.cluster:] { // the member may have compacted the entries that differ
@@ -73,7 +72,7 @@ func (w *World) committedPrefix(h *host) raft.Index {
 	return w.safety.CommittedPrefix(h.offlineCore, limit)
 }
 
-// backup is a member's state that an operator has saved outside of the cluster.
+// backup is a named snapshot of a member's state machine, kept outside the cluster as by `etcdctl snapshot save`.
 type backup struct {
 	name string
 	last raft.Position
@@ -82,14 +81,15 @@ type backup struct {
 	state  string
 }
 
-func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
+// execSaveSnapshot saves a.Member's state machine as the backup a.Name, like `etcdctl snapshot save`.
+func (w *World) execSaveSnapshot(a action.SaveSnapshot) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case !h.isResponsive():
 			return trace.CauseDown
 		case w.isAbandoned(h):
 			return trace.CauseOtherCluster
-		case h.replica.Applied() == 0: // it has not learned the commit index yet
+		case h.replica.Applied() == 0: // the member has not learned the commit index yet
 			return trace.CauseNoLeader
 		}
 		a.Member = action.Target(h.id)
@@ -104,7 +104,8 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
 	})
 }
 
-func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
+// execRestoreSnapshot restarts a.Members as a new cluster from the backup a.Name, like `etcdutl snapshot restore`.
+func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.Cause) {
 	i := slices.IndexFunc(w.backups, func(b backup) bool { return b.name == a.Name })
 	if i < 0 {
 		return trace.CauseNoBackup
@@ -130,7 +131,7 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 	return trace.NoCause
 }
 
-// restoreBackup starts a new cluster from a saved state.
+// restoreBackup starts members as a new cluster from b, raising the revision by bump like etcdutl's --bump-revision.
 func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Revision) {
 	var file strings.Builder
 	cluster := replica.Backup{Last: b.last, Members: members, Bump: bump}
@@ -152,16 +153,18 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 	}
 }
 
-// replaceDisk stops a member and gives it an empty disk with a snapshot and the start of a log.
-func (w *World) replaceDisk(h *host, name *raft.Snapshot, file string, log wal.Encoded) {
+// replaceDisk stops member h and replaces its disk with one restored from a backup. The new disk holds only a file
+// for snapshot, whose contents are data, and the initial WAL records in log.
+func (w *World) replaceDisk(h *host, snapshot *raft.Snapshot, data string, log wal.Encoded) {
 	if h.replica != nil {
 		w.stopMember(h)
 	}
-	h.storage, h.diskSlowdown = storage.FromBackup(name, file, log), 1
+	h.storage, h.diskSlowdown = storage.FromBackup(snapshot, data, log), 1
 	h.offlineCore = w.readOfflineCore(h)
 }
 
-func (w *World) execForceNewCluster(a action.ForceNewCluster) trace.Cause {
+// execForceNewCluster restarts a.Member as a single-member cluster, like etcd's --force-new-cluster.
+func (w *World) execForceNewCluster(a action.ForceNewCluster) (skipReason trace.Cause) {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		if h.fatalErr != nil {
 			return trace.CauseDead
@@ -183,7 +186,7 @@ func (w *World) execForceNewCluster(a action.ForceNewCluster) trace.Cause {
 	})
 }
 
-// rewriteAsSingleMember rewrites the disk of a stopped member for a cluster of its own.
+// rewriteAsSingleMember rewrites stopped member h's WAL to make h the only member, like etcd's --force-new-cluster.
 func (w *World) rewriteAsSingleMember(h *host) error {
 	_, report, err := w.openUnchecked(h)
 	if err != nil {

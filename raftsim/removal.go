@@ -19,18 +19,19 @@ const reconnectInterval = 100 * unit.Millisecond
 // isRemoved reports whether a member has stopped permanently because it was removed from the cluster.
 func (h *host) isRemoved() bool { return errors.Is(h.fatalErr, replica.ErrRemoved) }
 
-// stopRemovedMember stops a member permanently. by is the peer that reported the removal, or 0 if the member has
-// applied it itself.
-func (w *World) stopRemovedMember(h *host, by raft.ID) {
+// stopRemovedMember permanently stops h, which has learned of its removal from the cluster. notifiedBy is the peer
+// that reported the removal, or 0 if h applied the removal itself.
+func (w *World) stopRemovedMember(h *host, notifiedBy raft.ID) {
 	if h.replica == nil {
 		return
 	}
 	h.fatalErr = replica.ErrRemoved
-	w.emit(trace.Event{Kind: trace.MemberRemoved, Member: h.id, Peer: by, Term: h.term})
+	w.emit(trace.Event{Kind: trace.MemberRemoved, Member: h.id, Peer: notifiedBy, Term: h.term})
 	w.stopMember(h)
 }
 
-// markRemoved records which members an entry removes from a configuration.
+// markRemoved sets removedAt for each member that is in configuration before, but not in the one that entry a
+// commits.
 func (w *World) markRemoved(before raft.Configuration, a *replica.AppliedEntry) {
 	for _, id := range before.Members() {
 		if h := w.host(id); !a.Members.IsMember(id) {
@@ -48,18 +49,18 @@ func (w *World) connectLater(h *host) {
 	}
 }
 
-// markFormerPeersRemoved marks the remaining members of a cluster as removed at an index, after ForceNewCluster.
-func (w *World) markFormerPeersRemoved(cluster int, at raft.Index) {
+// markFormerPeersRemoved marks the members that ForceNewCluster left in oldCluster as removed at the given log index.
+func (w *World) markFormerPeersRemoved(oldCluster int, index raft.Index) {
 	for i := range w.hosts {
-		if h := &w.hosts[i]; h.cluster == cluster && !h.absent {
-			h.removedAt = at
+		if h := &w.hosts[i]; h.cluster == oldCluster && !h.absent {
+			h.removedAt = index
 			w.connectLater(h)
 		}
 	}
 }
 
-// connectsTo reports whether the removed member h would connect to other, a member of the current cluster. An
-// abandoned member knows only the peers in its own configuration.
+// connectsTo reports whether the removed member h would dial other, which must be in the current cluster. If disaster
+// recovery left h behind, h dials only the peers in its own configuration.
 func (w *World) connectsTo(h, other *host) bool {
 	return !w.isAbandoned(other) && (!w.isAbandoned(h) || h.replica.Node().Members().IsMember(other.id))
 }

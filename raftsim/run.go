@@ -20,11 +20,10 @@ var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 // ErrRunEnded reports that a violation has ended the run; see World.Violation.
 var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
-// Do executes an action now. It advances the time by one nanosecond and executes the action
-// before all other events of that time. Config then contains the action, so that a run with
-// this schedule is the same run. An action that is not valid returns an error. One that is
-// impossible at the moment, for example the crash of a crashed member, is skipped, as in a
-// schedule.
+// Do executes an action now. It advances the time by one nanosecond and executes the action before all other events of
+// that time. Config then contains the action, so that a run with this schedule is the same run. An action that is not
+// valid returns an error. One that is impossible at the moment, for example the crash of a crashed member, is skipped,
+// as in a schedule.
 func (w *World) Do(a action.Action) error {
 	if a == nil {
 		return errors.New("raftsim: the action is missing")
@@ -37,12 +36,11 @@ func (w *World) Do(a action.Action) error {
 	return nil
 }
 
-// Run runs all events within the given duration.
+// Run advances the simulation by duration of virtual time, or until a violation ends the run.
 func (w *World) Run(duration unit.Time) { w.RunUntil(w.now + max(0, duration)) }
 
-// RunWhile runs events as long as the condition holds, for at most the given duration. It
-// reports whether the condition still holds. A violation ends the run as well. For example, to
-// wait for a leader:
+// RunWhile runs events as long as the condition holds, for at most the given duration. It reports whether the condition
+// still holds. A violation ends the run as well. For example, to wait for a leader:
 //
 //	if w.RunWhile(func(w *World) bool { return w.Leader() == 0 }, 10*Second) {
 //		t.Fatal("no leader after 10 s")
@@ -62,9 +60,8 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 // Send makes a client send a request to a member, runs the world until the response arrives, and returns it. If the
 // client is busy, Send first waits for its current operation to end.
 //
-// Send returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if
-// there was no response, and ErrRunEnded if the run has ended before. Other errors say why the
-// request is not valid.
+// Send returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if there was no
+// response, and ErrRunEnded if the run has ended before. Other errors say why the request is not valid.
 //
 // A schedule with Invoke gives the same run.
 func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
@@ -110,8 +107,7 @@ func (w *World) AddClient(c Client) error {
 	return nil
 }
 
-// Reschedule replaces the schedule. The new one must start with the actions that are already
-// done, in order of time.
+// Reschedule replaces the schedule. The new one must start with the actions that are already done, in order of time.
 func (w *World) Reschedule(schedule []action.Scheduled) {
 	schedule = slices.Clone(schedule)
 	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
@@ -150,7 +146,7 @@ func (w *World) Schedule(s action.Scheduled) error {
 	return nil
 }
 
-// validateNewAction returns an error if an action is not valid.
+// validateNewAction validates a as an addition to the schedule, so a may refer to members that it adds itself.
 func (w *World) validateNewAction(a action.Action) error {
 	c := w.config
 	if _, ok := action.Innermost(a).(action.Reconfigure); ok {
@@ -159,7 +155,7 @@ func (w *World) validateNewAction(a action.Action) error {
 	return action.Validate(c.Scope(), a)
 }
 
-// armActionTimer sets the timer of the schedule to the next action.
+// armActionTimer sets actionTimer to the time of the next scheduled action, or stops it if no action remains.
 func (w *World) armActionTimer() {
 	if w.actionsDone == len(w.config.Schedule) {
 		w.actionTimer.deadline = never

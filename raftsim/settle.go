@@ -14,7 +14,7 @@ import (
 )
 
 // execSettle ends all faults and starts checking whether the cluster has recovered.
-func (w *World) execSettle(a action.Settle) trace.Cause {
+func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.settleDeadline, w.draining = w.now+a.Within, true
 	w.quorumDeadline = min(w.settleDeadline, w.now+quorumTimeout)
@@ -23,7 +23,7 @@ func (w *World) execSettle(a action.Settle) trace.Cause {
 	return trace.NoCause
 }
 
-// endFaults ends all faults and cancels all triggers.
+// endFaults heals the network, repairs and restarts members, resumes clients, and disarms pending When actions.
 func (w *World) endFaults() {
 	w.network.EndFaults()
 	for i := range w.hosts {
@@ -40,20 +40,22 @@ func (w *World) endFaults() {
 	}
 }
 
-func (w *World) execEndFaults(a action.EndFaults) trace.Cause {
+// execEndFaults ends all injected faults. Unlike execSettle, it does not check that the cluster recovers.
+func (w *World) execEndFaults(a action.EndFaults) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.endFaults()
 	return trace.NoCause
 }
 
-// settleCheckInterval is the time between two checks of a settling cluster.
+// settleCheckInterval is how often action.Settle checks whether the cluster has recovered from its faults.
 const settleCheckInterval = 50 * unit.Millisecond
 
-// quorumTimeout is the time that a cluster without an intact quorum gets to settle. Such a
-// cluster may stay without a leader, so waiting longer would prove nothing.
+// quorumTimeout is how long action.Settle waits for recovery if no quorum of voters still has all its acknowledged
+// data. Such a cluster may rightly stay leaderless, so waiting longer would prove nothing.
 const quorumTimeout = 5 * unit.Second
 
-// endMemberFaults ends all faults of a member.
+// endMemberFaults repairs h's disk and clock rate. It resumes h if paused, restarts it if down, or replaces it if
+// dead.
 func (w *World) endMemberFaults(h *host) {
 	w.repairDisk(h)
 	h.clock.setRate(w.now, 0)
@@ -68,11 +70,10 @@ func (w *World) endMemberFaults(h *host) {
 	w.replaceIfDead(h)
 }
 
-// replaceIfDead requests a new member in the place of one that can never start again. It is
-// called repeatedly, because an earlier change may still add a dead member to the
-// configuration.
+// replaceIfDead requests a new member in the place of one that can never start again. It is called repeatedly, because
+// an earlier change may still add a dead member to the configuration.
 func (w *World) replaceIfDead(h *host) {
-	if h.fatalErr != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) &&
+	if h.fatalErr != nil && !w.operator.hasPendingRemoval(h.id) && w.safety.Config().IsMember(h.id) &&
 		len(w.hosts) < action.MaxIDs {
 		w.execReconfigure(action.Reconfigure{
 			Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)},
@@ -80,8 +81,7 @@ func (w *World) replaceIfDead(h *host) {
 	}
 }
 
-// checkSettled checks whether the cluster has settled. At the deadline, it reports a violation if it
-// has not.
+// checkSettled polls whether the cluster has recovered after action.Settle. Missing the deadline violates Liveness.
 func (w *World) checkSettled() {
 	for i := range w.hosts {
 		w.replaceIfDead(w.host(raft.ID(i + 1)))
@@ -112,9 +112,8 @@ func (w *World) proposeNoOp() {
 	}
 }
 
-// hasIntactQuorum reports whether enough voters have all the data that they ever acknowledged.
-// Otherwise the cluster may have to stay without a leader: after a detected loss, it gives up
-// availability to preserve safety.
+// hasIntactQuorum reports whether enough voters have all the data that they ever acknowledged. Otherwise the cluster
+// may have to stay without a leader: after a detected loss, it gives up availability to preserve safety.
 func (w *World) hasIntactQuorum() bool {
 	var intact []raft.ID
 	for i := range w.hosts {
@@ -132,12 +131,10 @@ func (w *World) hasIntactQuorum() bool {
 	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
-// canWinElection reports whether the intact members can elect a member, given their logs. During a
-// membership change, it is possible that nobody can be elected although each configuration has
-// a majority: only a learner has the newest entries, and the leader that sent them is gone. A
-// learner does not campaign, because it can't know that another member counts on its vote
-// (etcd#10998). A removed member that may not know about its removal does campaign (thesis
-// §4.2.2).
+// canWinElection reports whether the members in intact (up, with no lost data) can elect member id, given their logs.
+// During a membership change, nobody may be electable although each configuration has a majority: only a learner has
+// the newest entries, and their leader is gone. A learner does not campaign, because it can't know that another
+// member counts on its vote (etcd#10998). A member that may be unaware of its removal does campaign (thesis §4.2.2).
 func (w *World) canWinElection(id raft.ID, intact []raft.ID) bool {
 	n := w.host(id).replica.Node()
 	var votes []raft.ID
@@ -149,8 +146,8 @@ func (w *World) canWinElection(id raft.ID, intact []raft.ID) bool {
 	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
 }
 
-// whyNotSettled returns what prevents the cluster from being settled, or "". It can find a
-// violation.
+// whyNotSettled describes why the cluster has not fully recovered, such as a lagging member, or returns "" if it has.
+// As a side effect, it reports a violation if the members' copies of Config.Machine differ.
 func (w *World) whyNotSettled() string {
 	leader := w.Leader()
 	switch {
@@ -184,7 +181,7 @@ func (w *World) whyNotSettled() string {
 	return ""
 }
 
-// describeLag returns what a member lacks compared with a log that ends at last, or "".
+// describeLag describes how member h lags behind the leader, whose log ends at last. It returns "" if h is caught up.
 func (w *World) describeLag(h *host, last raft.Position) string {
 	if h.replica == nil {
 		return raft.Name(h.id) + " is down"

@@ -42,7 +42,8 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	}
 }
 
-// scheduleSyncEnd schedules x after the random duration of a write and a sync, and returns that duration.
+// scheduleSyncEnd schedules completion event x after a random write and sync latency of h's disk, and returns that
+// latency. ordinal distinguishes the random choice from those of h's other syncs.
 func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.Time {
 	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
 	duration := w.rng.Duration(k, w.config.Disk.Write)
@@ -54,16 +55,16 @@ func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.
 	return duration
 }
 
-// snapshotOrdinalBase separates the choices for snapshot files from those for the log.
+// snapshotOrdinalBase offsets the random.Key ordinals of snapshot syncs, so that they never collide with WAL syncs'.
 const snapshotOrdinalBase = 1 << 40
 
-// saveSnapshot writes a member's own snapshot.
+// saveSnapshot writes a snapshot of member h's own state machine to its disk, and starts syncing the file.
 func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	var file bytes.Buffer
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
 	w.copiedBytes += int64(file.Len())
-	// Members save equal snapshots. Their disks share the memory.
+	// Members usually save identical snapshots, so reuse the previous string to share its memory between their disks.
 	if text := file.String(); w.lastSnapshot != text {
 		w.lastSnapshot = text
 	}
@@ -74,7 +75,7 @@ func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	w.syncSnapshot(h, &name, doSnapshotSaved)
 }
 
-// receiveChunk writes a chunk of another member's snapshot.
+// receiveChunk writes chunk c of the leader's snapshot to h's disk, and starts syncing the file after the last chunk.
 func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 	if err := h.storage.WriteChunk(c); err != nil {
 		w.diskFailed(h, err)
@@ -85,12 +86,14 @@ func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 	}
 }
 
-func (w *World) syncSnapshot(h *host, name *raft.Snapshot, then scheduledKind) {
-	h.storage.BeginSync(storage.SnapshotName(name))
-	w.scheduleSyncEnd(h, snapshotOrdinalBase+uint64(name.Last.Index), scheduledEvent{kind: then, snapshot: name})
+// syncSnapshot starts an fsync of snapshot's file on h's disk. An event of kind onDone signals its completion.
+func (w *World) syncSnapshot(h *host, snapshot *raft.Snapshot, onDone scheduledKind) {
+	h.storage.BeginSync(storage.SnapshotName(snapshot))
+	w.scheduleSyncEnd(h, snapshotOrdinalBase+uint64(snapshot.Last.Index),
+		scheduledEvent{kind: onDone, snapshot: snapshot})
 }
 
-// onLogSynced handles the end of a log sync.
+// onLogSynced completes a WAL fsync of x.member, and notifies the replica that its records are durable.
 func (w *World) onLogSynced(x scheduledEvent) {
 	h := w.host(x.member)
 	if !w.endSync(h, &x, storage.LogDir) || w.endStall(h, x) || h.postponeIfSuspended(x) {
@@ -100,7 +103,7 @@ func (w *World) onLogSynced(x scheduledEvent) {
 	w.stepMember(h, replica.Synced{})
 }
 
-// onSnapshotSaved handles the end of the sync of a member's own snapshot.
+// onSnapshotSaved completes the fsync of a snapshot that x.member took itself, and notifies the replica.
 func (w *World) onSnapshotSaved(x scheduledEvent) {
 	h := w.host(x.member)
 	name := storage.SnapshotName(x.snapshot)
@@ -116,7 +119,7 @@ func (w *World) onSnapshotSaved(x scheduledEvent) {
 	w.stepMember(h, replica.SnapshotSaved{Index: s.Last.Index, Size: s.Size, Checksum: s.Checksum})
 }
 
-// onSnapshotReceived handles the end of the sync of a snapshot from the leader.
+// onSnapshotReceived completes the fsync of a snapshot from the leader, and passes it to x.member to install.
 func (w *World) onSnapshotReceived(x scheduledEvent) {
 	h := w.host(x.member)
 	name := storage.SnapshotName(x.snapshot)
@@ -131,19 +134,20 @@ func (w *World) onSnapshotReceived(x scheduledEvent) {
 	w.stepMember(h, replica.SnapshotReceived{Snapshot: *x.snapshot, File: bytes.NewReader(data)})
 }
 
-// endSync ends a sync. It reports whether the member is still running and can be notified.
-func (w *World) endSync(h *host, x *scheduledEvent, files string) bool {
+// endSync completes fsync x of h's files whose names start with prefix. It returns false if the replica must not be
+// notified, because h has stopped or restarted since the fsync began, or stops now because the fsync fails.
+func (w *World) endSync(h *host, x *scheduledEvent, prefix string) bool {
 	if h.replica == nil || h.incarnation != x.incarnation {
 		return false
 	}
 	if x.syncEnded {
-		return true // a paused member is notified later
+		return true // the sync completed while the member was suspended; only the notification remains
 	}
 	x.syncEnded = true
 	if h.storage.SyncFails() {
-		h.storage.EndFailedSync(files, w.sectorLoss(h))
+		h.storage.EndFailedSync(prefix, w.sectorLoss(h))
 		if w.config.Rules.Host.TrustsDisk(errSync) {
-			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != storage.LogDir)})
+			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(prefix != storage.LogDir)})
 			return true
 		}
 		w.diskFailed(h, errSync)
@@ -151,8 +155,8 @@ func (w *World) endSync(h *host, x *scheduledEvent, files string) bool {
 		h.offlineCore = w.readOfflineCore(h)
 		return false
 	}
-	h.storage.EndSync(files)
-	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != storage.LogDir)})
+	h.storage.EndSync(prefix)
+	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(prefix != storage.LogDir)})
 	return true
 }
 
@@ -162,7 +166,7 @@ func (w *World) diskFailed(h *host, err error) {
 	w.stopMember(h)
 }
 
-// powerLoss keeps the synced data and a random part of the rest.
+// powerLoss discards a random subset of the unsynced sectors on h's disk. torn also allows partially written sectors.
 func (w *World) powerLoss(h *host, torn bool) {
 	var kept func(i, n int) int
 	if torn {
@@ -176,7 +180,7 @@ func (w *World) powerLoss(h *host, torn bool) {
 	h.storage.Crash(w.sectorLoss(h), kept)
 }
 
-// sectorLoss returns a function that decides which sectors are lost.
+// sectorLoss returns a function that randomly decides whether a crash or failed fsync loses h's i-th unsynced sector.
 func (w *World) sectorLoss(h *host) func(i int) bool {
 	return func(i int) bool {
 		k := random.Key{Purpose: random.SectorLoss, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
@@ -187,15 +191,15 @@ func (w *World) sectorLoss(h *host) func(i int) bool {
 // errSync is the error of a failed fsync.
 var errSync = errors.New("fsync: input/output error")
 
-// In etcd, the goroutine that drives the Raft core also saves the log. While an fsync hangs, that
-// goroutine sends no heartbeats, hands over no committed entries and counts no ticks, so that the
-// others elect a new leader. With Options.BlockingSync, a member does the same: it stalls, and all
-// its events wait.
+// In etcd, the goroutine that drives the Raft core also saves the log. While an fsync hangs, that goroutine sends no
+// heartbeats, hands over no committed entries and counts no ticks, so that the others elect a new leader. With
+// Options.BlockingSync, a member does the same: it stalls, and all its events wait.
 //
 // A sync that is shorter than a heartbeat interval delays no message for longer than that, which
 // the others don't notice. Members don't stall for it, so that runs with healthy disks stay fast.
 
-// stall suspends a member until the sync of its log ends after the given time.
+// stall suspends member h during a WAL sync of the given duration, if Options.BlockingSync is set and the sync takes
+// longer than a heartbeat interval.
 func (w *World) stall(h *host, duration unit.Time) {
 	if h.stalled || !w.config.Options.BlockingSync || duration <= w.config.Timing.Heartbeat {
 		return
@@ -206,7 +210,7 @@ func (w *World) stall(h *host, duration unit.Time) {
 	}
 }
 
-// endStall resumes a stalled member when its sync ends with event x, and reports whether it was stalled. The
+// endStall resumes member h if it was blocked on the WAL sync that event x completes, and reports whether it was. The
 // postponed events run before x, so that the next sync includes everything that they write.
 func (w *World) endStall(h *host, x scheduledEvent) bool {
 	if !h.stalled {

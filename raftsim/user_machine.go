@@ -11,14 +11,13 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// userPanic is a panic in the user's state machine.
+// userPanic wraps a panic value from the user's state machine (Config.Machine), as opposed to a simulator bug.
 type userPanic struct{ value any }
 
-// userMachine wraps the user's state machine, so that its panics can be distinguished from our
-// own.
+// userMachine wraps the user's state machine, so that its panics can be distinguished from our own.
 type userMachine struct{ machine.StateMachine }
 
-// wrapUserMachine wraps the user's state machine. nil stays nil.
+// wrapUserMachine wraps m so that its panics become userPanic values. It returns nil if m is nil.
 func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
 	if m == nil {
 		return nil
@@ -26,14 +25,14 @@ func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
 	return userMachine{m}
 }
 
-// markUserPanic marks a panic as one of the user's state machine.
+// markUserPanic, deferred around a call into the user's state machine, rethrows any panic as a userPanic.
 func markUserPanic() {
 	if x := recover(); x != nil {
 		panic(userPanic{x})
 	}
 }
 
-// Apply implements machine.StateMachine, as do the other methods.
+// Apply implements machine.StateMachine.
 func (u userMachine) Apply(command string) string {
 	defer markUserPanic()
 	return u.StateMachine.Apply(command)
@@ -67,8 +66,7 @@ func (u userMachine) Restore(state string) (machine.StateMachine, error) {
 	return userMachine{m}, nil
 }
 
-// recoverUserPanic turns a panic of the user's state machine into a violation, which ends the
-// run. It must be deferred.
+// recoverUserPanic turns a panic of the user's state machine into a violation, which ends the run. It must be deferred.
 func (w *World) recoverUserPanic() {
 	x := recover()
 	if x == nil {
@@ -87,8 +85,8 @@ func (w *World) recoverUserPanic() {
 	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.value)
 }
 
-// describeResultMismatch describes how a command's result on this member differs from its result on the first member
-// that applied it. It returns "" if they are equal.
+// describeResultMismatch describes how the result of user command a on member h differs from the result on the first
+// member that applied it. It returns "" if the results are equal.
 func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string {
 	command, ok := a.Request.(kv.CommandRequest)
 	for i := 0; ok && i < w.record.NumOps(); i++ {
@@ -117,9 +115,8 @@ func (w *World) checkUserState(id, other raft.ID) {
 	}
 }
 
-// describeSnapshotMismatch describes the difference between the user's state machine in this member's
-// snapshot and in another member's snapshot of the same index. It returns "" if there is none,
-// or if it is unknown.
+// describeSnapshotMismatch describes how the user's state machine differs between h's snapshot s and another member's
+// snapshot at the same index. It returns "" if it finds no difference.
 func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
 	mine, ok := w.userStateInSnapshot(h, storage.SnapshotName(s))
 	for i := 0; ok && i < len(w.hosts); i++ {
@@ -133,7 +130,7 @@ func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
 	return ""
 }
 
-// userStateInSnapshot returns the state of the user's state machine in a snapshot file.
+// userStateInSnapshot returns the serialized Config.Machine in h's snapshot file, or false if it can't be read.
 func (w *World) userStateInSnapshot(h *host, file string) (string, bool) {
 	data, err := h.storage.Read(file)
 	if err != nil || w.config.Machine == nil {

@@ -31,14 +31,14 @@ type MemberView struct {
 	// Isolated reports whether partitions separate the member from every majority.
 	Isolated bool
 	Applied  raft.Index
-	// Revision of its store, or 0 while it is down.
+	// Revision is the current revision of the member's store, or 0 while the member is down.
 	Revision kv.Revision
-	// DiskBytes is the size of its log, and UnsyncedBytes the part that a crash can lose.
+	// DiskBytes is the size of the member's data on disk, and UnsyncedBytes the part that a crash can lose.
 	DiskBytes, UnsyncedBytes int64
 	Disk                     DiskView
 }
 
-// Member returns a view of a member. For a stopped member, it shows the contents of the disk.
+// Member returns the current state of member id. For a stopped member, the Raft state is recovered from its disk.
 func (w *World) Member(id raft.ID) MemberView {
 	h := w.host(id)
 	v := MemberView{
@@ -77,8 +77,8 @@ func (w *World) MemberIDs() []raft.ID {
 	return list
 }
 
-// Entry returns an entry of a member's log, or false if there is none. For a stopped member, it
-// reads the log on disk.
+// Entry returns entry i of member id's log, or false if there is none. For a stopped member, it reads the log on
+// disk.
 func (w *World) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
 	if n := w.host(id).core(); n != nil {
 		return n.Entry(i)
@@ -86,8 +86,7 @@ func (w *World) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
 	return raft.Entry{}, false
 }
 
-// core returns the member's core. For a stopped member, it returns the core that would start,
-// or nil.
+// core returns the member's Raft node. For a stopped member, that is the node recovered from disk, or nil.
 func (h *host) core() replica.Core {
 	if h.replica != nil {
 		return h.replica.Node()
@@ -95,7 +94,8 @@ func (h *host) core() replica.Core {
 	return h.offlineCore
 }
 
-// readOfflineCore returns the core with which a stopped member would start, or nil.
+// readOfflineCore recovers the Raft node of stopped member h from its disk, for inspection. It returns nil on
+// failure.
 func (w *World) readOfflineCore(h *host) replica.Core {
 	r, _, err := w.openUnchecked(h)
 	if err != nil {
@@ -145,8 +145,7 @@ type MessageView struct {
 	// and for those of a watch stream, whose number is Stream.
 	Op     int
 	Stream uint64
-	// Retry is the number of previous attempts of the operation. Response and Err are the
-	// contents of a reply.
+	// Retry is the number of previous attempts of the operation. Response and Err are the contents of a reply.
 	Retry    int
 	Response kv.Response
 	Err      error
@@ -156,7 +155,7 @@ type MessageView struct {
 	StreamKind    StreamMessageKind
 	WatchResponse *watch.Response
 	Sent, Arrives unit.Time
-	// Lost reports that the message will not arrive unless something changes.
+	// Lost predicts that the message will be dropped: its link is blocked, or its receiver is down or has given up.
 	Lost bool
 }
 
@@ -207,8 +206,8 @@ func (w *World) InFlight() []MessageView {
 	return list
 }
 
-// MessageName returns the name of the message with that number (Event.N), or false if it is not in
-// flight.
+// MessageName returns the name by which an action.MessageFault can select the Raft message with the given number
+// (trace.Event.N), or false if that message is not in flight.
 func (w *World) MessageName(number uint64) (action.MessageName, bool) {
 	for _, k := range w.queue.heap {
 		if x := &w.queue.arena[k.slot()]; x.kind == doDeliver && x.number == number {
@@ -218,23 +217,23 @@ func (w *World) MessageName(number uint64) (action.MessageName, bool) {
 	return action.MessageName{}, false
 }
 
-// fillClientMessage fills in the fields of a message between a client and a member.
-func (w *World) fillClientMessage(f *MessageView, x *scheduledEvent) {
+// fillClientMessage completes view from x, a client request or reply in flight.
+func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 	a := attempt(x.number)
-	f.Op, f.Retry = a.op(), a.retries()
-	f.Client = w.record.Op(f.Op).Name
+	view.Op, view.Retry = a.opIndex(), a.retries()
+	view.Client = w.record.Op(view.Op).Name
 	if x.kind == doRequest {
-		f.ID, f.Lost = -int64(2*x.number+1), w.host(f.To).replica == nil
+		view.ID, view.Lost = -int64(2*x.number+1), w.host(view.To).replica == nil
 		return
 	}
-	f.ID, f.Lost = -int64(2*x.number+2), !w.isAwaiting(x.client, a)
-	f.Response, f.Err = x.reply.response, x.reply.err
+	view.ID, view.Lost = -int64(2*x.number+2), !w.isAwaiting(x.client, a)
+	view.Response, view.Err = x.reply.response, x.reply.err
 }
 
-// fillStreamMessage fills in the fields of a watch stream's message.
-func (w *World) fillStreamMessage(f *MessageView, x *scheduledEvent) {
-	f.Stream, f.Client, f.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
-	f.StreamKind = map[scheduledKind]StreamMessageKind{
+// fillStreamMessage completes view from x, a message in flight on a watch stream.
+func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
+	view.Stream, view.Client, view.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
+	view.StreamKind = map[scheduledKind]StreamMessageKind{
 		doWatchCreate:   StreamOpen,
 		doWatchCredit:   StreamCredit,
 		doWatchProgress: StreamProgress,
@@ -242,9 +241,9 @@ func (w *World) fillStreamMessage(f *MessageView, x *scheduledEvent) {
 		doWatchResponse: StreamResponse,
 	}[x.kind]
 	if x.kind == doWatchResponse {
-		f.Lost = w.clients[x.client].watcher.stream != x.number
+		view.Lost = w.clients[x.client].watcher.stream != x.number
 	} else {
-		f.Lost = w.host(f.To).replica == nil
+		view.Lost = w.host(view.To).replica == nil
 	}
 }
 
@@ -258,33 +257,30 @@ type DiskView struct {
 // FileView describes a file on a member's disk.
 type FileView = disk.File
 
-// SectorState says where the newest contents of a sector are.
+// SectorState says whether the latest contents of a disk sector are durable, only cached, being synced, or damaged.
 type SectorState = disk.SectorState
 
 // The states of a sector.
 const (
-	// SectorDurable: on the medium.
+	// SectorDurable means that the sector's latest contents are persisted.
 	SectorDurable = disk.Durable
-	// SectorDirty: only in the page cache.
+	// SectorDirty means that the sector's latest contents are only in the page cache.
 	SectorDirty = disk.Dirty
-	// SectorSyncing: on the way to the medium.
+	// SectorSyncing means that an fsync of the sector is in progress.
 	SectorSyncing = disk.Syncing
-	// SectorDiffers: reported as durable, but not on the medium, because of a lost or failed
-	// sync or a flipped bit.
+	// SectorDiffers: reported as durable, but not on the medium, because of a lost or failed sync or a flipped bit.
 	SectorDiffers = disk.Differs
 	// SectorUnreadable: the medium can't read the sector.
 	SectorUnreadable = disk.Unreadable
 )
 
-// Files returns the files on a member's disk, sector by sector: the segments of its log and its
-// snapshots.
+// Files returns the files on a member's disk, sector by sector: the segments of its log and its snapshots.
 func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.Files() }
 
 // IsLogFile reports whether a file with that name is a log segment.
 func IsLogFile(name string) bool { return strings.HasPrefix(name, storage.LogDir) }
 
-// FileTail returns about the last n bytes of a member's file, in whole sectors, as the process
-// sees them.
+// FileTail returns about the last n bytes of a member's file, in whole sectors, as the process sees them.
 func (w *World) FileTail(id raft.ID, name string, n int64) []byte {
 	return w.host(id).storage.Tail(name, n)
 }

@@ -19,9 +19,9 @@ type ClientView struct {
 	Name string
 	// Member is the member that the client uses, or will use next.
 	Member raft.ID
-	// Op is the current operation, or −1. Queued is the number of queued manual requests.
+	// Op is the history index of the pending operation, or −1. Queued counts the Invoke actions that wait behind it.
 	Op, Queued int
-	// LastOp is the last finished operation, or −1.
+	// LastOp is the history index of the client's last finished operation, or −1.
 	LastOp int
 	// PausedUntil is the time at which a paused client resumes, or 0.
 	PausedUntil unit.Time
@@ -31,11 +31,11 @@ type ClientView struct {
 	// whose events it has not received completely.
 	Stream uint64
 	Next   kv.Revision
-	// Workload describes the workload. It is empty if there is none, or if it has finished.
+	// Workload is the client's workload formatted with %v, or "" if there is none or it has finished.
 	Workload string
 }
 
-// Client returns a view of client i.
+// Client returns the current state of the client at index i of Config.Clients.
 func (w *World) Client(i int) ClientView {
 	c := &w.clients[i]
 	v := ClientView{
@@ -81,8 +81,8 @@ func (w *World) Leases(id raft.ID) *lease.Lessor {
 	return nil
 }
 
-// LeaseRemaining returns the remaining time of a lease in nanoseconds, by the leader's clock,
-// which decides. It is 0 for an expired lease, and −1 if there is no leader or no such lease.
+// LeaseRemaining returns the remaining TTL of lease id in nanoseconds, by the leader's clock. It returns 0 for an
+// expired lease, and −1 if there is no leader or no such lease.
 func (w *World) LeaseRemaining(id kv.LeaseID) int64 {
 	leader := w.Leader()
 	if leader == 0 {

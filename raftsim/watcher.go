@@ -21,39 +21,37 @@ import (
 //	open ─► created ─► events … ─┬─ crash, no response ─► open at the next member
 //	                             └─ compacted ────────► read the keys, then open
 type watcher struct {
-	// watch is what the client watches, or nil. target selects the member.
+	// watch holds the watched key range and options, or is nil. target selects the member that serves the watch.
 	watch  *action.Watch
 	target action.Target
-	// next is the first revision whose events the client does not know completely, or 0 if
-	// there is none yet.
+	// next is the revision at which the watch would resume: the first not fully received, or 0 if not yet known.
 	next kv.Revision
 	// compactRevision is the oldest available revision if next is compacted, and otherwise 0. The client then resyncs
 	// by reading the keys; resyncOpPlusOne is the index of that operation plus one, or 0.
 	compactRevision kv.Revision
 	resyncOpPlusOne int
-	// failures counts the attempts since the last response.
+	// failures counts the failed attempts to resume the watch since the last response. It determines the backoff.
 	failures int
-	// stream is the number of the open stream, or 0. arrived reports whether its request has
-	// reached the member.
+	// stream is the ID of the open watch stream, or 0. arrived is set once its create request has reached the member.
 	stream  uint64
 	arrived bool
 	// lastResponseAt is the time of the last response. progressRequested reports whether the client has requested a
 	// progress notification since then.
 	lastResponseAt    unit.Time
 	progressRequested bool
-	// events counts the received events.
+	// events counts the watch events that the client has received, across reconnections.
 	events int64
 	// busyUntil is the time until which the client processes the received responses.
 	busyUntil unit.Time
 }
 
-// watchLater opens a client's next stream after a pause.
+// watchLater schedules client i to open its next watch stream after pause.
 func (w *World) watchLater(i int, pause unit.Time) {
 	w.queue.add(w.now+pause, scheduledEvent{kind: doOpenStream, client: i})
 }
 
-// resumeWatch opens a client's next stream, unless there is one. If events that the client needs are
-// compacted, it first reads the keys.
+// resumeWatch opens a watch stream for client i, unless one is open. If the revision at which to resume is compacted,
+// the client first rereads the watched keys.
 func (w *World) resumeWatch(i int) {
 	x := &w.clients[i].watcher
 	switch {
@@ -65,8 +63,7 @@ func (w *World) resumeWatch(i int) {
 	}
 }
 
-// startResync reads the watched keys. If the client has another request in progress, it tries
-// again later.
+// startResync makes client i reread its watched keys after missing compacted events. A busy client tries again later.
 func (w *World) startResync(i int) {
 	c := &w.clients[i]
 	if c.op >= 0 {
@@ -77,8 +74,8 @@ func (w *World) startResync(i int) {
 	w.invoke(i, c.watcher.target, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
-// finishResync handles the end of the read that startResync sent. The watch resumes right after the revision of that
-// read.
+// finishResync handles the end of op, the read with which a client recovers from a compacted watch. On success, the
+// watch resumes right after the read's revision; otherwise the read is retried.
 func (w *World) finishResync(op *record.Op) {
 	x := &w.clients[op.Client].watcher
 	x.resyncOpPlusOne = 0
@@ -90,7 +87,7 @@ func (w *World) finishResync(op *record.Op) {
 	w.watchLater(op.Client, 0)
 }
 
-// openStream opens a stream at a member, starting with a revision.
+// openStream makes client i open a watch stream that begins at revision start.
 func (w *World) openStream(i int, start kv.Revision) {
 	c, config := &w.clients[i], &w.config.Clients[i]
 	x := &c.watcher
@@ -108,8 +105,8 @@ func (w *World) openStream(i int, start kv.Revision) {
 	}
 }
 
-// deliverToStream delivers a client's watch message to its member. The member ignores it if the
-// stream belongs to an earlier incarnation.
+// deliverToStream delivers x, a client's message on a watch stream, to x.member. The member ignores x if it has
+// restarted since the stream was opened.
 func (w *World) deliverToStream(x scheduledEvent) {
 	h, c := w.host(x.member), &w.clients[x.client]
 	if x.kind == doWatchCreate && h.replica != nil && c.watcher.stream == x.number {
@@ -141,6 +138,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	}
 }
 
+// stepIfUp passes in to h's replica, or drops the input if the member is down.
 func (w *World) stepIfUp(h *host, in replica.Input) {
 	if h.replica != nil {
 		w.stepMember(h, in)
@@ -158,7 +156,7 @@ func (w *World) sendWatchResponses(h *host, list []replica.WatchResponse) {
 	}
 }
 
-// breakStreams notifies the clients that watch at a stopped member.
+// breakStreams reports a lost connection to each client that had a watch stream open at the stopped member id.
 func (w *World) breakStreams(id raft.ID) {
 	for i := range w.clients {
 		x := &w.clients[i].watcher
@@ -196,8 +194,8 @@ func (w *World) handleWatcherEvent(event scheduledEvent) {
 	}
 }
 
-// receiveWatchResponse processes a response. After the think time, it allows the member to send
-// another one.
+// receiveWatchResponse delivers a watch response to its client. After its think time, the client sends the member a
+// flow-control credit for one more response.
 func (w *World) receiveWatchResponse(event scheduledEvent) {
 	c, r := &w.clients[event.client], *event.response
 	w.record.Deliver(record.Delivery{
@@ -213,7 +211,7 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 	})
 	x := &c.watcher
 	x.lastResponseAt, x.progressRequested = w.now, false
-	if !r.Created || !r.Canceled { // else the member refuses the watch
+	if !r.Created || !r.Canceled { // Created together with Canceled means that the member refused the watch
 		x.failures = 0
 	}
 	x.events += int64(len(r.Events))
@@ -238,8 +236,8 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 	})
 }
 
-// nextRevision returns the client's next revision after a response, where next is the one before it.
-// If the response is a fragment, its last revision is not complete yet.
+// nextRevision returns the revision at which a watch would resume after response r; next is that revision before r.
+// If r is a fragment, its last revision is incomplete and must be received again.
 func nextRevision(next kv.Revision, r *watch.Response) kv.Revision {
 	switch {
 	case len(r.Events) > 0:
@@ -257,10 +255,9 @@ func nextRevision(next kv.Revision, r *watch.Response) kv.Revision {
 	}
 }
 
-// checkIdleStream requests a progress notification if a stream has been silent for half of the
-// client's timeout. If the member does not react within the other half, it closes the stream. A
-// member that can't report progress reacts as well: like etcd, it is silent about a watch that
-// starts after the newest revision, but its connection is alive.
+// checkIdleStream requests a progress notification if a watch stream has been silent for half the client's timeout,
+// and fails over if the member stays silent for the other half. Like etcd, a member reports no progress for a watch
+// that starts in the future, so a connection-level acknowledgment (doStreamAlive) also counts as a response.
 func (w *World) checkIdleStream(event scheduledEvent) {
 	c, half := &w.clients[event.client], w.config.Clients[event.client].Timeout/2
 	x := &c.watcher
@@ -277,14 +274,14 @@ func (w *World) checkIdleStream(event scheduledEvent) {
 	}
 }
 
-// cancelStream closes a stream from the client's side.
+// cancelStream closes client i's watch stream for the given cause, and notifies the member.
 func (w *World) cancelStream(i int, cause trace.Cause) {
 	c := &w.clients[i]
 	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: c.watcher.stream})
 	w.closeStream(i, cause)
 }
 
-// closeStream records the end of a stream.
+// closeStream records and traces that client i's watch stream has ended, without notifying the member.
 func (w *World) closeStream(i int, cause trace.Cause) {
 	x := &w.clients[i].watcher
 	s := w.record.CloseStream(x.stream, cause)
@@ -292,8 +289,8 @@ func (w *World) closeStream(i int, cause trace.Cause) {
 	x.stream, x.arrived = 0, false
 }
 
-// openAtNextMember opens a stream at the next member, after a pause. A client that watches at a
-// certain member stays there, unless that one was removed and never comes back.
+// openAtNextMember reopens client i's watch at the next member, after a backoff. A watch that targets a specific
+// member stays with that member, unless the member was removed from the cluster.
 func (w *World) openAtNextMember(i int) {
 	c := &w.clients[i]
 	if c.watcher.watch.Once {
@@ -306,7 +303,7 @@ func (w *World) openAtNextMember(i int) {
 	w.retryWatchLater(i)
 }
 
-// retryWatchLater continues the client's watch after a pause.
+// retryWatchLater resumes client i's watch after a failure, with exponential backoff.
 func (w *World) retryWatchLater(i int) {
 	x := &w.clients[i].watcher
 	w.watchLater(i, backoff(x.failures))

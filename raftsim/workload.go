@@ -9,9 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Workload decides what a client does: it returns one request after the other. It must be
-// deterministic: it depends only on its own state and its turns, and uses no clock or
-// randomness of its own. If it has a method
+// Workload decides what a client does: it returns one request after the other. It must be deterministic: it depends
+// only on its own state and its turns, and uses no clock or randomness of its own. If it has a method
 //
 //	Validate() error // names the field
 //
@@ -20,23 +19,22 @@ import (
 //
 // Descriptions of a client contain its workload, printed with %v.
 type Workload interface {
-	// Next returns the client's next request, or false if the workload is finished. A nil
-	// request with true means that there is nothing to do now. The next turn then comes after
-	// the pause, or after 10 ms without one.
+	// Next returns the client's next request, or false if the workload is finished. A nil request with true means
+	// that there is nothing to do now; Next is then called again after t.Pause, or after 10 ms if t.Pause is not set.
 	Next(t *Turn) (kv.Request, bool)
 	// Clone returns an independent copy.
 	Clone() Workload
 }
 
-// Turn is the moment at which a client chooses its next request. It contains what the client
-// knows, and fields to set in addition to the request.
+// Turn is the argument of one call of Workload.Next. It provides the time, the previous result and random choices.
+// The workload may set Pause and Claim as additional outputs.
 type Turn struct {
-	// Client is the number of the client, from 0, and Name its name.
+	// Client is the client's index in Config.Clients, and Name its name.
 	Client int
 	Name   string
 	Now    unit.Time
-	// Last is the result of the client's last request, or nil if there was none since the
-	// previous turn. It does not include requests from the schedule.
+	// Last is the result of the workload's last request, or nil if no request has finished since the previous call of
+	// Next. Requests from Invoke actions do not appear here.
 	Last *LastResult
 
 	// Pause, if set, delays the returned request, for example to simulate work. The client can
@@ -54,26 +52,24 @@ type LastResult struct {
 	Request kv.Request
 	// Called is the time at which the request was first sent.
 	Called unit.Time
-	// Response, or nil if there was none.
+	// Response is the member's response, or nil if the request was refused or its outcome is unknown.
 	Response kv.Response
-	// Err is a definite error: the request had no effect. If Response and Err are both nil, the
-	// outcome is unknown.
+	// Err is a definite error: the request had no effect. If Response and Err are both nil, the outcome is unknown.
 	Err error
 }
 
-// Unknown reports whether the outcome is unknown: the request may have taken effect, or may
-// still do so.
+// Unknown reports whether the outcome is unknown: the request may have taken effect, or may still do so.
 func (e *LastResult) Unknown() bool { return e.Response == nil && e.Err == nil }
 
-// turnSource provides a client's random choices and IDs.
+// turnSource is the state behind Turn.Choose and Turn.ID, which a client keeps between calls of Workload.Next.
 type turnSource struct {
 	rng     *random.Source
 	choices uint64
 	ids     int64
 }
 
-// NewTurn returns a first turn with its own random choices, for testing a workload without a
-// world. For the following turns, change Now and Last. For another client, change Client too.
+// NewTurn returns a Turn with its own random source, for calling Workload.Next in a test without a World. Update Now
+// and Last between calls, and also Client to act as another client.
 func NewTurn(seed uint64) *Turn {
 	return &Turn{Name: "client", source: &turnSource{rng: random.New(random.Options{Seed: seed})}}
 }
@@ -117,12 +113,12 @@ type Invariant struct {
 // CheckedWorkload is a workload with an invariant, which package check verifies.
 type CheckedWorkload interface {
 	Workload
-	// Invariant returns a new check that has not observed anything. Observe is nil if the
-	// workload guarantees nothing in its current configuration.
+	// Invariant returns a fresh checker for one run. Its Observe is nil if the workload guarantees nothing in its
+	// current configuration.
 	Invariant() Invariant
 }
 
-// scheduleTurn schedules the client's next turn after its think time or minPause, whichever is longer.
+// scheduleTurn schedules the next workload request of c, client i, after its think time but at least minPause.
 func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 	if c.turnScheduled {
 		return
@@ -132,8 +128,8 @@ func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: i})
 }
 
-// runTurn sends the workload's next request. If a manual request is in progress, it does nothing,
-// because the client gets another turn afterwards.
+// runTurn sends the next request of client i's workload. It does nothing while the client is busy with an Invoke
+// action, because the end of that operation schedules runTurn again.
 func (w *World) runTurn(i int) {
 	c := &w.clients[i]
 	c.turnScheduled = false
@@ -149,7 +145,8 @@ func (w *World) runTurn(i int) {
 	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
 }
 
-// pollWorkload asks the workload for a request. It reports whether the request can be sent now.
+// pollWorkload stores the result of Workload.Next for c, client i, in c.nextRequest. It reports whether to send it
+// now.
 func (w *World) pollWorkload(c *client, i int) bool {
 	t := Turn{
 		Client: i,
@@ -179,7 +176,7 @@ func (w *World) pollWorkload(c *client, i int) bool {
 	return false
 }
 
-// finishWorkload ends the client's workload and gives up its lock.
+// finishWorkload ends the workload of c, client i, and records that the client no longer believes it holds a lock.
 func (w *World) finishWorkload(c *client, i int) {
 	c.workload, c.nextRequest = nil, nil
 	w.setClaim(c, i, trace.Claim{})
@@ -193,7 +190,7 @@ func (w *World) claimOf(c *client) trace.Claim {
 	return w.record.LockHolds().At(c.lockHold).Claim
 }
 
-// setClaim records the lock that a client now believes it holds.
+// setClaim records that c, client i, now believes it holds the lock in claim, or no lock if claim is zero.
 func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 	if w.claimOf(c) == claim {
 		return

@@ -27,7 +27,7 @@ type World struct {
 	steps       int64
 	actionsDone int
 	queue       queue
-	// actionTimer is the timer of the next action of the schedule.
+	// actionTimer expires when the next action of Config.Schedule is due.
 	actionTimer timer
 
 	hosts []host
@@ -40,27 +40,26 @@ type World struct {
 
 	network  network.Network
 	operator operator
-	// triggers lists all executed When actions, including those that have fired.
+	// triggers lists all conditional (When) actions that were ever armed, including those that have fired.
 	triggers  []trigger
 	clients   []client
 	record    record.Log
 	safety    safety.Checker
 	responses responseCheck
-	// settleDeadline is the time by which the cluster must have settled, or 0.
+	// settleDeadline is the time by which the cluster must have recovered after action.Settle, or 0.
 	settleDeadline unit.Time
-	// quorumDeadline is the time at which Settle stops waiting for a cluster without an intact quorum.
+	// quorumDeadline is when action.Settle stops waiting if no quorum of voters still has all its acknowledged data.
 	quorumDeadline unit.Time
 	// draining is set by Settle: workloads send no new requests.
 	draining bool
-	// lastStepped is the member to blame if the user's state machine panics.
+	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
 	lastStepped raft.ID
-	// excuse describes the first fault beyond the fault model, or is "".
+	// excuse describes the first fault outside the fault model, after which violations are not bugs, or is "".
 	excuse string
 
-	// ownsSchedule reports that no clone shares the schedule, so that it can be extended in
-	// place.
+	// ownsSchedule reports that no clone shares the schedule, so that it can be extended in place.
 	ownsSchedule bool
-	// lastSnapshot is the contents of the last snapshot that a member saved.
+	// lastSnapshot is the most recently saved snapshot file, kept so that identical snapshots share memory.
 	lastSnapshot string
 	// copiedBytes is the number of bytes of whole files that the last step read or wrote.
 	copiedBytes int64
@@ -102,7 +101,7 @@ func New(c Config) (*World, error) {
 	return w, nil
 }
 
-// Now returns the current time: that of the last event or the last call of RunUntil.
+// Now returns the current virtual time.
 func (w *World) Now() unit.Time { return w.now }
 
 // Steps returns the number of steps so far. Each step runs one scheduled event.
@@ -118,18 +117,17 @@ func (w *World) Config() Config {
 	return c
 }
 
-// Violation returns the first failed check, or nil. It ends the run.
+// Violation returns the property violation that ended the run, or nil if there was none.
 func (w *World) Violation() *trace.Violation { return w.violation }
 
 // Excuse describes the first fault beyond the fault model, or returns "". Violations after such a fault do not
 // indicate a bug.
 func (w *World) Excuse() string { return w.excuse }
 
-// Events returns the events of the last Step. They are valid until the next one.
+// Events returns the trace events that the last Step emitted. The slice is valid until the next Step.
 func (w *World) Events() []trace.Event { return w.events }
 
-// NextStepTime returns the time of the next event, or false if there is none or the run has ended with
-// a violation.
+// NextStepTime returns the time of the next event, or false if there is none or the run has ended with a violation.
 func (w *World) NextStepTime() (unit.Time, bool) {
 	if w.violation != nil {
 		return 0, false
@@ -179,7 +177,7 @@ func (w *World) Derive(next func(w *World, before any) any) { w.derive = next }
 // Derived returns the latest result of the function passed to Derive.
 func (w *World) Derived() any { return w.derived }
 
-// handleEvent executes an event.
+// handleEvent dispatches x, which was just popped from the event queue, to the handler for x.kind.
 func (w *World) handleEvent(x scheduledEvent) {
 	switch x.kind {
 	case doAction:
@@ -215,7 +213,7 @@ func (w *World) handleEvent(x scheduledEvent) {
 	}
 }
 
-// emit adds an event to the trace and the hash.
+// emit timestamps e, adds it to the trace and the run's hash, and matches it against the armed When actions.
 func (w *World) emit(e trace.Event) {
 	e.Time = w.now
 	if e.Kind != trace.ActionWithoutEffect {
@@ -227,8 +225,7 @@ func (w *World) emit(e trace.Event) {
 	}
 }
 
-// Clone returns an independent copy, or nil if Config.Core is set, because other cores can't be
-// cloned.
+// Clone returns an independent copy, or nil if Config.Core is set, because a foreign Raft can't be cloned.
 func (w *World) Clone() *World {
 	if w.config.Core != nil {
 		return nil
@@ -253,6 +250,7 @@ func (w *World) Clone() *World {
 	return &c
 }
 
+// host returns the simulated machine of member id.
 func (w *World) host(id raft.ID) *host { return &w.hosts[id-1] }
 
 // Leader returns the leader with the highest term, or 0. That can be an isolated member that still considers itself
@@ -296,8 +294,7 @@ func (w *World) CommittedStore() *mvcc.Store {
 	return best
 }
 
-// History returns what the clients have observed so far. Operations without a response are
-// unknown.
+// History returns what the clients have observed so far. Operations without a response are unknown.
 func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
 
 // StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and

@@ -15,9 +15,9 @@ import (
 type Action interface {
 	// String returns the action in scenario syntax, which scenario.ParseAction reads.
 	String() string
-	// validate implements Validate.
+	// validate returns an error if the action is malformed or names something outside the Scope; see [Validate].
 	validate(Scope) error
-	// retarget implements Retarget.
+	// retarget returns a copy of the action in which each member t is replaced by rename(t); see [Retarget].
 	retarget(rename func(Target) Target) Action
 }
 
@@ -26,7 +26,7 @@ type Action interface {
 type Scope interface {
 	// InitialMembers returns the initial size of the cluster.
 	InitialMembers() int
-	// Joins reports whether the schedule adds the member at any time.
+	// Joins reports whether a scheduled membership change adds member to the cluster.
 	Joins(member Target) bool
 	// HasClient reports whether a client with that name exists.
 	HasClient(name string) bool

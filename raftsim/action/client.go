@@ -15,17 +15,18 @@ type Invoke struct {
 	Client  string
 	Member  Target
 	Request kv.Request
-	// Then is an optional follow-up request. It is either a compaction, sent if Request is a transaction that
-	// succeeds (revision 0 means the transaction's), or a request to disarm each alarm that Request lists.
+	// Then is an optional follow-up to Request. A kv.CompactRequest is sent if Request is a transaction that
+	// succeeds; its revision 0 means the transaction's revision. A kv.DisarmAlarm request is sent once for each alarm
+	// in the response to Request.
 	Then kv.Request
-	// Ranged reports whether the keys were given as a range with two ends, and not as a prefix.
-	// It only affects how the request is described.
+	// Ranged is set if the user wrote the keys as "start end" rather than with --prefix. It affects only how the
+	// request is printed.
 	Ranged bool
 	// JSON shows the whole response with its revisions, like etcdctl's -w json.
 	JSON bool
 }
 
-// disarmAll is the value of Invoke.Then that disarms all listed alarms.
+// disarmAll is the value of Invoke.Then that disarms every alarm in the response to an alarm list request.
 var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
@@ -45,12 +46,12 @@ func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
 	}
-	// Other invalid requests are sent, so that the member rejects them.
+	// Only the errors below invalidate the action. Other invalid requests are sent, for the member to reject.
 	err := kv.Validate(a.Request)
 	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
 		return err
 	}
-	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarms() {
+	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarmsAllAlarms() {
 		return fmt.Errorf("client %s: %v can't follow: only a compaction can, or the end of an alarm", a.Client, a.Then)
 	}
 	if err := validateClient(s, a.Client); err != nil {
@@ -59,12 +60,13 @@ func (a Invoke) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// disarms reports whether the client disarms all alarms, as etcdctl does.
-func (a Invoke) disarms() bool {
+// disarmsAllAlarms reports whether a is `etcdctl alarm disarm`, which lists the alarms and then disarms each one.
+func (a Invoke) disarmsAllAlarms() bool {
 	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
 }
 
-// FollowUps returns the requests that a client sends after a response.
+// FollowUps returns the requests that a.Then calls for, given the response to a.Request: a compaction after a
+// successful transaction, or one disarm request for each listed alarm.
 func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	switch response := response.(type) {
 	case kv.TxnResponse:
@@ -74,7 +76,7 @@ func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 		}
 	case kv.AlarmResponse:
 		for _, raised := range response.Alarms {
-			if a.disarms() {
+			if a.disarmsAllAlarms() {
 				list = append(list, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: raised.Member, Alarm: raised.Alarm})
 			}
 		}
@@ -82,6 +84,7 @@ func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	return list
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Invoke) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -89,7 +92,7 @@ func (a Invoke) retarget(rename func(Target) Target) Action {
 
 // command formats the request in etcdctl syntax. With Ranged, it prints both ends of the range instead of a prefix.
 func (a Invoke) command() string {
-	if a.disarms() {
+	if a.disarmsAllAlarms() {
 		return kv.Command(disarmAll)
 	}
 	text := kv.Command(a.Request)
@@ -135,6 +138,7 @@ func (a PauseClient) validate(s Scope) error {
 	return nil
 }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a PauseClient) retarget(func(Target) Target) Action { return a }
 
 // RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
@@ -142,10 +146,10 @@ func (a PauseClient) retarget(func(Target) Target) Action { return a }
 type RequestFault struct {
 	// Fault is Drop or Delay.
 	Fault DeliveryFault
-	// Response applies the fault to the response, even if that has not been sent yet. Otherwise the request must
-	// still be in flight.
+	// Response, if true, applies the fault to the response, even if the member has not sent it yet. If false, the
+	// fault applies to the request, which must still be in flight.
 	Response bool
-	// Client names the sender of the request; "" means the client with the most recent one.
+	// Client names the sender of the request; "" means the client with the newest pending request.
 	Client string
 	// By is the additional latency if Fault is Delay.
 	By unit.Time
@@ -178,6 +182,7 @@ func (a RequestFault) validate(s Scope) error {
 	return validateClient(s, a.Client)
 }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a RequestFault) retarget(func(Target) Target) Action { return a }
 
 // Disconnect breaks a client's connection. The outcome of its current request becomes unknown, and its watch stream
@@ -188,4 +193,5 @@ func (a Disconnect) String() string { return "disconnect " + a.Client }
 
 func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a Disconnect) retarget(func(Target) Target) Action { return a }

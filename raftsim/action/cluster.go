@@ -9,18 +9,16 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Reconfigure changes the members of the running cluster: see replica.Change. The simulated
-// operator repeats the request until the leader has accepted it, and starts the next change when
-// this one is complete.
+// Reconfigure is a membership change of the running cluster; see replica.Change. A simulated operator retries the
+// request until the leader accepts it, and performs only one change at a time.
 type Reconfigure struct {
-	// Add lists new members, which start now with empty disks. They are learners, and get a
-	// vote as soon as they have caught up.
+	// Add lists new members that join as learners with empty disks, and are promoted to voters once they catch up.
 	Add []Target
-	// AddVoter lists new members that get a vote at once, as after etcd's `member add`.
+	// AddVoter lists new members that join directly as voters, as with `etcdctl member add`.
 	AddVoter []Target
 	// AddLearner lists new members that remain learners until they are promoted.
 	AddLearner []Target
-	// Promote lists learners that get a vote as soon as they have caught up.
+	// Promote lists existing learners to promote to voters once they catch up.
 	Promote []Target
 	// Remove lists members to remove.
 	Remove []Target
@@ -74,12 +72,13 @@ func (a Reconfigure) validate(s Scope) error {
 	return nil
 }
 
+// retarget implements Action. It returns a copy with the members to promote or remove mapped through rename.
 func (a Reconfigure) retarget(rename func(Target) Target) Action {
 	a.Promote, a.Remove = renameAll(a.Promote, rename), renameAll(a.Remove, rename)
 	return a
 }
 
-// MaxBump is the limit of RestoreSnapshot.Bump.
+// MaxBump is the most that RestoreSnapshot.Bump may add to the revision of a restored store.
 const MaxBump = 1_000_000_000_000
 
 // SaveSnapshot saves the current state of a member under a name, like `etcdctl snapshot save`.
@@ -99,6 +98,7 @@ func (a SaveSnapshot) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a SaveSnapshot) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -138,6 +138,7 @@ func (a RestoreSnapshot) validate(s Scope) error {
 	return nil
 }
 
+// retarget implements Action. It returns a copy with a.Members mapped through rename.
 func (a RestoreSnapshot) retarget(rename func(Target) Target) Action {
 	a.Members = renameAll(a.Members, rename)
 	return a
@@ -152,6 +153,7 @@ func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Membe
 
 func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a ForceNewCluster) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a

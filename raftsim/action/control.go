@@ -10,13 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// When is a trigger: it waits for a later event that matches Pattern, and executes Action immediately after it.
-// Settle and EndFaults cancel all pending triggers.
+// When is a conditional action (a trigger): it waits for a trace event that matches Pattern, and executes Action
+// immediately after that event. Settle and EndFaults cancel every When that is still waiting.
 type When struct {
 	Pattern
-	// Times is the number of occurrences to wait for; 0 means 1.
+	// Times is the number of matching events to wait for; 0 means 1.
 	Times int
-	// Action can be another When, which then waits for a later event.
+	// Action is executed after the last matching event. It can be another When, to wait for a sequence of events.
 	Action Action
 }
 
@@ -53,15 +53,17 @@ func (a When) validate(s Scope) error {
 	return Validate(s, a.Action)
 }
 
+// retarget implements Action. It returns a copy with the members of its pattern and inner action mapped through
+// rename.
 func (a When) retarget(rename func(Target) Target) Action {
 	if a.Member != 0 {
-		a.Member = raft.ID(max(1, rename(Target(a.Member)))) // a pattern needs a number, not Leader
+		a.Member = raft.ID(max(1, rename(Target(a.Member)))) // a Pattern needs a member ID, not Leader
 	}
 	a.Action = a.Action.retarget(rename)
 	return a
 }
 
-// Innermost returns a without any enclosing When.
+// Innermost unwraps any nested When actions in a, and returns the action that they finally execute.
 func Innermost(a Action) Action {
 	for {
 		when, ok := a.(When)
@@ -72,16 +74,18 @@ func Innermost(a Action) Action {
 	}
 }
 
-// Pattern matches events of one kind. Fields that are not set match everything.
+// Pattern selects trace events by name, and optionally by member, client, message type or key. Empty fields match
+// everything.
 type Pattern struct {
-	// Event is one of trace.EventNames.
+	// Event is the name of the event to match, such as "becomes-leader"; see trace.EventNames.
 	Event string
 	// Member and Client restrict the pattern to events at that member or of that client.
 	Member raft.ID
 	Client string
-	// Of is a kind of message, or the command of a request such as put.
+	// Of restricts the pattern to one Raft message type ("RequestVote") or one etcdctl command ("put").
 	Of string
-	// On is a key that the request reads, compares or changes, or that a watch reports.
+	// On restricts the pattern to requests that read, compare or change this key, and to watch responses that report
+	// it.
 	On string
 }
 
@@ -106,7 +110,7 @@ func (p Pattern) String() string {
 // Each executes an action on several members at the same moment, for example the crash of a
 // whole site.
 type Each struct {
-	// Action is the action for the first of the Members. It is retargeted for the others.
+	// Action is written for Members[0]. For each other member, a copy with that member substituted is executed.
 	Action  Action
 	Members []Target
 }
@@ -127,7 +131,7 @@ func (a Each) validate(s Scope) error {
 	return nil
 }
 
-// Expand returns one action for each member.
+// Expand returns a copy of a.Action for each of a.Members, directed at that member.
 func (a Each) Expand() (list []Action) {
 	for _, t := range a.Members {
 		list = append(list, a.Action.retarget(func(Target) Target { return t }))
@@ -135,6 +139,7 @@ func (a Each) Expand() (list []Action) {
 	return list
 }
 
+// retarget implements Action. It returns a copy with a.Members and the inner action mapped through rename.
 func (a Each) retarget(rename func(Target) Target) Action {
 	return Each{a.Action.retarget(rename), renameAll(a.Members, rename)}
 }
@@ -154,6 +159,7 @@ func (a Settle) validate(Scope) error {
 	return nil
 }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a Settle) retarget(func(Target) Target) Action { return a }
 
 // EndFaults ends all faults as Settle does, but sets no deadline for recovery, and workloads continue.
@@ -163,4 +169,5 @@ func (EndFaults) String() string { return "end-faults" }
 
 func (EndFaults) validate(Scope) error { return nil }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a EndFaults) retarget(func(Target) Target) Action { return a }

@@ -25,13 +25,14 @@ func (a SlowDisk) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a SlowDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// FillDisk leaves only this number of free bytes on a member's disk. A write that needs more
-// fails, and the member stops. A negative number removes the limit.
+// FillDisk limits the free space on Member's disk to Bytes. A write that needs more fails, and the member stops. A
+// negative Bytes removes the limit.
 type FillDisk struct {
 	Member Target
 	Bytes  int64
@@ -46,6 +47,7 @@ func (a FillDisk) String() string {
 
 func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a FillDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -59,6 +61,7 @@ func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Me
 
 func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a FailSync) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -72,19 +75,21 @@ func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Me
 
 func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a LoseSync) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// RepairDisk removes unreadable sectors, the limit of free space and the slowdown. Damaged data
-// stays damaged.
+// RepairDisk makes all sectors of Member's disk readable again, and ends FillDisk and SlowDisk. Corrupted data stays
+// corrupted.
 type RepairDisk struct{ Member Target }
 
 func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Member) }
 
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a RepairDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -98,19 +103,20 @@ func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
 
 func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Wipe) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// DiskPart is a part of a disk that can be damaged.
+// DiskPart selects the file that a corruption fault damages: a member's WAL or its snapshot.
 type DiskPart uint8
 
 // The parts of a disk that can be damaged.
 const (
-	// LogPart: the segments of the log.
+	// LogPart selects the newest WAL segment.
 	LogPart DiskPart = iota
-	// SnapshotPart: the newest snapshot file.
+	// SnapshotPart selects the newest snapshot file.
 	SnapshotPart
 )
 
@@ -120,8 +126,8 @@ func (d DiskPart) String() string { return [...]string{"log", "snapshot"}[d] }
 type FlipBit struct {
 	Member Target
 	Part   DiskPart
-	// FromEnd is the number of bytes between the damage and the end of the part. If it is
-	// negative, the position is random.
+	// FromEnd is the distance in bytes from the damaged byte to the last byte of the file. If FromEnd is negative,
+	// the position is random.
 	FromEnd int64
 }
 
@@ -129,6 +135,7 @@ func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part,
 
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a FlipBit) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -138,8 +145,8 @@ func (a FlipBit) retarget(rename func(Target) Target) Action {
 type UnreadableSector struct {
 	Member Target
 	Part   DiskPart
-	// FromEnd selects the sector by a distance in bytes from the end of the part. If it is negative, the sector is
-	// random.
+	// FromEnd selects the sector that holds the byte this far before the file's last byte. If FromEnd is negative,
+	// the sector is random.
 	FromEnd int64
 }
 
@@ -149,11 +156,13 @@ func (a UnreadableSector) String() string {
 
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a UnreadableSector) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
+// validate checks the target of a corruption fault: d must be a known DiskPart, and member must be in scope s.
 func (d DiskPart) validate(s Scope, member Target) error {
 	if d > SnapshotPart {
 		return fmt.Errorf("disk: part %d does not exist", d)
@@ -161,8 +170,10 @@ func (d DiskPart) validate(s Scope, member Target) error {
 	return member.Validate(s)
 }
 
-func formatDamage(word string, t Target, part DiskPart, fromEnd int64) string {
-	text := fmt.Sprintf("disk %v %s %v", t, word, part)
+// formatDamage formats a corruption fault in scenario syntax, such as "disk S1 flip log 12". It omits a negative
+// fromEnd, which means a random offset.
+func formatDamage(keyword string, t Target, part DiskPart, fromEnd int64) string {
+	text := fmt.Sprintf("disk %v %s %v", t, keyword, part)
 	if fromEnd >= 0 {
 		text += fmt.Sprintf(" %d", fromEnd)
 	}
@@ -177,6 +188,7 @@ func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy"
 
 func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a CopyDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -190,6 +202,7 @@ func (a RevertDisk) String() string { return "disk " + a.Member.String() + " rev
 
 func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a RevertDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -214,6 +227,7 @@ func (a CorruptValue) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a CorruptValue) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a

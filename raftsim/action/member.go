@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Crash simulates a power failure of a member. The disk keeps all synced data and a random
-// subset of the other sectors. With Torn, it can also lose parts of sectors.
+// Crash simulates a power failure of Member. Its disk keeps all synced data and a random subset of the unsynced
+// sectors. If Torn is set, those sectors may also be only partially written.
 type Crash struct {
 	Member Target
 	Torn   bool
@@ -22,6 +22,7 @@ func (a Crash) String() string {
 
 func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Crash) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -35,18 +36,20 @@ func (a Kill) String() string { return "kill " + a.Member.String() }
 
 func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Kill) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// Restart starts a member that is down, or with AllMembers all of them.
+// Restart starts Member from its disk if it is down. AllMembers restarts every member that is down.
 type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Restart) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -59,18 +62,20 @@ func (a Pause) String() string { return "pause " + a.Member.String() }
 
 func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Pause) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// Resume resumes a paused member, or with AllMembers all of them.
+// Resume continues Member after a Pause. AllMembers resumes every paused member.
 type Resume struct{ Member Target }
 
 func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Resume) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -84,6 +89,7 @@ func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
 func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Timeout) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -96,6 +102,7 @@ func (a Transfer) String() string { return "transfer " + a.To.String() }
 
 func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
 
+// retarget implements Action. It returns a copy with the member a.To mapped through rename.
 func (a Transfer) retarget(rename func(Target) Target) Action {
 	a.To = a.To.rename(rename)
 	return a
@@ -119,6 +126,7 @@ func (a ClockRate) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a ClockRate) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -143,6 +151,7 @@ func (a ClockJump) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a ClockJump) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -161,12 +170,13 @@ func (a SetWallClock) String() string {
 
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a SetWallClock) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// formatSigned formats a time with its sign.
+// formatSigned formats t with an explicit sign, such as "+20ms" or "-1s".
 func formatSigned(t unit.Time) string {
 	if t < 0 {
 		return t.String()

@@ -7,15 +7,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// MessageName identifies a message between members by its properties and not by a global
-// number. Therefore it stays the same if the run is edited elsewhere.
+// MessageName identifies a Raft message by link, type, term and ordinal, such as the third RequestVote from S1 to S2
+// in term 2. Unlike a global sequence number, the name survives unrelated edits to the scenario.
 type MessageName struct {
 	From, To raft.ID
 	Kind     raft.MessageKind
-	// Term of the message, or a higher one if the link has already carried a message of this
-	// kind with a higher term.
+	// Term is the highest term of any message of this Kind on the link so far, which is usually the message's own
+	// term.
 	Term raft.Term
-	// Ordinal counts the messages that are equal in all other fields, from 1.
+	// Ordinal is the message's position, from 1, among those with the same From, To, Kind and Term.
 	Ordinal uint64
 }
 
@@ -30,11 +30,11 @@ type DeliveryFault uint8
 const (
 	// Drop: the message never arrives.
 	Drop DeliveryFault = iota
-	// Duplicate: a duplicate arrives as well, later by By.
+	// Duplicate delivers a second copy of the message, MessageFault.By after the original.
 	Duplicate
-	// Delay: the message arrives later by By.
+	// Delay postpones the message's arrival by the duration in the action's By field.
 	Delay
-	// Deliver: the message arrives now.
+	// Deliver makes the message arrive immediately, skipping its remaining latency.
 	Deliver
 )
 
@@ -46,7 +46,7 @@ func (e DeliveryFault) String() string {
 type MessageFault struct {
 	Fault   DeliveryFault
 	Message MessageName
-	// By is the delay of Duplicate and Delay.
+	// By is the extra latency of the message if Fault is Delay, or of its copy if Fault is Duplicate.
 	By unit.Time
 }
 
@@ -73,6 +73,7 @@ func (a MessageFault) validate(s Scope) error {
 	return nil
 }
 
+// retarget implements Action. It returns a copy with the message's sender and receiver mapped through rename.
 func (a MessageFault) retarget(rename func(Target) Target) Action {
 	a.Message.From = raft.ID(Target(a.Message.From).rename(rename))
 	a.Message.To = raft.ID(Target(a.Message.To).rename(rename))

@@ -31,12 +31,14 @@ func (a Partition) validate(s Scope) error {
 	return validateGroups(s, a.A, a.B)
 }
 
+// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
 func (a Partition) retarget(rename func(Target) Target) Action {
 	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
 	return a
 }
 
-// MultiPartition blocks all links between different parts. Members that are in no part keep their links.
+// MultiPartition splits the network into the member groups in Parts, and blocks all links between different groups.
+// Members that are in no group keep their links.
 type MultiPartition struct{ Parts [][]Target }
 
 func (a MultiPartition) String() string {
@@ -62,6 +64,7 @@ func (a MultiPartition) validate(s Scope) error {
 	return nil
 }
 
+// retarget implements Action. It returns a copy with the members in a.Parts mapped through rename.
 func (a MultiPartition) retarget(rename func(Target) Target) Action {
 	parts := slices.Clone(a.Parts)
 	for i := range parts {
@@ -80,30 +83,34 @@ func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) 
 
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
 
+// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
 func (a Heal) retarget(rename func(Target) Target) Action {
 	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
 	return a
 }
 
-// Bridge divides the other members into two halves that can communicate only through Member.
+// Bridge partitions all members except Member into two halves. Member stays connected to both halves.
 type Bridge struct{ Member Target }
 
 func (a Bridge) String() string { return "bridge " + a.Member.String() }
 
 func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a Bridge) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// Ring blocks all links except those between neighbours in a ring.
+// Ring partitions the network so that each member reaches only the members with the next lower and higher ID,
+// wrapping around.
 type Ring struct{}
 
 func (Ring) String() string { return "ring" }
 
 func (Ring) validate(Scope) error { return nil }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a Ring) retarget(func(Target) Target) Action { return a }
 
 // Flap alternately blocks and unblocks the links between A and B, each time for Period, until Heal ends it.
@@ -127,6 +134,7 @@ func (a Flap) validate(s Scope) error {
 	return validateGroups(s, a.A, a.B)
 }
 
+// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
 func (a Flap) retarget(rename func(Target) Target) Action {
 	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
 	return a
@@ -158,12 +166,14 @@ func (a SetLink) validate(s Scope) error {
 	return validateGroups(s, a.A, a.B)
 }
 
+// retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
 func (a SetLink) retarget(rename func(Target) Target) Action {
 	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
 	return a
 }
 
-// Link describes how messages travel from one member to another.
+// Link holds the settings of a one-way network link between members: latency, loss, duplication, reordering and
+// bandwidth.
 type Link struct {
 	Latency Latency
 	// Drop is the probability that a message is lost, Duplicate that it arrives twice.

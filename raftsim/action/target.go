@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Target selects a member: by its number, from 1, or by its role when the action happens. The
-// zero Target is valid only where AllMembers or AnyMember is allowed.
+// Target selects the member that an action applies to: a member ID (from 1), or Leader, which is resolved when the
+// action runs. The zero Target is valid only where AllMembers or AnyMember is allowed.
 type Target int
 
-// Targets other than numbers.
+// Special targets, which are not member IDs.
 const (
 	// Leader selects the leader of the highest term.
 	Leader Target = -1
@@ -36,24 +36,25 @@ func FormatTargets(ts []Target) string {
 	return strings.Join(names, " ")
 }
 
-// formatGroups formats a keyword and two groups: "heal S1 | S2 S3", or with ">" if oneWay is set.
-func formatGroups(word string, a, b []Target, oneWay bool) string {
+// formatGroups formats keyword and the member groups a and b: "heal S1 | S2 S3", or with ">" if oneWay is set.
+func formatGroups(keyword string, a, b []Target, oneWay bool) string {
 	if len(a) > 0 {
-		word += " " + FormatTargets(a)
+		keyword += " " + FormatTargets(a)
 	}
 	if len(b) > 0 && oneWay {
-		word += " > " + FormatTargets(b)
+		keyword += " > " + FormatTargets(b)
 	} else if len(b) > 0 {
-		word += " | " + FormatTargets(b)
+		keyword += " | " + FormatTargets(b)
 	}
-	return word
+	return keyword
 }
 
-func formatOptionalTarget(word string, t Target) string {
+// formatOptionalTarget returns keyword followed by t, such as "restart S1", or only keyword if t is AllMembers.
+func formatOptionalTarget(keyword string, t Target) string {
 	if t == 0 {
-		return word
+		return keyword
 	}
-	return word + " " + t.String()
+	return keyword + " " + t.String()
 }
 
 // Validate returns an error unless t is Leader or a member in the scope.
@@ -67,7 +68,7 @@ func (t Target) Validate(s Scope) error {
 	return fmt.Errorf("member %v does not exist: there are S1 to S%d", t, s.InitialMembers())
 }
 
-// validateOrAll checks a target that may be AllMembers.
+// validateOrAll returns an error unless t is AllMembers, Leader or a member in scope s.
 func validateOrAll(s Scope, t Target) error {
 	if t == AllMembers {
 		return nil
@@ -75,7 +76,7 @@ func validateOrAll(s Scope, t Target) error {
 	return t.Validate(s)
 }
 
-// validateGroups checks that all members exist, and that none is in both groups.
+// validateGroups checks that all members of groups a and b exist in scope s, and that none is in both groups.
 func validateGroups(s Scope, a, b []Target) error {
 	for _, t := range append(append([]Target(nil), a...), b...) {
 		if err := t.Validate(s); err != nil {
@@ -92,7 +93,7 @@ func validateGroups(s Scope, a, b []Target) error {
 	return nil
 }
 
-// rename returns t mapped through rename, unless it is a wildcard.
+// rename returns rename(t), or t itself if t is the wildcard AllMembers or AnyMember.
 func (t Target) rename(rename func(Target) Target) Target {
 	if t == AllMembers || t == AnyMember {
 		return t
@@ -100,6 +101,7 @@ func (t Target) rename(rename func(Target) Target) Target {
 	return rename(t)
 }
 
+// renameAll returns a new slice with rename applied to each member in list.
 func renameAll(list []Target, rename func(Target) Target) (renamed []Target) {
 	for _, t := range list {
 		renamed = append(renamed, rename(t))

@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// StartWatch makes a manual client watch keys from now on. It replaces the client's previous
-// watch.
+// StartWatch makes Client open Watch at Member, replacing the client's previous watch. The client must be manual,
+// that is, driven only by scheduled actions.
 type StartWatch struct {
 	Client string
 	Member Target
@@ -28,18 +28,20 @@ func (a StartWatch) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
+// retarget implements Action. It returns a copy with a.Member mapped through rename.
 func (a StartWatch) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// StopWatch ends the watch of a manual client.
+// StopWatch cancels the watch that StartWatch opened for Client.
 type StopWatch struct{ Client string }
 
 func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
 
 func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a StopWatch) retarget(func(Target) Target) Action { return a }
 
 // RequestProgress makes a watching client request a progress notification. The member sends none while it still has
@@ -50,9 +52,10 @@ func (a RequestProgress) String() string { return "client " + a.Client + " progr
 
 func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
+// retarget implements Action. The action names no member, so it is returned unchanged.
 func (a RequestProgress) retarget(func(Target) Target) Action { return a }
 
-// validateManualClient returns an error unless the client exists and is manual.
+// validateManualClient returns an error unless client name exists and has no configured workload or watch.
 func validateManualClient(s Scope, name string) error {
 	if s.HasClient(name) && !s.IsManual(name) {
 		return fmt.Errorf("client %s has a workload or a watch: only a manual client can start or end a watch", name)
@@ -65,13 +68,12 @@ func validateManualClient(s Scope, name string) error {
 // after the revision of that read.
 type Watch struct {
 	kv.Span
-	// Start is the first revision to watch; 0 means the next one when the first stream is
-	// opened.
+	// Start is the first revision to watch. 0 means the revision after the one at which the watch is first created.
 	Start kv.Revision
 	// PrevKV adds the previous key-value pair to each event.
 	PrevKV bool
-	// RequireLeader ends a stream at a member that has known no leader for some time, and refuses one
-	// there, as clientv3.WithRequireLeader does.
+	// RequireLeader makes a member that has been without a leader for some time cancel or refuse the watch, like
+	// clientv3.WithRequireLeader.
 	RequireLeader bool
 	// Once disables resuming: the watch ends with its first stream. It is for real client libraries, which open the
 	// next stream themselves.
@@ -85,10 +87,10 @@ type Watch struct {
 	Progress bool
 }
 
-// DefaultWindow replaces a Watch.Window of 0.
+// DefaultWindow is the maximum number of watch responses in flight to a client if Watch.Window is 0.
 const DefaultWindow = 16
 
-// maxWindow limits Watch.Window.
+// maxWindow is the largest valid Watch.Window, the number of watch responses in flight to a client.
 const maxWindow = 1 << 20
 
 // Validate returns an error that names the first invalid field.

@@ -20,20 +20,22 @@ type commandChecker struct {
 	history linearize.History
 	verdict linearize.Verdict
 	machine machine.StateMachine
-	// commands in the order of the log, as indexes of the history.
+	// commands holds the history indexes of the applied commands, in Raft log order.
 	commands []int
-	// queries in the order of their calls. waiting are those that were called before the
-	// current position and are not assigned yet.
+	// queries holds the read-only queries that the replay has not reached yet, in call order. waiting holds the
+	// queries that it has reached, but for which no state has given the observed response yet.
 	queries, waiting []boundedQuery
 }
 
-// boundedQuery is a completed query, with the first and last log position that real-time order allows.
+// boundedQuery is a completed read-only query at history index op. Real-time order requires it to be linearized after
+// at least minPosition and at most maxPosition commands.
 type boundedQuery struct {
 	op                       int
 	minPosition, maxPosition int
 }
 
-// checkCommands checks the requests to the custom state machine up to a logical time.
+// checkCommands checks that the requests to the custom state machine (Config.Machine) up to logicalTime are
+// linearizable.
 func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 	c := commandChecker{machine: w.Config().Machine}
 	c.verdict.Result = linearize.Linearizable
@@ -46,7 +48,8 @@ func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 	return c.verdict
 }
 
-// collect sorts the state machine's requests into commands and queries.
+// collect fills c.commands and c.queries from the history. It reports a violation if an acknowledged command is not
+// in the log.
 func (c *commandChecker) collect(w *raftsim.World) {
 	for i := range c.history {
 		r, ok := c.history[i].Request.(kv.CommandRequest)
@@ -70,9 +73,8 @@ func (c *commandChecker) collect(w *raftsim.World) {
 	slices.SortFunc(c.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
 }
 
-// boundQueries computes the allowed positions of each query: after all commands that returned before
-// its call, and before all commands that were called after its return. The history is ordered
-// by calls.
+// boundQueries computes where in the command sequence each query may be linearized: after all commands that returned
+// before its call, and before all commands that were called after its return.
 func (c *commandChecker) boundQueries() {
 	var ended, called []timedPosition
 	for k, i := range c.commands {
@@ -108,22 +110,24 @@ func (c *commandChecker) boundQueries() {
 	}
 }
 
-// timedPosition is a log position with the logical time of its command's call or return.
+// timedPosition pairs the logical time of a command's call or return with the position just before or after that
+// command in the sequence of applied commands.
 type timedPosition struct {
 	logicalTime int64
 	position    int
 }
 
-// replay executes the commands in the order of the log.
+// replay applies the commands in log order to a fresh state machine, and records a violation in c.verdict if a
+// client's response or the real-time order contradicts the replay.
 func (c *commandChecker) replay() {
-	defer func() { // a panic of the user's state machine
+	defer func() { // a panic in the user's state machine makes the verdict undecided
 		if x := recover(); x != nil {
 			c.verdict.Result, c.verdict.Reason = linearize.Undecided, fmt.Sprintf("the state machine panics: %v", x)
 		}
 	}()
 	m := c.machine.Clone()
-	latest := -1 // the executed command with the latest call
-	ok := c.placeQueries(m.Query, 0)
+	latest := -1 // history index of the most recently called command among those replayed so far
+	ok := c.linearizeQueries(m.Query, 0)
 	for k := 0; ok && k < len(c.commands); k++ {
 		i := c.commands[k]
 		op := &c.history[i]
@@ -141,18 +145,18 @@ func (c *commandChecker) replay() {
 				c.command(i), commandResult(op.Response), result)
 			return
 		}
-		ok = c.placeQueries(m.Query, k+1)
+		ok = c.linearizeQueries(m.Query, k+1)
 	}
 }
 
-// placeQueries places each waiting query at this log position if the state machine gives the observed response here. It
-// returns false if a query has no possible position left.
-func (c *commandChecker) placeQueries(runQuery func(string) string, position int) bool {
+// linearizeQueries linearizes each waiting query after the first position commands, if runQuery gives the observed
+// response in that state. It reports a violation and returns false if a query has no possible position left.
+func (c *commandChecker) linearizeQueries(runQuery func(string) string, position int) bool {
 	for len(c.queries) > 0 && c.queries[0].minPosition <= position {
 		c.waiting, c.queries = append(c.waiting, c.queries[0]), c.queries[1:]
 	}
 	waiting := c.waiting[:0]
-	first := int64(math.MaxInt64) // earliest return of the queries that remain
+	first := int64(math.MaxInt64) // earliest return time of the queries that are not linearized yet
 	for _, q := range c.waiting {
 		op := &c.history[q.op]
 		if first >= op.Call && runQuery(c.command(q.op)) == commandResult(op.Response) {
@@ -172,6 +176,7 @@ func (c *commandChecker) placeQueries(runQuery func(string) string, position int
 	return true
 }
 
+// command returns the text of the command or query at history index i.
 func (c *commandChecker) command(i int) string {
 	return c.history[i].Request.(kv.CommandRequest).Command
 }
@@ -182,6 +187,7 @@ func commandResult(r kv.Response) string {
 	return command.Result
 }
 
+// reportViolation sets the verdict to a violation. conflict holds the history indexes of the operations involved.
 func (c *commandChecker) reportViolation(conflict []int, format string, args ...any) {
 	c.verdict.Result, c.verdict.Conflict, c.verdict.Reason = linearize.Violation, conflict, fmt.Sprintf(format, args...)
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// MaxCrossCheckOps is the length of the longest history that is unpacked for porcupine, whose
-// memory grows with the square of the length.
+// MaxCrossCheckOps is the most operations that CrossCheck passes to porcupine, whose memory use grows quadratically
+// with the length of the history.
 const MaxCrossCheckOps = 10_000
 
-// CrossCheck runs porcupine on the store requests up to a logical time, and compares its result with main. main is
-// the main checker's result for the same requests: Verdict.Store.Result, not Verdict.Result.
+// CrossCheck runs porcupine on w's key-value operations up to logicalTime, and compares its result with main. main
+// must be our own checker's result for the same operations: Verdict.Store.Result, not Verdict.Result.
 func CrossCheck(w *raftsim.World, logicalTime int64, main linearize.Result) crosscheck.Report {
 	if w.NumOps() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= logicalTime {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)

@@ -12,19 +12,19 @@ import (
 // Incremental checks a run in progress without processing the whole history again, in nearly constant memory. It can
 // only suspect a violation; [RunUntil] confirms or refutes it.
 type Incremental struct {
-	// OnOpEnd, if set, is called for each operation that ends, in that order.
+	// OnOpEnd, if set, is called for each finished client operation, in the order in which the operations ended.
 	OnOpEnd func(op *record.Op)
 
-	// history checks the history. It is set to nil at the first suspected violation, which suspicion describes and
-	// suspectedAt dates in logical time.
+	// history checks responses and watch events against the applied log. At the first suspected violation it is set
+	// to nil, suspicion to a description, and suspectedAt to the logical time.
 	history     *guarantee.Incremental
 	suspicion   string
 	suspectedAt int64
 	invariants  *invariantChecker
 	// logicalTime is the logical time up to which the run has been processed.
 	logicalTime int64
-	// These count the processed elements of each list in the world's record.
-	ops, applied, streams, deliveries, holdings int
+	// These are cursors into the lists of the run's record.Log: the number of elements of each already processed.
+	ops, applied, streams, deliveries, lockHolds int
 	// pendingOps are the operations in flight, and openStreams the open watch streams.
 	pendingOps, openStreams []int
 }
@@ -37,7 +37,7 @@ func (c *Incremental) LogicalTime() int64 { return c.logicalTime }
 
 // SuspectedViolation returns the logical time and a description of the first suspected violation, or 0 if the run is
 // consistent so far.
-func (c *Incremental) SuspectedViolation() (logicalTime int64, what string) {
+func (c *Incremental) SuspectedViolation() (logicalTime int64, description string) {
 	return c.suspectedAt, c.suspicion
 }
 
@@ -49,8 +49,8 @@ func (c *Incremental) Invariants() []InvariantResult {
 	return c.invariants.results()
 }
 
-// Advance processes a run up to a logical time, including the entries applied before the next one. w must continue
-// the run of the previous call.
+// Advance checks the run of w from where the previous call stopped up to logicalTime, including the entries applied
+// right after logicalTime. w must be a continuation of the previous call's run.
 func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if c.invariants == nil {
 		c.invariants = newInvariantChecker(w)
@@ -64,7 +64,7 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	}
 }
 
-// processApplied processes the log entries that were applied before the next logical time.
+// processApplied feeds the checkers all new log entries that were applied before the next client event.
 func (c *Incremental) processApplied(w *raftsim.World) {
 	for ; c.applied < w.Record().NumApplied() && w.Record().AppliedTime(c.applied) <= c.logicalTime; c.applied++ {
 		a := w.Record().Applied(c.applied)
@@ -98,10 +98,10 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 			return
 		}
 	}
-	if c.holdings < w.Record().LockHolds().Len() && w.Record().LockHolds().At(c.holdings).From == c.logicalTime {
-		x := w.Record().LockHolds().At(c.holdings)
+	if c.lockHolds < w.Record().LockHolds().Len() && w.Record().LockHolds().At(c.lockHolds).From == c.logicalTime {
+		x := w.Record().LockHolds().At(c.lockHolds)
 		c.invariants.processLockHold(w, c.logicalTime, &x)
-		c.holdings++
+		c.lockHolds++
 		return
 	}
 	if c.history != nil {
@@ -109,19 +109,21 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 	}
 }
 
-// processReturn processes the end of an operation.
-func (c *Incremental) processReturn(w *raftsim.World, number int, op *record.Op) {
+// processReturn passes the finished operation op, at history index opIndex, to the history checker, the invariant
+// checker and OnOpEnd.
+func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op) {
 	if c.history != nil && !isAlarm(op.Request) {
 		process := guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation}
-		c.history.Return(number, &op.Operation, process)
+		c.history.Return(opIndex, &op.Operation, process)
 	}
-	c.invariants.processReturn(w, c.logicalTime, number, op)
+	c.invariants.processReturn(w, c.logicalTime, opIndex, op)
 	if c.OnOpEnd != nil {
 		c.OnOpEnd(op)
 	}
 }
 
-// processWatchEvent processes an event of a watch stream.
+// processWatchEvent feeds c.history the opening, response or closing of a watch stream at the current logical time,
+// if there is one.
 func (c *Incremental) processWatchEvent(w *raftsim.World) {
 	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
 		s := w.Record().Streams().At(c.streams)

@@ -13,15 +13,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// InvariantResult is the result for one invariant, with the logical times at which it changed.
+// InvariantResult says whether an invariant holds, since when it has been checked, and when it was violated.
 type InvariantResult struct {
 	linearize.Property
-	// CheckedSince is the first logical time after the first check. ViolatedAt is the last logical time before the
-	// violation. Each is 0 if that has not happened.
+	// CheckedSince is the logical time just after the invariant was first checked, and ViolatedAt the logical time
+	// just before it was violated. Each is 0 if that has not happened.
 	CheckedSince, ViolatedAt int64
 }
 
-// countCheck counts one more check. It returns false if the property is already violated.
+// countCheck records that the invariant is being checked at logicalTime. It returns false, and counts nothing, if the
+// invariant is already violated.
 func (f *InvariantResult) countCheck(logicalTime int64) bool {
 	if f.Result == linearize.Violated {
 		return false
@@ -33,6 +34,7 @@ func (f *InvariantResult) countCheck(logicalTime int64) bool {
 	return true
 }
 
+// setViolated records that the invariant was violated at logicalTime by the operations with the given history indexes.
 func (f *InvariantResult) setViolated(logicalTime int64, reason string, operations ...int) {
 	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Violated, reason, operations, logicalTime
 }
@@ -42,24 +44,26 @@ func (f *InvariantResult) setViolated(logicalTime int64, reason string, operatio
 type invariantChecker struct {
 	locks, leases InvariantResult
 	declared      []workloadInvariant
-	// owners contains the first client that held a lock with a given token.
+	// owners maps each lock key and fencing token to the index of the first client that held it.
 	owners map[trace.Claim]int
 	// keepAlives contains, for each lease, the acknowledged keep-alive that extends it furthest.
 	keepAlives map[kv.LeaseID]keepAlive
-	// grantedAt contains the time of the newest grant of each ID. An ID can be granted again.
+	// grantedAt maps each lease ID to the time of its latest grant, because an ID can be reused.
 	grantedAt map[kv.LeaseID]unit.Time
 	// expirations contains the expirations of each lease. numExpirations counts those processed so far.
 	expirations    map[kv.LeaseID][]record.LeaseExpiry
 	numExpirations int
 }
 
-// workloadInvariant is an invariant that workloads declare, with one observer for each client that declares it.
+// workloadInvariant is the checking state of one raftsim.Invariant: its result so far, and the Observe function of
+// each client whose workload declares it.
 type workloadInvariant struct {
 	InvariantResult
 	observers []func(kv.Request, kv.Response) string
 }
 
-// keepAlive is an acknowledged keep-alive. The lease must not expire between from and until.
+// keepAlive is an acknowledged lease keep-alive, at history index op. The lease must not expire between from and
+// until.
 type keepAlive struct {
 	op          int
 	from, until unit.Time
@@ -87,10 +91,12 @@ func newInvariantChecker(w *raftsim.World) *invariantChecker {
 	return v
 }
 
+// unchecked returns the initial result for the named property, which says that there was nothing to check.
 func unchecked(name linearize.PropertyName) linearize.Property {
 	return linearize.Property{Name: name, Reason: "there was nothing to check"}
 }
 
+// declare registers workload invariant x. Invariants with the same name share one result.
 func (v *invariantChecker) declare(x raftsim.Invariant) {
 	i := slices.IndexFunc(v.declared, func(s workloadInvariant) bool { return s.Name == x.Name })
 	if i < 0 {
@@ -101,7 +107,7 @@ func (v *invariantChecker) declare(x raftsim.Invariant) {
 	v.declared[i].observers = append(v.declared[i].observers, x.Observe)
 }
 
-// results returns the results for all invariants.
+// results returns the current results for LockOwnership, LeaseIsKept and each workload invariant, in that order.
 func (v *invariantChecker) results() []InvariantResult {
 	list := []InvariantResult{v.locks, v.leases}
 	for i := range v.declared {
@@ -110,8 +116,8 @@ func (v *invariantChecker) results() []InvariantResult {
 	return list
 }
 
-// observe passes a request that took effect to the workloads' invariants.
-func (v *invariantChecker) observe(logicalTime int64, number int, op *record.Op, response kv.Response) {
+// observe checks the workloads' invariants against op, at history index opIndex, which took effect with response.
+func (v *invariantChecker) observe(logicalTime int64, opIndex int, op *record.Op, response kv.Response) {
 	for i := range v.declared {
 		s := &v.declared[i]
 		if !s.countCheck(logicalTime) {
@@ -119,14 +125,15 @@ func (v *invariantChecker) observe(logicalTime int64, number int, op *record.Op,
 		}
 		for _, observe := range s.observers {
 			if why := observe(op.Request, response); why != "" {
-				s.setViolated(logicalTime, fmt.Sprintf("operation %d of %s %s", number, op.Name, why), number)
+				s.setViolated(logicalTime, fmt.Sprintf("operation %d of %s %s", opIndex, op.Name, why), opIndex)
 				break
 			}
 		}
 	}
 }
 
-// processApplied processes a record of the applied log.
+// processApplied checks applied log entry a against the workloads' invariants, and checks the lease expirations up to
+// a.
 func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.AppliedEntry) {
 	expiries := w.Record().LeaseExpiries()
 	for ; v.numExpirations < expiries.Len(); v.numExpirations++ {
@@ -148,21 +155,22 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 	}
 }
 
-// processReturn processes a finished operation. Operations in the log were already observed there.
-func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, number int, op *record.Op) {
+// processReturn checks the invariants against op, a finished read or keep-alive at history index opIndex. It skips
+// operations that went through the Raft log, because processApplied has checked those.
+func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, opIndex int, op *record.Op) {
 	if op.Outcome != linearize.Answered || op.Effect.Applied {
 		return
 	}
-	v.observe(logicalTime, number, op, op.Response)
+	v.observe(logicalTime, opIndex, op, op.Response)
 	r, isKeepAlive := op.Request.(kv.LeaseKeepAliveRequest)
 	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
 	if !isKeepAlive || !ok || response.TTL <= 0 {
 		return
 	}
 	if v.grantedAt[r.ID] > op.Called {
-		return // it may have renewed this lease or an earlier one with the same ID
+		return // the keep-alive may have renewed an earlier lease with the same ID
 	}
-	k := keepAlive{number, op.Called, op.Called + shortestTTL(w, response.TTL)}
+	k := keepAlive{opIndex, op.Called, op.Called + shortestTTL(w, response.TTL)}
 	for _, end := range v.expirations[r.ID] {
 		v.checkExpiration(w, logicalTime, k, end)
 	}
@@ -171,7 +179,7 @@ func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, nu
 	}
 }
 
-// processLockHold processes a client's claim to a lock.
+// processLockHold checks LockOwnership for lock acquisition x: no other client may have held the same key and token.
 func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, x *record.LockHold) {
 	if !v.locks.countCheck(logicalTime) {
 		return
@@ -184,30 +192,32 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 	}
 }
 
-// processExpiration processes the expiration of a lease.
-func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, end record.LeaseExpiry) {
+// processExpiration records a lease's expiry, and checks that it did not come too soon after a keep-alive
+// (LeaseIsKept).
+func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, expiry record.LeaseExpiry) {
 	if !clocksWithinDrift(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
-	v.expirations[end.Lease] = append(v.expirations[end.Lease], end)
-	v.checkExpiration(w, logicalTime, v.keepAlives[end.Lease], end)
+	v.expirations[expiry.Lease] = append(v.expirations[expiry.Lease], expiry)
+	v.checkExpiration(w, logicalTime, v.keepAlives[expiry.Lease], expiry)
 }
 
-// checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can
-// belong to another lease with the same ID.
-func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end record.LeaseExpiry) {
-	if v.leases.Result == linearize.Violated || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
+// checkExpiration reports a violation of LeaseIsKept if expiry falls within the period that keep-alive k guaranteed.
+func (v *invariantChecker) checkExpiration(
+	w *raftsim.World, logicalTime int64, k keepAlive, expiry record.LeaseExpiry,
+) {
+	if v.leases.Result == linearize.Violated || expiry.At <= k.from || k.until <= expiry.At || !clocksWithinDrift(w) {
 		return
 	}
 	op := w.Op(k.op)
 	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
 	v.leases.setViolated(logicalTime, fmt.Sprintf(
 		"lease %d expires at %v, at index %d of the log, although %s renewed it at %v for %v",
-		end.Lease, end.At, end.Index, op.Name, op.Called, ttl), k.op)
+		expiry.Lease, expiry.At, expiry.Index, op.Name, op.Called, ttl), k.op)
 }
 
-// clocksWithinDrift reports whether all clocks stay within the configured drift. Otherwise leases
-// are not guaranteed.
+// clocksWithinDrift reports whether w's schedule is free of clock jumps and rate changes. Only then are leases
+// guaranteed to last for their TTL.
 func clocksWithinDrift(w *raftsim.World) bool {
 	return !slices.ContainsFunc(w.Config().Schedule, func(s action.Scheduled) bool {
 		a := action.Innermost(s.Action)
@@ -222,7 +232,8 @@ func clocksWithinDrift(w *raftsim.World) bool {
 	})
 }
 
-// shortestTTL returns how long a TTL lasts by the fastest possible clock.
+// shortestTTL returns the virtual time after which ttl has elapsed on the fastest clock that w's configured drift
+// allows.
 func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 	t := unit.Time(ttl) * unit.Second
 	return t - t/1_000_000*unit.Time(w.Config().Clocks.Drift)

@@ -2,12 +2,12 @@ package check
 
 import "iter"
 
-// property is the name of something that must hold, and what it means in words that need no
-// knowledge of Raft.
+// property is the name of a checked correctness property, with a one-sentence explanation for readers who don't know
+// Raft.
 type property struct{ name, meaning string }
 
-// clusterProperties are checked during a run: first those of the whole cluster, then the
-// invariants of each member's core.
+// clusterProperties lists the properties that the simulator checks during a run: first the cluster-wide ones, then
+// the internal invariants of each Raft node.
 var clusterProperties = [...]property{
 	{"ElectionSafety", "Each term has at most one leader."},
 	{"LogMatching", "If two logs have the same entry in one place, everything before it is the same too."},
@@ -54,8 +54,8 @@ var historyProperties = [...]property{
 	{"Stability", "A leader that works is not replaced again and again."},
 }
 
-// Properties returns the names of all properties that are checked during a run: first those of
-// the whole cluster, then the invariants of each member's core.
+// Properties returns the names of the properties that the simulator checks during a run: first the cluster-wide ones,
+// then the internal invariants of each Raft node.
 func Properties() []string {
 	names := make([]string, 0, len(clusterProperties))
 	for _, p := range clusterProperties {

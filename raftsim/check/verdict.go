@@ -24,18 +24,19 @@ type Verdict struct {
 	// History contains everything that clients observed. Verdicts refer to operations by their
 	// index in it.
 	History linearize.History
-	// Store is the verdict on the requests to the store. Order and Conflict are indexes of
+	// Store is the linearizability verdict on the key-value requests. Its Order and Conflict hold indexes into
 	// History.
 	Store linearize.Verdict
 	// Guarantees contains the results for the other client guarantees, such as those of serializable reads, watches
 	// and durability, and for the workloads' invariants.
 	Guarantees []linearize.Property
-	// Commands is the verdict on the requests to the state machine of Config.Machine.
-	// Operations is 0 in Store or Commands if there are no such requests.
+	// Commands is the linearizability verdict on the requests to the custom state machine, Config.Machine. Its
+	// Operations is 0 if there were none.
 	Commands linearize.Verdict
 }
 
-// Run checks the run of w so far, with the default budget.
+// Run checks w's history so far for linearizability and all other client guarantees, with the default limit on search
+// steps.
 func Run(w *raftsim.World) Verdict { return RunWithOptions(w, linearize.Options{}) }
 
 // RunWithOptions is like [Run], with options for the linearizability checker.
@@ -49,6 +50,8 @@ func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Ve
 	return checkUntil(w, logicalTime, nil, options)
 }
 
+// checkUntil checks w's history up to logicalTime, and includes the already computed results in invariants in the
+// verdict.
 func checkUntil(
 	w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options,
 ) Verdict {
@@ -81,11 +84,12 @@ func checkUntil(
 	return v
 }
 
-// renumberApplied rewrites the operation numbers in applied as indexes into numbers, or -1 for operations that are not
-// listed.
-func renumberApplied(applied []linearize.AppliedEntry, numbers []int) []linearize.AppliedEntry {
+// renumberApplied translates each entry's Op, in place, to an index into a filtered history, or to -1 if the
+// operation was filtered out. originalIndexes lists the unfiltered index of each remaining operation, in ascending
+// order.
+func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []linearize.AppliedEntry {
 	for i := range applied {
-		if n, found := slices.BinarySearch(numbers, applied[i].Op); found {
+		if n, found := slices.BinarySearch(originalIndexes, applied[i].Op); found {
 			applied[i].Op = n
 		} else {
 			applied[i].Op = -1

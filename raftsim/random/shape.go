@@ -2,16 +2,17 @@ package random
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// Shape is a probability distribution over a range.
+// Shape selects how random latencies are distributed between a minimum and a maximum: uniform, normal or
+// heavy-tailed.
 type Shape uint8
 
 func (s Shape) String() string { return [...]string{"uniform", "normal", "heavy-tail"}[s] }
 
-// value maps a uniform random number u below 1<<16 to an offset between 0 and span.
-func (s Shape) value(u uint64, span unit.Time) unit.Time {
+// inverseCDF maps a uniform random number u below 1<<16 to a duration between 0 and span that has distribution s.
+func (s Shape) inverseCDF(u uint64, span unit.Time) unit.Time {
 	table := &quantiles[s]
 	i, rest := u>>11, u&(1<<11-1)
-	q := uint64(table[i])<<11 + uint64(table[i+1]-table[i])*rest // in 1<<27ths
+	q := uint64(table[i])<<11 + uint64(table[i+1]-table[i])*rest // the quantile, as a fraction of 1<<27
 	return unit.Time(q>>7)*(span>>20) + unit.Time(q>>7)*(span&(1<<20-1))>>20
 }
 
@@ -40,10 +41,10 @@ var quantiles = [...][33]uint32{
 	},
 }
 
-// Sample returns a random duration from r, distributed with the given shape.
+// Sample returns the random duration in r for key k, distributed according to shape.
 func (s *Source) Sample(k Key, r unit.Range, shape Shape) unit.Time {
 	if shape == Uniform {
 		return s.Duration(k, r)
 	}
-	return r.Min + shape.value(s.Choose(k, 1<<16), r.Max-r.Min)
+	return r.Min + shape.inverseCDF(s.Choose(k, 1<<16), r.Max-r.Min)
 }

@@ -43,7 +43,7 @@ func TestShapes(t *testing.T) {
 	if benign.Sample(Key{}, unit.Range{Min: 7, Max: 900}, HeavyTail) != 7 {
 		t.Error("the benign choice is not the shortest time")
 	}
-	if got := Normal.value(1<<16-1, unit.MaxDuration); got > unit.MaxDuration || got < unit.MaxDuration*99/100 {
+	if got := Normal.inverseCDF(1<<16-1, unit.MaxDuration); got > unit.MaxDuration || got < unit.MaxDuration*99/100 {
 		t.Errorf("the last draw of an hour is %d", got)
 	}
 }

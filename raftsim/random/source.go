@@ -9,26 +9,26 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Key identifies one random choice of a run. Every choice has a key that depends only on what
-// the choice is about, never on a global counter. Therefore an edit changes a run only where it
-// matters.
+// Key identifies one random choice of a run by what it decides, such as the latency of the third RequestVote from S1
+// to S2 in term 2. Keys contain no global counter, so editing a scenario leaves unrelated choices unchanged.
 type Key struct {
 	Purpose Purpose
-	// Kind of the message that the choice is about.
+	// Kind is the type of the Raft message, if the choice is about a message.
 	Kind raft.MessageKind
-	// From and To are members, or the number of a client.
+	// From and To are the sender and receiver of a message. For other choices, From is a member's ID or a client's
+	// index.
 	From, To uint16
-	// Term of the message, or a higher one if the link has already carried a message of this
-	// kind with a higher term; for a member, its incarnation.
+	// Term is, for a message, the highest term that the link has carried in messages of this Kind. For an election
+	// timeout it is the member's term, and for a disk operation the number of times that the member has started.
 	Term uint64
-	// Ordinal counts the choices that are equal in all other fields.
+	// Ordinal is a sequence number that distinguishes keys that are equal in all other fields.
 	Ordinal uint64
 }
 
-// Purpose says what a random choice decides.
+// Purpose says what a random choice decides, such as a message's latency or an election timeout.
 type Purpose uint8
 
-// The purposes. Their numeric values are hashed, so add new ones at the end.
+// The purposes of random choices. Their numeric values are hashed with the seed, so add new ones at the end.
 const (
 	// Latency: the latency of a message, beyond the minimum.
 	Latency Purpose = iota
@@ -109,7 +109,8 @@ const (
 	PerClient
 )
 
-// Scope returns what From and To identify in keys with this purpose.
+// Scope reports whether choices with purpose p are about a link, a member or a client. That determines the meaning of
+// Key.From and Key.To.
 func (p Purpose) Scope() Scope {
 	switch p {
 	case Latency, Drop, Duplicate, Reorder, DuplicateLatency:
@@ -137,22 +138,23 @@ func (k Key) String() string {
 // Choice is the value of the random choice with a given key.
 type Choice struct {
 	Key Key
-	// Value is reduced modulo the number of options. 0 is always the benign option: the
-	// shortest time, no loss.
+	// Value selects one of the choice's n outcomes, modulo n. 0 is always the most harmless outcome, such as the
+	// shortest delay or no loss.
 	Value uint64
 }
 
 // Options determine the choices of a Source. The fields are listed in order of precedence.
 type Options struct {
-	// Pinned are choices with fixed values.
+	// Pinned fixes the values of individual random choices, regardless of the other options.
 	Pinned []Choice
-	// Override, if set, returns a number below n, or false to fall back on Benign and Seed.
+	// Override, if set, decides the choice with key k by returning a value below n. It returns false to leave the
+	// choice to Benign and Seed.
 	Override func(k Key, n uint64) (value uint64, ok bool)
-	// Benign makes all remaining choices 0.
+	// Benign makes every choice that Pinned and Override leave open 0: the shortest delay, no loss.
 	Benign bool
-	// Seed determines all remaining choices.
+	// Seed is hashed with a choice's key to decide every choice that the options above leave open.
 	Seed uint64
-	// OnChoice, if set, is called for each choice other than 0.
+	// OnChoice, if set, is called for each random choice whose value is not 0, the harmless default.
 	OnChoice func(Choice)
 }
 
@@ -174,7 +176,8 @@ func New(o Options) *Source {
 	return s
 }
 
-// Choose returns a number below n, for n > 0. 0 is always the benign option.
+// Choose returns the random number in [0, n) for key k; equal arguments give equal results. n must be positive.
+// Callers must make 0 the most harmless outcome.
 func (s *Source) Choose(k Key, n uint64) uint64 {
 	value := s.decide(k, n)
 	if s.options.OnChoice != nil && value != 0 {
@@ -183,6 +186,7 @@ func (s *Source) Choose(k Key, n uint64) uint64 {
 	return value
 }
 
+// decide returns the value in [0, n) for key k from the first option that applies: Pinned, Override, Benign or Seed.
 func (s *Source) decide(k Key, n uint64) uint64 {
 	if len(s.pinned) > 0 {
 		if value, ok := s.pinned[k]; ok {
@@ -209,12 +213,13 @@ func (s *Source) Duration(k Key, r unit.Range) unit.Time {
 	return r.Min + unit.Time(s.Choose(k, uint64(r.Max-r.Min)+1))
 }
 
-// Happens returns true with probability p.
+// Happens returns true with probability p. The result is fixed for a given key k.
 func (s *Source) Happens(k Key, p unit.PerMillion) bool {
 	return p > 0 && s.Choose(k, uint64(unit.Always)) >= uint64(unit.Always-p)
 }
 
-// ElectionTimeout returns the function for raft.Config.ElectionTimeout.
+// ElectionTimeout returns a raft.Config.ElectionTimeout function that picks a random timeout in r for each member,
+// term and attempt.
 func (s *Source) ElectionTimeout(r unit.Range) func(raft.ID, raft.Term, int) time.Duration {
 	return func(id raft.ID, term raft.Term, attempt int) time.Duration {
 		k := Key{Purpose: ElectionTimeout, From: uint16(id), Term: uint64(term), Ordinal: uint64(attempt)}

@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// appliedEntry is an element of the applied log. To save memory, Request is nil if it equals the request of the
-// entry's operation.
+// appliedEntry is the stored form of a log entry that the cluster has applied. To save memory, Request is nil if it
+// equals the request of the client operation that proposed the entry.
 type appliedEntry struct {
 	linearize.AppliedEntry
 	// logicalTime orders this entry relative to client calls and returns.
@@ -25,7 +25,7 @@ type appliedEntry struct {
 type lostRange struct {
 	// from and to delimit the lost entries, as in applied[from:to].
 	from, to int
-	// logicalTime and at are the logical and the virtual time of the loss.
+	// logicalTime and at say when disaster recovery discarded the entries, in logical and in virtual time.
 	logicalTime int64
 	at          unit.Time
 }
@@ -39,7 +39,8 @@ func (l *Log) FirstLoss() (logicalTime int64, at unit.Time) {
 	return l.losses[0].logicalTime, l.losses[0].at
 }
 
-// lastSurviving returns the last position before n in the applied log that has not been discarded, or −1.
+// lastSurviving returns the last position before n in l.applied whose entry disaster recovery has not discarded, or
+// −1.
 func (l *Log) lastSurviving(n int) int {
 	i := n - 1
 	for k := len(l.losses) - 1; k >= 0; k-- {
@@ -50,12 +51,12 @@ func (l *Log) lastSurviving(n int) int {
 	return i
 }
 
-// DiscardAfter marks the effects of all entries after kept as lost. It returns the operations whose
-// changes had been acknowledged.
-func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (lostOps []int) {
+// DiscardAfter records that disaster recovery has discarded all log entries after index lastKept. lostOps are the
+// history indexes of the acknowledged writes among those entries.
+func (l *Log) DiscardAfter(lastKept raft.Index, now unit.Time) (lostOps []int) {
 	n := l.applied.Len()
 	from := n
-	for i := l.lastSurviving(n); i >= 0 && raft.Index(l.applied.At(i).Index) > kept; i = l.lastSurviving(i) {
+	for i := l.lastSurviving(n); i >= 0 && raft.Index(l.applied.At(i).Index) > lastKept; i = l.lastSurviving(i) {
 		from = i
 	}
 	if from < n {
@@ -63,7 +64,7 @@ func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (lostOps []int) {
 	}
 	for i := range l.ops.Len() {
 		op := l.ops.At(i)
-		if !op.Effect.Applied || op.Effect.Lost || op.Effect.Index <= kept {
+		if !op.Effect.Applied || op.Effect.Lost || op.Effect.Index <= lastKept {
 			continue
 		}
 		if op.Outcome == linearize.Answered && linearize.Wrote(op.Response) {
@@ -128,7 +129,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	}
 }
 
-// isRequestOf reports whether r equals the request of an operation, so that it need not be stored
+// isRequestOf reports whether r equals the request of the operation at history index op, so that r need not be stored
 // twice.
 func (l *Log) isRequestOf(op int, r kv.Request) bool {
 	if op < 0 || op >= l.ops.Len() {
@@ -153,7 +154,8 @@ func (l *Log) Applied(i int) linearize.AppliedEntry {
 // recovery has discarded.
 func (l *Log) AppliedLog() []linearize.AppliedEntry { return l.appliedBefore(l.logicalTime + 1) }
 
-// appliedBefore returns the applied log as it was just before a logical time.
+// appliedBefore returns the entries applied before logicalTime, except those that disaster recovery had discarded by
+// then.
 func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 	n := l.numAppliedBefore(logicalTime)
 	log := make([]linearize.AppliedEntry, 0, n)
@@ -169,7 +171,7 @@ func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 // NumApplied returns the length of the applied log, which excludes alarms and commands for a user's state machine.
 func (l *Log) NumApplied() int { return l.applied.Len() }
 
-// HasApplied reports whether any entry was applied before a logical time.
+// HasApplied reports whether the cluster applied any entry before logicalTime.
 func (l *Log) HasApplied(logicalTime int64) bool {
 	return l.applied.Len() > 0 && l.applied.At(0).logicalTime < logicalTime
 }
@@ -177,8 +179,8 @@ func (l *Log) HasApplied(logicalTime int64) bool {
 // AppliedTime returns the logical time at which entry i of the applied log was first applied.
 func (l *Log) AppliedTime(i int) int64 { return l.applied.At(i).logicalTime }
 
-// RevisionBefore returns the revision of the last entry that was applied before a logical time and has not been
-// discarded. It returns false if there is none.
+// RevisionBefore returns the store's revision after the last entry applied before logicalTime, ignoring entries that
+// disaster recovery has discarded. It returns false if there is no such entry.
 func (l *Log) RevisionBefore(logicalTime int64) (kv.Revision, bool) {
 	last := l.lastSurviving(l.numAppliedBefore(logicalTime))
 	if last < 0 {
@@ -187,6 +189,7 @@ func (l *Log) RevisionBefore(logicalTime int64) (kv.Revision, bool) {
 	return l.applied.At(last).Revision, true
 }
 
+// numAppliedBefore returns the number of entries applied before logicalTime, including any that were discarded later.
 func (l *Log) numAppliedBefore(logicalTime int64) int {
 	return sort.Search(l.applied.Len(), func(i int) bool { return l.applied.At(i).logicalTime >= logicalTime })
 }

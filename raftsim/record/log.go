@@ -6,9 +6,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Log is the record of one run. The zero value is an empty log. Only the simulation that owns a log may change it.
+// Log records one simulation run for the checkers: client operations, watch responses, held locks and applied
+// entries. The zero value is empty. Only the simulation that owns a Log may change it.
 type Log struct {
-	// logicalTime is the last logical time that was assigned.
+	// logicalTime counts the client observations (calls, returns, watch and lock events) so far, and so orders them.
 	logicalTime int64
 	ops         OpList
 	// effects lists the indexes in ops of the operations that took effect, in log order.
@@ -67,27 +68,29 @@ func (l List[T]) Slice() []T {
 
 // LockHold is a period during which a client believed that it held a lock.
 type LockHold struct {
-	// Client is the client's number, and Name its name.
+	// Client is the client's index in raftsim.Config.Clients, and Name its name.
 	Client int
 	Name   string
 	trace.Claim
-	// From and Until are the logical times of the start and the end. Until is 0 if the period has not ended.
+	// From and Until are the logical times at which the client acquired and gave up the lock. Until is 0 while the
+	// client still believes it holds the lock.
 	From, Until int64
-	// Since and To are the virtual times of the start and the end.
+	// Since and To are the virtual times at which the client acquired and gave up the lock.
 	Since, To unit.Time
 }
 
 // LockHolds returns the periods during which clients believed that they held a lock, ordered by their start.
 func (l *Log) LockHolds() List[LockHold] { return List[LockHold]{&l.lockHolds} }
 
-// BeginLockHold records the start of a lock hold, sets its From, and returns its index.
+// BeginLockHold records that a client now believes it holds a lock. It sets hold.From, and returns the index to pass
+// to EndLockHold.
 func (l *Log) BeginLockHold(hold LockHold) int {
 	hold.From = l.tick()
 	l.lockHolds.Append(hold)
 	return l.lockHolds.Len() - 1
 }
 
-// EndLockHold records the end of lock hold i, and returns it.
+// EndLockHold records that the client has given up the lock at index i of LockHolds, and returns the updated record.
 func (l *Log) EndLockHold(i int, now unit.Time) LockHold {
 	hold := l.lockHolds.At(i)
 	hold.Until, hold.To = l.tick(), now

@@ -15,8 +15,8 @@ import (
 // Op is a client's operation: what the client observed, and what really happened.
 type Op struct {
 	linearize.Operation
-	// Name is the client's name. Member is the member to which the last attempt was sent, and Incarnation that
-	// member's incarnation when it responded, or 0.
+	// Name is the client's name. Member is the member to which the request was last sent. Incarnation is how often
+	// that member had started when it responded, or 0 without a response.
 	Name        string
 	Member      raft.ID
 	Incarnation uint64
@@ -24,20 +24,21 @@ type Op struct {
 	// returned.
 	Called, Returned unit.Time
 	Ended            bool
-	// Retries is the number of repeated requests.
+	// Retries is the number of times that the client resent the request.
 	Retries int
-	// Cause of an unknown outcome.
+	// Cause says why the outcome is unknown: a timeout or a lost connection.
 	Cause trace.Cause
-	// Effect of the operation in the log.
+	// Effect records whether and where the cluster really applied the operation, which the client may not know.
 	Effect Effect
 }
 
-// Effect is the real effect of an operation, which its client may not know.
+// Effect records whether, when and with what result the cluster applied an operation. It is known even if the
+// operation's client never got a response.
 type Effect struct {
 	// Applied reports whether the operation was applied, at Index of the log.
 	Applied bool
 	Index   raft.Index
-	// Response from the store, or nil after an error.
+	// Response is the state machine's result when it applied the operation, or nil if it returned an error.
 	Response kv.Response
 	// At and Step are the time and the simulation step at which the first member applied the operation. Revision is
 	// the store's revision after it.
@@ -46,7 +47,7 @@ type Effect struct {
 	Revision kv.Revision
 	// Lost reports that disaster recovery has discarded the entry.
 	Lost bool
-	// ReappliedAt is the index at which a retry took effect a second time, or 0.
+	// ReappliedAt is the log index at which a retry of the operation was applied a second time, or 0.
 	ReappliedAt raft.Index
 }
 
@@ -98,26 +99,27 @@ func (l *Log) HistoryUntil(logicalTime int64) linearize.History {
 	return h
 }
 
-// NumEffects returns the number of effects of operations so far. An operation that failed can have
-// more than one, if it was retried.
+// NumEffects returns how many times client operations have been applied so far. An operation counts again if it was
+// applied with an error and then retried.
 func (l *Log) NumEffects() int { return l.effects.Len() }
 
-// OpOfEffect returns the index of the operation that had effect i, in the order of the log.
+// OpOfEffect returns the history index of the i-th applied operation, in Raft log order. i must be below NumEffects.
 func (l *Log) OpOfEffect(i int) int { return int(l.effects.At(i)) }
 
-// setEffect records the effect of an applied entry on the client's operation.
-func (l *Log) setEffect(a *replica.AppliedEntry, number int, now unit.Time, step int64) {
-	op := l.ops.At(number)
+// setEffect records in the Effect of operation opIndex that it was applied as entry a, at time now and simulation
+// step step.
+func (l *Log) setEffect(a *replica.AppliedEntry, opIndex int, now unit.Time, step int64) {
+	op := l.ops.At(opIndex)
 	switch {
-	case op.Effect.Lost: // a later recovery has restored the entry from an abandoned member
+	case op.Effect.Lost: // a second disaster recovery has brought back the entry that the first discarded
 		op.Effect.Lost = false
 	case op.Effect.Response == nil:
 		op.Effect = Effect{
 			Applied: true, Index: a.Position.Index, Response: a.Response, At: now, Step: step, Revision: a.Revision,
 		}
-		l.effects.Append(int32(number))
+		l.effects.Append(int32(opIndex))
 	case a.Err == nil:
 		op.Effect.ReappliedAt = a.Position.Index
 	}
-	l.ops.Set(number, op)
+	l.ops.Set(opIndex, op)
 }

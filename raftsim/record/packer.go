@@ -7,39 +7,42 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// packer encodes numbers and strings; unpacker decodes them in the same order. Values without
-// an encoding are stored beside the bytes.
+// packer serializes values into a cow.Block, for unpacker to read in the same order. Values that have no binary
+// encoding, such as errors, are kept unencoded in rest.
 type packer struct {
 	bytes []byte
 	rest  []any
 }
 
+// block returns everything encoded so far as an immutable block.
 func (p *packer) block() cow.Block { return cow.Block{Bytes: string(p.bytes), Rest: p.rest} }
 
-func (p *packer) int(n int64) { p.bytes = binary.AppendVarint(p.bytes, n) }
+func (p *packer) writeVarint(n int64) { p.bytes = binary.AppendVarint(p.bytes, n) }
 
-func (p *packer) flag(set bool) {
+func (p *packer) writeBool(set bool) {
 	if set {
-		p.int(1)
+		p.writeVarint(1)
 	} else {
-		p.int(0)
+		p.writeVarint(0)
 	}
 }
 
-func (p *packer) text(s string) {
-	p.int(int64(len(s)))
+func (p *packer) writeString(s string) {
+	p.writeVarint(int64(len(s)))
 	p.bytes = append(p.bytes, s...)
 }
 
-func (p *packer) opaque(x any) { p.rest = append(p.rest, x) }
+// writeOpaque stores x as it is, beside the encoded bytes. It is for values that have no binary encoding, such as
+// errors.
+func (p *packer) writeOpaque(x any) { p.rest = append(p.rest, x) }
 
-func (p *packer) request(r kv.Request) {
+func (p *packer) writeRequest(r kv.Request) {
 	b := kv.AppendRequest(make([]byte, 0, 128), r)
-	p.int(int64(len(b)))
+	p.writeVarint(int64(len(b)))
 	p.bytes = append(p.bytes, b...)
 }
 
-// The encodings of responses.
+// Type tags that precede an encoded kv.Response.
 const (
 	noResponse = iota
 	otherResponse
@@ -49,56 +52,56 @@ const (
 	txnResponse
 )
 
-func (p *packer) response(r kv.Response) {
+func (p *packer) writeResponse(r kv.Response) {
 	switch r := r.(type) {
 	case nil:
-		p.int(noResponse)
+		p.writeVarint(noResponse)
 	case kv.RangeResponse:
-		p.int(rangeResponse)
-		p.int(int64(r.Revision))
-		p.keyValues(r.KVs)
-		p.flag(r.More)
-		p.int(r.Count)
+		p.writeVarint(rangeResponse)
+		p.writeVarint(int64(r.Revision))
+		p.writeKeyValues(r.KVs)
+		p.writeBool(r.More)
+		p.writeVarint(r.Count)
 	case kv.PutResponse:
-		p.int(putResponse)
-		p.int(int64(r.Revision))
-		p.flag(r.PrevKV != nil)
+		p.writeVarint(putResponse)
+		p.writeVarint(int64(r.Revision))
+		p.writeBool(r.PrevKV != nil)
 		if r.PrevKV != nil {
-			p.keyValue(r.PrevKV)
+			p.writeKeyValue(r.PrevKV)
 		}
 	case kv.DeleteRangeResponse:
-		p.int(deleteResponse)
-		p.int(int64(r.Revision))
-		p.int(r.Deleted)
-		p.keyValues(r.PrevKVs)
+		p.writeVarint(deleteResponse)
+		p.writeVarint(int64(r.Revision))
+		p.writeVarint(r.Deleted)
+		p.writeKeyValues(r.PrevKVs)
 	case kv.TxnResponse:
-		p.int(txnResponse)
-		p.int(int64(r.Revision))
-		p.flag(r.Succeeded)
-		p.int(int64(len(r.Responses)))
+		p.writeVarint(txnResponse)
+		p.writeVarint(int64(r.Revision))
+		p.writeBool(r.Succeeded)
+		p.writeVarint(int64(len(r.Responses)))
 		for _, x := range r.Responses {
-			p.response(x)
+			p.writeResponse(x)
 		}
 	default:
-		p.int(otherResponse)
-		p.opaque(r)
+		p.writeVarint(otherResponse)
+		p.writeOpaque(r)
 	}
 }
 
-func (p *packer) keyValues(list []kv.KeyValue) {
-	p.int(int64(len(list)))
+func (p *packer) writeKeyValues(list []kv.KeyValue) {
+	p.writeVarint(int64(len(list)))
 	for i := range list {
-		p.keyValue(&list[i])
+		p.writeKeyValue(&list[i])
 	}
 }
 
-func (p *packer) keyValue(x *kv.KeyValue) {
-	p.text(x.Key)
-	p.text(x.Value)
-	p.int(int64(x.CreateRevision))
-	p.int(int64(x.ModRevision))
-	p.int(x.Version)
-	p.int(int64(x.Lease))
+func (p *packer) writeKeyValue(x *kv.KeyValue) {
+	p.writeString(x.Key)
+	p.writeString(x.Value)
+	p.writeVarint(int64(x.CreateRevision))
+	p.writeVarint(int64(x.ModRevision))
+	p.writeVarint(x.Version)
+	p.writeVarint(int64(x.Lease))
 }
 
 // unpacker decodes the output of a packer. Its strings share the block's memory.
@@ -107,7 +110,7 @@ type unpacker struct {
 	rest  []any
 }
 
-func (u *unpacker) int() int64 {
+func (u *unpacker) readVarint() int64 {
 	var n uint64
 	for shift := 0; ; shift += 7 {
 		b := u.bytes[0]
@@ -119,72 +122,76 @@ func (u *unpacker) int() int64 {
 	}
 }
 
-func (u *unpacker) flag() bool { return u.int() == 1 }
+func (u *unpacker) readBool() bool { return u.readVarint() == 1 }
 
-func (u *unpacker) text() string {
-	n := u.int()
+func (u *unpacker) readString() string {
+	n := u.readVarint()
 	s := u.bytes[:n]
 	u.bytes = u.bytes[n:]
 	return s
 }
 
-func (u *unpacker) opaque() any {
+// readOpaque returns the next value that packer.writeOpaque stored without encoding it.
+func (u *unpacker) readOpaque() any {
 	x := u.rest[0]
 	u.rest = u.rest[1:]
 	return x
 }
 
-func (u *unpacker) request() kv.Request {
-	r, err := kv.DecodeRequest([]byte(u.text()))
+func (u *unpacker) readRequest() kv.Request {
+	r, err := kv.DecodeRequest([]byte(u.readString()))
 	if err != nil {
 		panic("raftsim: " + err.Error())
 	}
 	return r
 }
 
-func (u *unpacker) response() kv.Response {
-	switch u.int() {
+func (u *unpacker) readResponse() kv.Response {
+	switch u.readVarint() {
 	case noResponse:
 		return nil
 	case rangeResponse:
-		return kv.RangeResponse{Header: u.header(), KVs: u.keyValues(), More: u.flag(), Count: u.int()}
+		return kv.RangeResponse{
+			Header: u.readHeader(), KVs: u.readKeyValues(), More: u.readBool(), Count: u.readVarint(),
+		}
 	case putResponse:
-		r := kv.PutResponse{Header: u.header()}
-		if u.flag() {
-			x := u.keyValue()
+		r := kv.PutResponse{Header: u.readHeader()}
+		if u.readBool() {
+			x := u.readKeyValue()
 			r.PrevKV = &x
 		}
 		return r
 	case deleteResponse:
-		return kv.DeleteRangeResponse{Header: u.header(), Deleted: u.int(), PrevKVs: u.keyValues()}
+		return kv.DeleteRangeResponse{Header: u.readHeader(), Deleted: u.readVarint(), PrevKVs: u.readKeyValues()}
 	case txnResponse:
-		r := kv.TxnResponse{Header: u.header(), Succeeded: u.flag()}
-		for range u.int() {
-			r.Responses = append(r.Responses, u.response())
+		r := kv.TxnResponse{Header: u.readHeader(), Succeeded: u.readBool()}
+		for range u.readVarint() {
+			r.Responses = append(r.Responses, u.readResponse())
 		}
 		return r
 	default:
-		return u.opaque().(kv.Response)
+		return u.readOpaque().(kv.Response)
 	}
 }
 
-func (u *unpacker) header() kv.Header { return kv.Header{Revision: kv.Revision(u.int())} }
+func (u *unpacker) readHeader() kv.Header { return kv.Header{Revision: kv.Revision(u.readVarint())} }
 
-func (u *unpacker) keyValues() []kv.KeyValue {
-	n := u.int()
+func (u *unpacker) readKeyValues() []kv.KeyValue {
+	n := u.readVarint()
 	if n == 0 {
 		return nil
 	}
 	list := make([]kv.KeyValue, n)
 	for i := range list {
-		list[i] = u.keyValue()
+		list[i] = u.readKeyValue()
 	}
 	return list
 }
 
-func (u *unpacker) keyValue() kv.KeyValue {
+func (u *unpacker) readKeyValue() kv.KeyValue {
 	return kv.KeyValue{
-		Key: u.text(), Value: u.text(), CreateRevision: kv.Revision(u.int()), ModRevision: kv.Revision(u.int()),
-		Version: u.int(), Lease: kv.LeaseID(u.int()),
+		Key: u.readString(), Value: u.readString(),
+		CreateRevision: kv.Revision(u.readVarint()), ModRevision: kv.Revision(u.readVarint()),
+		Version: u.readVarint(), Lease: kv.LeaseID(u.readVarint()),
 	}
 }

@@ -14,10 +14,10 @@ type WatchStream struct {
 	Client int
 	Name   string
 	Member raft.ID
-	// Create is the client's request.
+	// Create is the request that created the watch: its key range, start revision and options.
 	Create watch.CreateRequest
-	// Next is the first revision whose events the client did not know when it opened the
-	// stream, or 0 if this is its first one.
+	// Next is the first revision that the client still needed when it opened the stream, or 0 if that was not known
+	// yet.
 	Next kv.Revision
 	// Opened and Closed are the logical times of the stream's start and end. Closed is 0 while the stream is open.
 	// Cause is the reason why it ended.
@@ -28,7 +28,7 @@ type WatchStream struct {
 // Delivery is a response that a client received on a watch stream.
 type Delivery struct {
 	Client int
-	// Stream is the number of the stream, from 1, in the order of Streams.
+	// Stream identifies the watch stream that carried the response; see Log.Stream.
 	Stream uint64
 	Member raft.ID
 	// LogicalTime and At are the logical and the virtual time at which the response was received.
@@ -43,7 +43,7 @@ func (l *Log) Streams() List[WatchStream] { return List[WatchStream]{&l.streams}
 // Stream returns the watch stream with that number. Numbers start at 1.
 func (l *Log) Stream(number uint64) WatchStream { return l.streams.At(int(number - 1)) }
 
-// OpenStream records a new watch stream, sets its Opened, and returns its number.
+// OpenStream records that watch stream s opens at the next logical time, and returns the stream's number, from 1.
 func (l *Log) OpenStream(s WatchStream) uint64 {
 	s.Opened = l.tick()
 	l.streams.Append(s)
@@ -67,7 +67,7 @@ func (l *Log) Deliver(d Delivery) {
 	l.deliveries.Append(d)
 }
 
-// SetDelivery replaces delivery i. Tests of checkers use it to corrupt a correct run.
+// SetDelivery replaces the i-th recorded watch response. Tests of checkers use it to corrupt a correct run.
 func (l *Log) SetDelivery(i int, d Delivery) { l.deliveries.Set(i, d) }
 
 // HasWatched reports whether any client had opened a watch stream by a logical time.
@@ -99,7 +99,7 @@ func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 	return r
 }
 
-// WatchRecord converts a watch stream for package guarantee, without its responses.
+// WatchRecord converts s to the form that the watch checker in package guarantee reads. It adds no responses.
 func WatchRecord(s *WatchStream) guarantee.Watch {
 	return guarantee.Watch{
 		Name: s.Name, Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
@@ -107,7 +107,8 @@ func WatchRecord(s *WatchStream) guarantee.Watch {
 	}
 }
 
-// addDelivery adds a response to the record of a watch stream.
+// addDelivery appends watch response d to x, the checker's record of the stream. If x has no start revision yet, the
+// stream's Created response determines it.
 func addDelivery(x *guarantee.Watch, d *Delivery) {
 	if d.Response.Created && x.From == 0 {
 		x.From = d.Response.Revision + 1

@@ -23,31 +23,33 @@ type runDiagram struct {
 
 func newRunDiagram(r *Recorder, result *scenario.Result) *runDiagram {
 	p := &runDiagram{Recorder: r, Diagram: spacetime.Diagram{
-		End: now(result.World), Members: membersOf(r), Spans: r.spans, Messages: r.messages,
-		Operations: operations(result),
+		End: now(result.World), Members: recordedMembers(r), Spans: r.spans, Messages: r.messages,
+		Operations: diagramOperations(result),
 	}}
-	p.Clients = clientsOf(p.Operations)
+	p.Clients = clientNames(p.Operations)
 	for i := range r.bands {
 		p.Bands = append(p.Bands, r.bands[i].Band)
 	}
 	for i := range r.marks {
 		m := &r.marks[i]
 		p.Marks = append(p.Marks, spacetime.Mark{
-			At: m.at, Member: int(m.member), Sign: signs[m.kind], Class: fmt.Sprintf("k%d", m.kind), Text: m.text,
+			At: m.at, Member: int(m.member), Sign: eventSymbols[m.kind],
+			Class: fmt.Sprintf("k%d", m.kind), Text: m.text,
 		})
 	}
 	return p
 }
 
-// signs mark events on a member's lane.
-var signs = map[trace.Kind]string{
+// eventSymbols maps an event kind to the symbol drawn on the member's lane of the space-time diagram.
+var eventSymbols = map[trace.Kind]string{
 	trace.MemberCrashed: "✕", trace.MemberStarted: "▲", trace.StartFailed: "⊘", trace.MemberRemoved: "⊘",
 	trace.DiskFailed:       "!",
 	trace.DataLossDetected: "?", trace.DataLossUndetected: "?", trace.BeyondModel: "!", trace.SnapshotDamaged: "!",
 	trace.SnapshotInstalled: "▣", trace.PropertyViolated: "✗", trace.ClusterCreated: "!", trace.ClusterSplit: "!",
 }
 
-func classOf(m raft.Message) spacetime.Class {
+// messageClass returns the category under which the diagram draws Raft message m, such as votes or heartbeats.
+func messageClass(m raft.Message) spacetime.Class {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
 		if len(m.Entries) > 0 {
@@ -67,8 +69,9 @@ func classOf(m raft.Message) spacetime.Class {
 	}
 }
 
-// operations returns the operations of a run, in the order of their calls.
-func operations(result *scenario.Result) []spacetime.Operation {
+// diagramOperations converts the run's client operations to diagram bars, in call order. It adds their linearization
+// points, and flags the operations involved in a violation.
+func diagramOperations(result *scenario.Result) []spacetime.Operation {
 	w := result.World
 	list := make([]spacetime.Operation, 0, w.NumOps())
 	for i := range w.NumOps() {
@@ -76,7 +79,7 @@ func operations(result *scenario.Result) []spacetime.Operation {
 	}
 	at := time.Duration(0)
 	for n, i := range result.Verdict.Order {
-		at = max(at, list[i].From) // as early as possible, after those before it
+		at = max(at, list[i].From) // the earliest linearization point that keeps the order
 		list[i].Place, list[i].At = n+1, at
 	}
 	for _, i := range result.Verdict.Conflict {
@@ -85,6 +88,7 @@ func operations(result *scenario.Result) []spacetime.Operation {
 	return list
 }
 
+// newOperation converts op, at history index i, to a bar of the diagram. The bar of a pending operation ends at now.
 func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 	o := spacetime.Operation{
 		Number: i, Client: op.Name, From: time.Duration(op.Called), To: time.Duration(now),
@@ -109,8 +113,8 @@ func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 	return o
 }
 
-// clientsOf returns the names of the clients in the order of their first requests.
-func clientsOf(list []spacetime.Operation) []string {
+// clientNames returns the names of the clients in the order of their first requests.
+func clientNames(list []spacetime.Operation) []string {
 	var names []string
 	for i := range list {
 		if !slices.Contains(names, list[i].Client) {

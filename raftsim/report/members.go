@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// stateOf returns the current state of a member.
-func stateOf(v raftsim.MemberView) spacetime.State {
+// laneState returns the state that the diagram shows for member v: its Raft role, or why it is not running.
+func laneState(v raftsim.MemberView) spacetime.State {
 	switch {
 	case !v.Up && v.Removed:
 		return spacetime.Removed
@@ -33,10 +33,11 @@ func stateOf(v raftsim.MemberView) spacetime.State {
 	return spacetime.Follower
 }
 
-// now returns the time of the world, for pictures.
+// now returns w's virtual time as a time.Duration, the type that package spacetime uses.
 func now(w *raftsim.World) time.Duration { return time.Duration(w.Now()) }
 
-// recordMemberStates begins a new span for each member whose state or term has changed.
+// recordMemberStates starts a new segment (span) on the diagram lane of each member whose role, term or up/down state
+// has changed.
 func (r *Recorder) recordMemberStates(w *raftsim.World) {
 	for _, id := range w.MemberIDs() {
 		for len(r.currentSpans) <= int(id) {
@@ -44,7 +45,7 @@ func (r *Recorder) recordMemberStates(w *raftsim.World) {
 		}
 		v := w.Member(id)
 		next := spacetime.Span{
-			Member: int(id), From: now(w), To: spacetime.Forever, State: stateOf(v), Term: uint64(v.Term),
+			Member: int(id), From: now(w), To: spacetime.Forever, State: laneState(v), Term: uint64(v.Term),
 		}
 		if k := r.currentSpans[id]; k > 0 {
 			old := &r.spans[k-1]
@@ -58,16 +59,17 @@ func (r *Recorder) recordMemberStates(w *raftsim.World) {
 	}
 }
 
-// link is the link from one member to another.
+// link identifies one direction of the network connection between two members.
 type link struct{ from, to raft.ID }
 
-// band is a period during which the given links were partitioned.
-type band struct {
+// partitionBand is a network partition in the diagram: the period that it lasted, and the links that it blocked.
+type partitionBand struct {
 	spacetime.Band
 	links []link
 }
 
-// recordPartitions starts a band for a new partition, and ends the bands whose links have all healed.
+// recordPartitions records the start of a partition if w has newly blocked links, and the end of each partition whose
+// links have all healed.
 func (r *Recorder) recordPartitions(w *raftsim.World) {
 	var fresh []link
 	ids := w.MemberIDs()
@@ -89,14 +91,14 @@ func (r *Recorder) recordPartitions(w *raftsim.World) {
 		}
 	}
 	if len(fresh) > 0 {
-		r.bands = append(r.bands, band{
+		r.bands = append(r.bands, partitionBand{
 			spacetime.Band{From: now(w), To: spacetime.Forever, Text: describePartition(w)}, fresh,
 		})
 	}
 }
 
 // isPartitioned reports whether any link of a partition is still blocked.
-func (r *Recorder) isPartitioned(b *band) bool {
+func (r *Recorder) isPartitioned(b *partitionBand) bool {
 	for _, l := range b.links {
 		if r.blocked[l] {
 			return true

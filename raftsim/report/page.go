@@ -19,35 +19,37 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Page contains the parts of a page that don't come from the run.
+// Page holds the caller-supplied parts of an HTML report, such as its title and the commands that reproduce the run.
 type Page struct {
-	// Title of the page, such as the name of the file.
+	// Title is the report's heading, such as the name of the scenario file.
 	Title string
-	// Engine is the version that ran the scenario.
+	// Engine is the version of Castaway that ran the scenario.
 	Engine string
 	// RerunCommands lists commands that repeat the run.
 	RerunCommands []string
 	// Violation is the violation that the fuzzer reported, or nil.
 	Violation *Violation
-	// Steps describe a run without a scenario, line by line.
+	// Steps is preformatted text for the section "Steps to reproduce", for a run that has no scenario.
 	Steps string
 }
 
 // Violation describes a violated property.
 type Violation struct {
 	Property, Detail string
-	// Excuse is the fault that no replicated system can survive, or "".
+	// Excuse describes an earlier fault outside the fault model, because of which the violation is not a bug, or is
+	// "".
 	Excuse string
 }
 
-// HTML writes a page about the recorded run, as one self-contained file. It returns the
-// first error of out.
+// HTML writes a self-contained HTML report of the recorded run of scenario s to out. It returns the first write
+// error.
 func (r *Recorder) HTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	r.annotate(s)
 	return r.html(out, info, s, result)
 }
 
-// WorldHTML is like HTML for a run without a scenario. It checks the history so far.
+// WorldHTML is like HTML for a simulation w that was not started from a scenario. It runs the checkers itself to get
+// the verdict.
 func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	v := check.Run(w)
 	result := &scenario.Result{
@@ -59,7 +61,7 @@ func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	return r.html(out, info, nil, result)
 }
 
-// html writes the page; s is nil for a run without a scenario.
+// html writes the complete HTML report to out. s is nil for a run without a scenario.
 func (r *Recorder) html(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	w := markup.NewPage(info.Title, spacetime.Style+style)
 	p := newRunDiagram(r, result)
@@ -91,7 +93,7 @@ func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 	}
 }
 
-// write writes the violated property and the steps that lead to it.
+// write renders the violation as HTML, followed by the lines of scenario s, if not nil, as the steps to reproduce it.
 func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
 	w.Verdict("violation", b.Property+" is violated", "")
 	w.Printf("<p>%s</p>\n", b.Detail)
@@ -108,7 +110,8 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
 	}
 }
 
-// writeSummary writes the result of the run.
+// writeSummary writes the top of the HTML report: any violation, the verdict, each check's result, and details such
+// as the seed.
 func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *scenario.Result) {
 	if info.Violation != nil {
 		info.Violation.write(w, s)
@@ -152,7 +155,8 @@ func writeVerdict(w *markup.Writer, result *scenario.Result) {
 	w.Printf("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
 }
 
-// writeResults lists expectations, goals, properties and counters.
+// writeResults writes an HTML list of the scenario's expectations and goals, the checked client guarantees, and
+// result.Counters.
 func writeResults(w *markup.Writer, result *scenario.Result) {
 	w.Printf("<ul>\n")
 	for _, e := range result.Expectations {
@@ -173,15 +177,16 @@ func writeResults(w *markup.Writer, result *scenario.Result) {
 }
 
 // writeResultItem writes a list item marked as passed or failed.
-func writeResultItem(w *markup.Writer, holds bool, text string) {
+func writeResultItem(w *markup.Writer, passed bool, text string) {
 	class := "no"
-	if holds {
+	if passed {
 		class = "yes"
 	}
 	w.Printf(`<li class="%s">%s</li>`+"\n", class, text)
 }
 
-// annotate adds the captions and marks of a scenario to the trace and the diagram.
+// annotate adds the captions of scenario s to the report's trace, and its named moments (marks) to both the trace and
+// the diagram.
 func (r *Recorder) annotate(s *scenario.Scenario) {
 	for _, c := range s.Captions() {
 		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
@@ -196,7 +201,7 @@ func (r *Recorder) annotate(s *scenario.Scenario) {
 	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
 }
 
-// writeOverview draws the whole run in one strip, without messages.
+// writeOverview draws the whole run as a single space-time diagram, without messages.
 func (p *runDiagram) writeOverview(w *markup.Writer) {
 	w.Printf("<h2>The run at a glance</h2>\n")
 	p.writeLegend(w)
@@ -207,7 +212,7 @@ func (p *runDiagram) writeOverview(w *markup.Writer) {
 	w.Printf("</div>\n")
 }
 
-// writeCloseUps draws a few short periods in which single messages can be seen.
+// writeCloseUps draws zoomed-in diagrams of a few notable moments, in which individual messages are visible.
 func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	list := p.closeUps()
 	if len(list) == 0 {
@@ -222,13 +227,14 @@ func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	}
 }
 
-// writeStrips draws the run in consecutive strips.
+// writeStrips draws the detailed space-time diagram, wrapped into rows (strips) of equal duration. It skips
+// uneventful periods.
 func (p *runDiagram) writeStrips(w *markup.Writer) {
 	strips, omitted := p.strips()
 	p.VisibleClasses = spacetime.ClassSet{}
 	unseen := p.chooseClasses(strips)
-	if n := len(p.Operations) - maxBars; n > 0 {
-		p.Operations = p.Operations[:maxBars]
+	if n := len(p.Operations) - maxDrawnOps; n > 0 {
+		p.Operations = p.Operations[:maxDrawnOps]
 		unseen = append(unseen, fmt.Sprintf("the last %d operations", n))
 	}
 	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. " +
@@ -261,7 +267,7 @@ func (p *runDiagram) writeStrips(w *markup.Writer) {
 	w.Printf("</div>\n")
 }
 
-// writeLegend explains the signs and colours.
+// writeLegend writes the HTML legend for the symbols and colors of the space-time diagram.
 func (p *runDiagram) writeLegend(w *markup.Writer) {
 	w.Printf(`<div class="legend">`)
 	spacetime.StateLegend(w)
@@ -276,7 +282,8 @@ func (p *runDiagram) writeLegend(w *markup.Writer) {
 	w.Printf("<span>✕ crash</span><span>▲ restart</span><span>▣ snapshot installed</span></div>\n")
 }
 
-// writeTrace writes the events as text.
+// writeTrace writes the recorded events as an HTML table of times and descriptions. s is nil for a run without a
+// scenario.
 func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
 	w.Printf("<h2>Trace</h2>\n<table>\n")
 	for _, l := range r.lines {

@@ -10,28 +10,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Limits on what is recorded of a run.
+// Limits on the Raft messages, trace lines and notable events (marks) that a Recorder keeps, to bound its memory.
 const (
 	maxMessages   = 400_000
 	maxTraceLines = 3000
 	maxMarks      = 5000
 )
 
-// Recorder records a run while it continues, and writes a page about it.
+// Recorder collects the events of a simulation as it runs, and then renders them as an HTML report.
 type Recorder struct {
 	messages []spacetime.Message
 	// inFlight maps the numbers of messages in flight to their indices in messages.
 	inFlight map[uint64]int
-	// omittedMessages is the number of messages over the limit.
+	// omittedMessages counts the messages that were not recorded because maxMessages was reached.
 	omittedMessages int
 	spans           []spacetime.Span
-	// currentSpans is the index of each member's current span, plus one.
+	// currentSpans maps a member ID to 1 + the index in spans of the member's current state, or to 0 if it has none.
 	currentSpans []int
-	bands        []band
+	bands        []partitionBand
 	blocked      map[link]bool
 	marks        []mark
 	lines        []traceLine
-	// omittedLines is the number of lines over the limit.
+	// omittedLines counts the trace lines that were not recorded because maxTraceLines was reached.
 	omittedLines int
 	// elections counts the elections that were won.
 	elections int
@@ -40,19 +40,20 @@ type Recorder struct {
 // New returns a recorder for one run.
 func New() *Recorder { return &Recorder{inFlight: map[uint64]int{}, blocked: map[link]bool{}} }
 
-// mark is a notable event. member is 0 if it concerns the whole cluster.
+// mark is a notable event to show in the diagram, such as a crash or an election. member is 0 if the event concerns
+// the whole cluster.
 type mark struct {
 	at     time.Duration
 	member raft.ID
 	kind   trace.Kind
 	text   string
-	// score is the importance of the event. named reports whether the scenario gave it a
-	// name.
+	// score weighs the event when choosing which periods of a long run to draw. named is set for a moment that the
+	// scenario labels explicitly.
 	score int
 	named bool
 }
 
-// traceLine is a line of the trace.
+// traceLine is one row of the report's table of events.
 type traceLine struct {
 	at   time.Duration
 	kind trace.Kind
@@ -61,15 +62,15 @@ type traceLine struct {
 	isCaption bool
 }
 
-// Observe records the state of the world. Call it after every event, for example as
-// scenario.Options.Look.
+// Observe records the events of w's last step, and any change of member states or partitions. Call it after every
+// step.
 func (r *Recorder) Observe(w *raftsim.World) {
 	changed, links := w.Steps() == 1, false
 	events := w.Events()
 	for i := range events {
 		e := &events[i]
 		r.recordEvent(e)
-		changed = changed || changesMembers(e.Kind)
+		changed = changed || changesMemberState(e.Kind)
 		links = links || e.Kind == trace.ActionDone || e.Kind == trace.LinkFlapped
 	}
 	if changed {
@@ -80,7 +81,7 @@ func (r *Recorder) Observe(w *raftsim.World) {
 	}
 }
 
-// recordEvent records an event.
+// recordEvent adds e to the data for the diagram and, if e is significant, to the report's table of events.
 func (r *Recorder) recordEvent(e *trace.Event) {
 	switch e.Kind {
 	case trace.MessageSent:
@@ -103,6 +104,7 @@ func (r *Recorder) recordEvent(e *trace.Event) {
 	r.lines = append(r.lines, traceLine{at: time.Duration(e.Time), kind: e.Kind, text: text})
 }
 
+// recordSend adds the Raft message of MessageSent event e to the diagram, unless maxMessages is reached.
 func (r *Recorder) recordSend(e *trace.Event) {
 	if len(r.messages) == maxMessages {
 		r.omittedMessages++
@@ -110,18 +112,19 @@ func (r *Recorder) recordSend(e *trace.Event) {
 	}
 	r.inFlight[e.N] = len(r.messages)
 	r.messages = append(r.messages, spacetime.Message{
-		From: int(e.Member), To: int(e.Peer), Sent: time.Duration(e.Time), Class: classOf(e.Message),
+		From: int(e.Member), To: int(e.Peer), Sent: time.Duration(e.Time), Class: messageClass(e.Message),
 	})
 }
 
-func (r *Recorder) recordStatus(e *trace.Event, f spacetime.Status) {
+// recordStatus records that the in-flight message of event e was delivered or dropped, as status says.
+func (r *Recorder) recordStatus(e *trace.Event, status spacetime.Status) {
 	if i, ok := r.inFlight[e.N]; ok {
-		r.messages[i].Ended, r.messages[i].Status = time.Duration(e.Time), f
+		r.messages[i].Ended, r.messages[i].Status = time.Duration(e.Time), status
 		delete(r.inFlight, e.N)
 	}
 }
 
-// recordMark records an event that the picture shows.
+// recordMark adds e to r.marks with an importance score, if e is notable enough for the diagram.
 func (r *Recorder) recordMark(e *trace.Event) {
 	score := 0
 	switch e.Kind {
@@ -156,8 +159,8 @@ func (r *Recorder) recordMark(e *trace.Event) {
 	}
 }
 
-// changesMembers reports whether an event of this kind can change the state of a member.
-func changesMembers(k trace.Kind) bool {
+// changesMemberState reports whether an event of kind k can change a member's role or term, or whether it is running.
+func changesMemberState(k trace.Kind) bool {
 	switch k {
 	case trace.RoleChanged, trace.MemberStarted, trace.MemberCrashed, trace.StartFailed,
 		trace.MemberRemoved, trace.DiskFailed,

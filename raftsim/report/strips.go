@@ -11,30 +11,32 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Limits on what is drawn.
+// Limits on the size of a report: maxStrips rows of the space-time diagram, and maxCloseUps zoomed-in diagrams.
 const (
 	maxStrips   = 30
 	maxCloseUps = 6
-	// maxDrawn and maxBars limit the number of messages and operations that are drawn.
-	maxDrawn = 12_000
-	maxBars  = 3_000
+	// maxDrawnMessages and maxDrawnOps limit the Raft messages and client operations in the detailed diagram.
+	maxDrawnMessages = 12_000
+	maxDrawnOps      = 3_000
 )
 
-// strip is a period that is drawn.
+// strip is a time interval of the run that is drawn as one row of the space-time diagram.
 type strip struct {
 	from, to time.Duration
-	// title describes a close-up. conflict reports whether it shows a contradiction.
+	// title is the heading of a zoomed-in diagram. conflict is set if that diagram shows the operations that violate
+	// linearizability.
 	title    string
 	conflict bool
 }
 
-// stripLengths are the possible lengths of a strip, in ascending order.
+// stripLengths lists the durations that one row (strip) of the diagram may cover, in ascending order.
 var stripLengths = []time.Duration{
 	20 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 200 * time.Millisecond,
 	300 * time.Millisecond, 500 * time.Millisecond, time.Second, 2 * time.Second,
 }
 
-// strips splits a run into strips. If there are too many, it keeps the most eventful ones and counts the rest.
+// strips splits the run into intervals of equal length, one per diagram row, and skips those in which nothing
+// happens. It keeps the maxStrips most eventful intervals; omitted counts the excess.
 func (p *runDiagram) strips() (list []strip, omitted int) {
 	size := stripLengths[len(stripLengths)-1]
 	for _, s := range stripLengths {
@@ -67,7 +69,8 @@ func (p *runDiagram) strips() (list []strip, omitted int) {
 	return kept, omitted
 }
 
-// isQuiet reports whether nothing except messages begins or ends in a strip.
+// isQuiet reports whether interval s has only Raft messages: no notable event, client call or return, or change of a
+// member's state or a partition.
 func (p *runDiagram) isQuiet(s strip) bool {
 	here := func(t time.Duration) bool { return t >= s.from && t < s.to }
 	return !slices.ContainsFunc(p.marks, func(m mark) bool { return here(m.at) }) &&
@@ -76,7 +79,8 @@ func (p *runDiagram) isQuiet(s strip) bool {
 		!slices.ContainsFunc(p.Bands, func(x spacetime.Band) bool { return here(x.From) || here(x.To) })
 }
 
-// scores returns the importance of each strip.
+// scores rates how eventful each time interval in list is, by its notable events and client operations. Violations
+// weigh most.
 func (p *runDiagram) scores(list []strip) []int {
 	score := make([]int, len(list))
 	add := func(t time.Duration, n int) {
@@ -97,8 +101,8 @@ func (p *runDiagram) scores(list []strip) []int {
 	return score
 }
 
-// closeUps returns short periods around moments with a name, violated properties, and the
-// first elections.
+// closeUps returns the short intervals to draw zoomed in: around violations, the first elections, and moments that
+// the scenario labels.
 func (p *runDiagram) closeUps() []strip {
 	const size = 40 * time.Millisecond
 	list := p.conflictStrip()
@@ -120,8 +124,8 @@ func (p *runDiagram) closeUps() []strip {
 	return list
 }
 
-// conflictStrip returns the period of the operations that contradict each other, if there
-// are any and the period is short enough to show details.
+// conflictStrip returns a single interval that covers the operations that violate linearizability. It returns nil if
+// there are none, or if they are too far apart to draw in detail.
 func (p *runDiagram) conflictStrip() []strip {
 	const limit = 2 * time.Second
 	s := strip{from: p.End, title: "the operations that contradict each other", conflict: true}
@@ -139,8 +143,8 @@ func (p *runDiagram) conflictStrip() []strip {
 	return []strip{s}
 }
 
-// chooseClasses selects the message classes to draw, in their order, as long as there is
-// room for all messages of a class. It returns the names of the others.
+// chooseClasses makes message categories (votes, heartbeats, …) visible, in order, while their messages in strips
+// total at most maxDrawnMessages. omitted gives the count and name of each hidden category.
 func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	var count [spacetime.NumClasses]int
 	for i := range p.Messages {
@@ -149,7 +153,7 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 			count[m.Class]++
 		}
 	}
-	room := maxDrawn
+	room := maxDrawnMessages
 	for c := range spacetime.NumClasses {
 		if room -= count[c]; room >= 0 {
 			p.VisibleClasses[c] = true
@@ -160,8 +164,8 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	return omitted
 }
 
-// membersOf returns all members that existed at some time.
-func membersOf(r *Recorder) []spacetime.Member {
+// recordedMembers returns every member that existed at some time during the run that r recorded.
+func recordedMembers(r *Recorder) []spacetime.Member {
 	var list []spacetime.Member
 	for id, k := range r.currentSpans {
 		if k > 0 {

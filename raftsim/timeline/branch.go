@@ -12,45 +12,49 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// branch is one run of a timeline, from the start to the head.
+// branch is one of a timeline's alternative runs, with the checkpoints and event indexes for seeking in the part
+// simulated so far.
 type branch struct {
 	Branch
 	version *scheduleVersion
-	// checkpoints are ordered by event count. The first one is the start of the run. Those
-	// before the fork are shared with the parent.
+	// checkpoints are saved simulation states to replay from, ordered by step. The first is the start of the run.
+	// Checkpoints from before the branch was forked are shared with its parent.
 	checkpoints []checkpoint
-	// spacing is the replay cost between two checkpoints, and cost the replay cost since the last one, both in the
-	// units of World.StepCost.
+	// spacing is the target replay cost between two checkpoints, and cost the replay cost accumulated since the last
+	// checkpoint, both in the units of World.StepCost.
 	spacing, cost int64
-	// count and head are the event count and the time at the head: the furthest point that was
-	// simulated.
+	// count and head are the step number and the virtual time of the furthest point simulated so far.
 	count int64
 	head  unit.Time
-	// landmarks of the run, and for each mark the event counts at which it occurred.
+	// landmarks holds the run's notable events. marks lists, for each Mark (election, commit, …), the steps at which
+	// such an event occurred.
 	landmarks landmarkList
 	marks     [numMarks]cow.Vector[int64]
-	// committed is the highest index known to be committed at the head.
+	// committed is the cluster's commit index at the furthest point simulated, kept to detect new commits.
 	committed int
 }
 
-// scheduleVersion identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is
-// rescheduled when it is restored.
+// scheduleVersion wraps a schedule of actions, so that a pointer comparison shows whether it has been replaced. A
+// checkpoint with an outdated version gets its branch's current schedule when it is restored.
 type scheduleVersion struct{ schedule []action.Scheduled }
 
-// checkpoint is a clone of the world, with the schedule that the clone contains.
+// checkpoint is a saved copy of the simulation from which later steps can be replayed, with statistics to estimate
+// its memory use.
 type checkpoint struct {
 	world   *raftsim.World
 	version *scheduleVersion
 	// logEntries is the total number of entries in all members' logs, and lastIndexSum the sum of their last indexes.
 	logEntries, lastIndexSum int
-	// members is the number of members that exist.
+	// members is the number of current and former members, for estimating the checkpoint's memory use.
 	members int
-	// snapshot is the newest snapshot of any member. Members share equal snapshots.
+	// snapshot is the newest Raft snapshot of any member. Its size counts once, because identical snapshots share
+	// memory.
 	snapshot raft.Snapshot
 }
 
-func newCheckpoint(w *raftsim.World, e *scheduleVersion) checkpoint {
-	c := checkpoint{world: w.Clone(), version: e}
+// newCheckpoint saves a copy of w. version identifies the schedule of actions that w currently has.
+func newCheckpoint(w *raftsim.World, version *scheduleVersion) checkpoint {
+	c := checkpoint{world: w.Clone(), version: version}
 	for _, id := range w.MemberIDs() {
 		c.members++
 		if r := w.Replica(id); r != nil {
@@ -67,10 +71,10 @@ func newCheckpoint(w *raftsim.World, e *scheduleVersion) checkpoint {
 
 // size estimates the memory that a checkpoint needs in addition to the previous one, in bytes.
 // The two share all log entries except new ones, and the snapshot if it is the same.
-func (c *checkpoint) size(before *checkpoint) int {
+func (c *checkpoint) size(previous *checkpoint) int {
 	const member, entry = 23 << 10, 250
-	size := member*c.members + entry*min(c.logEntries, max(0, c.lastIndexSum-before.lastIndexSum))
-	if c.snapshot.Last != before.snapshot.Last {
+	size := member*c.members + entry*min(c.logEntries, max(0, c.lastIndexSum-previous.lastIndexSum))
+	if c.snapshot.Last != previous.snapshot.Last {
 		size += int(c.snapshot.Size)
 	}
 	return size
@@ -82,19 +86,19 @@ const (
 	// least minCheckpoints, even if they exceed the memory budget.
 	maxCheckpoints = 256
 	minCheckpoints = 16
-	// memoryBudget is the memory budget for the history of all branches, in bytes. landmarkSize is the
-	// estimated size of a landmark, including its operation.
+	// memoryBudget limits the checkpoints and notable events (landmarks) of all branches together, in bytes.
+	// landmarkSize is the estimated number of bytes per landmark, including its client operation.
 	memoryBudget = 58 << 20
 	landmarkSize = 150
 )
 
-// checkpointBudget returns the memory budget for the checkpoints of one of n branches, in bytes.
-// Landmarks use up part of it, so that a longer run keeps fewer checkpoints.
-func (b *branch) checkpointBudget(n int) int {
-	return memoryBudget/max(1, n) - landmarkSize*b.landmarks.len()
+// checkpointBudget returns the bytes available for b's checkpoints: an equal share of memoryBudget among numBranches,
+// less the memory of b's recorded events. A longer run therefore keeps fewer checkpoints.
+func (b *branch) checkpointBudget(numBranches int) int {
+	return memoryBudget/max(1, numBranches) - landmarkSize*b.landmarks.len()
 }
 
-// newBranch returns a branch that starts with a new world.
+// newBranch returns the root branch of a timeline, with w as its first checkpoint.
 func newBranch(w *raftsim.World) *branch {
 	e := &scheduleVersion{w.Config().Schedule}
 	return &branch{
@@ -103,7 +107,7 @@ func newBranch(w *raftsim.World) *branch {
 	}
 }
 
-// restore returns a clone of a checkpoint's world, with the branch's schedule.
+// restore returns a copy of the simulation saved in checkpoint c, updated to b's current schedule of actions.
 func (b *branch) restore(c *checkpoint) *raftsim.World {
 	w := c.world.Clone()
 	if c.version != b.version {
@@ -112,22 +116,23 @@ func (b *branch) restore(c *checkpoint) *raftsim.World {
 	return w
 }
 
-// restoreBefore returns the world of the last checkpoint at or before an event.
-func (b *branch) restoreBefore(count int64) *raftsim.World {
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > count })
+// restoreBefore returns a copy of the simulation at the last checkpoint at or before the given step.
+func (b *branch) restoreBefore(step int64) *raftsim.World {
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > step })
 	return b.restore(&b.checkpoints[max(0, k-1)])
 }
 
-// worldAt returns the world right after an event before the head.
-func (b *branch) worldAt(count int64) *raftsim.World {
-	w := b.restoreBefore(count)
-	for w.Steps() < count {
+// worldAt returns the simulation right after the given step, by replaying from a checkpoint. b must already have been
+// simulated that far.
+func (b *branch) worldAt(step int64) *raftsim.World {
+	w := b.restoreBefore(step)
+	for w.Steps() < step {
 		w.Step()
 	}
 	return w
 }
 
-// recordStep records the last step of a world that has passed the head.
+// recordStep extends b by the step that w has just simulated for the first time, and indexes its events.
 func (b *branch) recordStep(w *raftsim.World) {
 	b.count, b.head = w.Steps(), max(b.head, w.Now())
 	var seen [numMarks]bool
@@ -136,7 +141,7 @@ func (b *branch) recordStep(w *raftsim.World) {
 		if e.IsLandmark() {
 			b.landmarks.add(w, e)
 		}
-		if m, ok := markOf(e); ok {
+		if m, ok := classifyEvent(e); ok {
 			seen[m] = true
 		}
 	}
@@ -150,8 +155,8 @@ func (b *branch) recordStep(w *raftsim.World) {
 	}
 }
 
-// addCheckpoint adds a checkpoint of w if the last one is far enough away, and reports whether
-// it did. maxBytes is the memory budget for all checkpoints.
+// addCheckpoint is called after each new step of w. It saves a checkpoint once the replay cost since the last one
+// reaches b.spacing, and reports whether it did. maxBytes limits the memory of all of b's checkpoints.
 func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	b.cost += w.StepCost()
 	if b.cost < b.spacing {
@@ -163,8 +168,8 @@ func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	return true
 }
 
-// dropCheckpoints drops checkpoints until the others fit into the memory budget. Each dropped
-// one increases the spacing of future ones.
+// dropCheckpoints evicts checkpoints until at most maxCheckpoints remain and they fit in maxBytes, but keeps
+// minCheckpoints. Each eviction widens the spacing of future checkpoints.
 func (b *branch) dropCheckpoints(maxBytes int) {
 	for n := len(b.checkpoints); n > maxCheckpoints || n > minCheckpoints && b.size() > maxBytes; n-- {
 		k := b.checkpointToDrop()
@@ -181,14 +186,14 @@ func (b *branch) size() (size int) {
 	return size
 }
 
-// checkpointToDrop returns the checkpoint whose removal adds the least replay work per byte. The
-// first and last are never removed.
+// checkpointToDrop returns the index of the checkpoint whose eviction adds the least replay work per byte freed. It
+// never selects the first or last checkpoint.
 func (b *branch) checkpointToDrop() int {
 	best, least := 1, int64(math.MaxInt64)
 	for i := 1; i < len(b.checkpoints)-1; i++ {
 		before, c := &b.checkpoints[i-1], &b.checkpoints[i]
-		// Without c, going to a moment between c and the next checkpoint replays all events
-		// since the previous one.
+		// Without checkpoint c, a seek to any step between c and the next checkpoint must also replay the steps from
+		// the previous checkpoint to c.
 		longer := (c.world.Steps() - before.world.Steps()) * (b.checkpoints[i+1].world.Steps() - c.world.Steps())
 		if use := longer / int64(1+c.size(before)>>10); use < least {
 			best, least = i, use
@@ -197,7 +202,7 @@ func (b *branch) checkpointToDrop() int {
 	return best
 }
 
-// truncate discards the checkpoints, landmarks and marks after the last event of w, which becomes the head.
+// truncate makes b end at w's current step, discarding all later checkpoints and indexed events.
 func (b *branch) truncate(w *raftsim.World) {
 	count := w.Steps()
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > count })
@@ -212,7 +217,7 @@ func (b *branch) truncate(w *raftsim.World) {
 	b.committed = int(w.CommitIndex())
 }
 
-// clone returns a copy that shares the recorded data.
+// clone returns an independent copy of b, which shares checkpoints and recorded events copy-on-write.
 func (b *branch) clone() *branch {
 	c := *b
 	c.checkpoints = append([]checkpoint(nil), b.checkpoints...)

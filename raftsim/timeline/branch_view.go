@@ -7,16 +7,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// sidePlayhead is a second playhead, on any branch.
+// sidePlayhead is the position that Timeline.WorldOf last visited, kept so that a second branch can be played without
+// moving the timeline's main position.
 type sidePlayhead struct {
 	branch *branch
 	world  *raftsim.World
 }
 
-// WorldOf returns the world of a branch at a given time, without moving the playhead. The
-// caller must not change it, and it is valid until the next call. WorldOf simulates at most
-// budget new events. It continues from the world of the previous call, so that it is cheap to
-// play two branches side by side.
+// WorldOf returns the simulation of branch id at time to, without moving the playhead. It stops early after budget
+// steps that were never simulated before. The result is read-only, and valid until the next call, which continues
+// from it so that playing two branches side by side is cheap.
 func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.World, error) {
 	b, err := t.branchOf(id)
 	if err != nil {
@@ -44,7 +44,7 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 	return s.world, nil
 }
 
-// HashAt returns the hash of the current branch at a time before its head.
+// HashAt returns the current branch's trace hash (World.Hash) at time at, which must not be after Head.
 func (t *Timeline) HashAt(at unit.Time) uint64 {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > at })
@@ -53,7 +53,7 @@ func (t *Timeline) HashAt(at unit.Time) uint64 {
 	return w.Hash()
 }
 
-// NumLandmarksOf returns the number of landmarks of a branch.
+// NumLandmarksOf returns the number of notable events (landmarks) recorded for branch id, or 0 if it does not exist.
 func (t *Timeline) NumLandmarksOf(id BranchID) int {
 	if b, err := t.branchOf(id); err == nil {
 		return b.landmarks.len()
@@ -61,7 +61,7 @@ func (t *Timeline) NumLandmarksOf(id BranchID) int {
 	return 0
 }
 
-// LandmarkOf returns landmark i of a branch, which must exist.
+// LandmarkOf returns the i-th notable event (landmark) of branch id. Both must exist.
 func (t *Timeline) LandmarkOf(id BranchID, i int) Landmark {
 	return t.branches[id].landmarks.at(i)
 }

@@ -11,7 +11,7 @@ import (
 
 // Difference is the point at which two runs diverge.
 type Difference struct {
-	// EqualEvents is the number of equal events before the difference.
+	// EqualEvents is the number of trace events that compared equal before the two runs diverged.
 	EqualEvents int64
 	// Left and Right are the first events that differ.
 	Left, Right Side
@@ -22,11 +22,12 @@ type Side struct {
 	// Ended reports that the run has no more events. The other fields are then empty.
 	Ended bool
 	Event trace.Event
-	// Count is the number of events of the run, including this one.
+	// Count is the number of the simulation step that emitted Event, as accepted by Timeline.SeekEvent.
 	Count int64
 }
 
-// ErrBudget is returned if the event budget is exhausted before a difference is found.
+// ErrBudget is returned if a comparison of two runs reaches its limit on simulation steps before finding a
+// difference.
 var ErrBudget = errors.New("timeline: the budget of events was used up before a difference was found")
 
 // Compare finds the first difference between two branches, up to the time until. It compares only the events that
@@ -44,7 +45,7 @@ func (t *Timeline) Compare(
 		return Difference{}, false, err
 	}
 	x, y := a.restoreBefore(0), b.restoreBefore(0)
-	if match == nil { // the shared events need no comparison
+	if match == nil { // skip the steps before the fork, which the branches share
 		shared := t.sharedEvents(a, b)
 		x, y = a.worldAt(shared), b.worldAt(shared)
 	}
@@ -73,7 +74,7 @@ func FirstDifference(
 	}
 }
 
-// eventIterator iterates over the events of a world.
+// eventIterator steps simulation w up to time until, and yields the trace events that match accepts.
 type eventIterator struct {
 	w     *raftsim.World
 	match func(*trace.Event) bool
@@ -83,12 +84,14 @@ type eventIterator struct {
 	i      int
 }
 
-// newEventIterator returns a stream that starts with the world's next step.
+// newEventIterator returns an iterator over w's future trace events that match accepts (all, if match is nil). The
+// iterator stops at time until, or after budget steps.
 func newEventIterator(w *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64) eventIterator {
 	return eventIterator{w, match, until, budget, len(w.Events())}
 }
 
-// next runs the world to the next event.
+// next steps the simulation to the next matching event and returns it, or a Side with Ended set if there is none. The
+// result is invalid if s.budget has become negative.
 func (s *eventIterator) next() Side {
 	for {
 		for ; s.i < len(s.w.Events()); s.i++ {
@@ -108,7 +111,7 @@ func (s *eventIterator) next() Side {
 	}
 }
 
-// String describes both sides, one on each line.
+// String describes the first differing event of each run, on one line each.
 func (d Difference) String() string {
 	return fmt.Sprintf("left:  %v\nright: %v", d.Left, d.Right)
 }

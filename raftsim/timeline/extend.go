@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Extend adds manual clients, and actions after the head, to a timeline with a single branch. It serves to mirror a
-// live run whose schedule arrives in parts; the caller must not move the playhead beyond the part it has received.
-// The past is unaffected, because an idle manual client causes no events.
+// Extend adds manual clients and future actions (after Head) to a timeline that has a single branch. It is for
+// mirroring a live run whose schedule arrives in parts; the caller must not seek beyond the part received so far. The
+// past is unaffected, because an idle manual client causes no events.
 func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
 	if t.numBranches > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
@@ -28,20 +28,21 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 		return nil
 	}
 	schedule := t.branch.version.schedule
-	schedule = append(schedule, actions...) // worlds that share the old one do not see what follows it
+	schedule = append(schedule, actions...) // safe to append: worlds that share the old slice keep its length
 	if err := t.validateExtension(schedule, len(actions)); err != nil {
 		return err
 	}
-	t.branch.version = &scheduleVersion{schedule} // checkpoints get it when they are restored
+	t.branch.version = &scheduleVersion{schedule} // checkpoints get the new schedule when they are restored
 	for _, w := range moving {
 		w.ShareSchedule(schedule)
 	}
 	return nil
 }
 
-// addClient adds a client to all worlds. Only the first one can refuse it, because all have the same clients.
-func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
-	for _, w := range moving {
+// addClient adds c to the simulations in worlds and to every checkpoint. It can't fail halfway, because all of them
+// have the same clients, so the first would already reject c.
+func (t *Timeline) addClient(worlds []*raftsim.World, c raftsim.Client) error {
+	for _, w := range worlds {
 		if err := w.AddClient(c); err != nil {
 			return err
 		}
@@ -54,7 +55,8 @@ func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
 	return nil
 }
 
-// validateExtension checks that the last n actions of a schedule are valid, in order of time, and after the head.
+// validateExtension checks that the last n actions of schedule are valid, sorted by time, and later than everything
+// simulated so far.
 func (t *Timeline) validateExtension(schedule []action.Scheduled, n int) error {
 	c := t.world.Config()
 	c.Schedule = schedule

@@ -9,10 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Mark is a kind of event to which the playhead can move.
+// Mark is a category of events, such as elections or faults, that Timeline.Next and Timeline.Previous can jump to.
 type Mark uint8
 
-// The marks.
+// The categories of events that a timeline can jump to.
 const (
 	// MarkElection: a member became the leader.
 	MarkElection Mark = iota
@@ -27,9 +27,9 @@ const (
 
 func (m Mark) String() string { return [...]string{"election", "commit", "response", "fault"}[m] }
 
-// markOf returns the mark of an event, or false if it has none. Commits are not visible in
-// events.
-func markOf(e *trace.Event) (Mark, bool) {
+// classifyEvent returns the navigation category (Mark) of e, or false if it has none. It never returns MarkCommit,
+// because no trace event reports a commit.
+func classifyEvent(e *trace.Event) (Mark, bool) {
 	switch e.Kind {
 	case trace.RoleChanged:
 		return MarkElection, e.Role == raft.Leader
@@ -47,9 +47,8 @@ func markOf(e *trace.Event) (Mark, bool) {
 	}
 }
 
-// Next moves the playhead to the next event with the mark m, no further than until. It returns
-// false if there is none. Then the playhead is at until, or where the budget of new events was
-// used up.
+// Next moves the playhead to the next event of category m, but not past time until, and reports whether it found one.
+// If not, the playhead stops at until, or after budget steps that were never simulated before.
 func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
 	list, now := &t.branch.marks[m], t.world.Steps()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
@@ -64,11 +63,11 @@ func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, until, budget)
 }
 
-// seekEventUntil moves the playhead to an event before the head. If the event lies after until, the
-// playhead moves only to until, and never backward.
-func (t *Timeline) seekEventUntil(count int64, until unit.Time) bool {
+// seekEventUntil moves the playhead forward to step, which was already simulated, and returns true. If that step is
+// later than until, it advances only as far as until and returns false.
+func (t *Timeline) seekEventUntil(step int64, until unit.Time) bool {
 	now := t.world.Now()
-	t.SeekEvent(count, 0)
+	t.SeekEvent(step, 0)
 	if t.world.Now() <= until {
 		return true
 	}
@@ -76,8 +75,8 @@ func (t *Timeline) seekEventUntil(count int64, until unit.Time) bool {
 	return false
 }
 
-// Previous moves the playhead back to the previous event with the mark m. If there is none, it
-// returns false and the playhead does not move.
+// Previous moves the playhead back to the previous event of category m. If there is none, it returns false and the
+// playhead does not move.
 func (t *Timeline) Previous(m Mark) bool {
 	list, now := &t.branch.marks[m], t.world.Steps()
 	i := sort.Search(list.Len(), func(i int) bool { return list.At(i) >= now })
@@ -88,8 +87,8 @@ func (t *Timeline) Previous(m Mark) bool {
 	return true
 }
 
-// Find moves the playhead forward to the next step after which match returns true, no further than until. It returns
-// false if there is none; the playhead is then at until, or where the budget of new events ran out.
+// Find moves the playhead forward until match returns true after a step, and reports whether that happened. It gives
+// up at time until, or after budget steps that were never simulated before.
 func (t *Timeline) Find(match func(*raftsim.World) bool, until unit.Time, budget int64) bool {
 	for last := t.eventLimit(budget); t.hasEventUntil(until); {
 		if t.world.Steps() >= last {

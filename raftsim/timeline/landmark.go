@@ -11,26 +11,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Landmark is an event that is shown in an overview of the whole run.
+// Landmark is a notable trace event, such as an election, a fault or a client operation, that a timeline keeps so
+// that it can be listed without a replay.
 type Landmark struct {
 	trace.Event
-	// Count is the number of events up to and including this one.
+	// Count is the number of the simulation step that emitted the event, as accepted by Timeline.SeekEvent.
 	Count int64
 }
 
-// landmarkList stores the landmarks of a branch in order. Nearly all are events of workload operations, which are
-// rebuilt from the recorded operation instead of being stored.
+// landmarkList stores a branch's notable events (landmarks) compactly, in order. Nearly all are calls and returns of
+// client operations, which are rebuilt on demand from the recorded history.
 type landmarkList struct {
 	list cow.Vector[packedLandmark]
-	// fullEvents contains the events that can't be rebuilt from an operation.
+	// fullEvents holds the events that must be stored whole, because no recorded client operation can reproduce them.
 	fullEvents cow.Vector[trace.Event]
-	// recent contains the newest events, whose operations may be missing from ops. ops is a clone of the world's
-	// operations, taken when recent was last emptied.
+	// ops is a periodic copy of the run's client operations, from which events are rebuilt. recent holds the events
+	// added since that copy was taken.
 	recent []trace.Event
 	ops    record.OpList
 }
 
-// packedLandmark is the stored form of a Landmark. ref is the index of an operation, or −1−i for fullEvents[i].
+// packedLandmark is the compact form of a notable event (Landmark). ref is the history index of the client operation
+// that supplies the remaining fields, or −1−i if the event is landmarkList.fullEvents[i].
 type packedLandmark struct {
 	time   unit.Time
 	count  uint32
@@ -40,22 +42,22 @@ type packedLandmark struct {
 	cause  trace.Cause
 }
 
-// maxRecent is the maximum length of recent.
+// maxRecent is how many events landmarkList buffers in recent before it refreshes its copy of the client operations.
 const maxRecent = 256
 
 func (l *landmarkList) clone() landmarkList {
 	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), append([]trace.Event(nil), l.recent...), l.ops.Clone()}
 }
 
-// len returns the number of landmarks.
+// len returns the number of stored events.
 func (l *landmarkList) len() int { return l.list.Len() }
 
-// countUntil returns the number of landmarks up to an event.
-func (l *landmarkList) countUntil(count int64) int {
-	return sort.Search(l.list.Len(), func(i int) bool { return int64(l.list.At(i).count) > count })
+// countUntil returns the number of stored events up to and including the given simulation step.
+func (l *landmarkList) countUntil(step int64) int {
+	return sort.Search(l.list.Len(), func(i int) bool { return int64(l.list.At(i).count) > step })
 }
 
-// truncate keeps the first n landmarks, which must be those of w.
+// truncate keeps only the first n stored events. w must be the simulation at the point where the list now ends.
 func (l *landmarkList) truncate(n int, w *raftsim.World) {
 	for i := n; i < l.list.Len(); i++ {
 		if ref := l.list.At(i).ref; ref < 0 {
@@ -67,7 +69,7 @@ func (l *landmarkList) truncate(n int, w *raftsim.World) {
 	l.recent, l.ops = nil, w.Record().CloneOps()
 }
 
-// add adds an event of a world.
+// add appends e, a notable event that w's last step emitted.
 func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 	x := packedLandmark{
 		time: e.Time, count: uint32(w.Steps()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op),
@@ -84,7 +86,8 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 	}
 }
 
-// canRebuild reports whether an event can be rebuilt from its recorded operation.
+// canRebuild reports whether e can be reconstructed from its client operation in the history, and so need not be
+// stored whole.
 func canRebuild(e *trace.Event) bool {
 	switch {
 	case e.Manual:
@@ -99,7 +102,8 @@ func canRebuild(e *trace.Event) bool {
 	return e.Kind == trace.OpUnknown
 }
 
-// trimEvent returns a copy of an operation's event with only the fields that a landmark needs.
+// trimEvent returns a copy of e, a client operation's event, with only the fields that it would have if rebuilt from
+// the history.
 func trimEvent(e *trace.Event) trace.Event {
 	return trace.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request,
@@ -107,7 +111,7 @@ func trimEvent(e *trace.Event) trace.Event {
 	}
 }
 
-// at returns landmark i.
+// at returns the i-th stored event, rebuilding it from its client operation if necessary.
 func (l *landmarkList) at(i int) Landmark {
 	x := l.list.At(i)
 	if x.ref < 0 {
@@ -127,7 +131,7 @@ func (l *landmarkList) at(i int) Landmark {
 	case trace.OpRefused:
 		e.Err = op.Err
 	default:
-		// the request is enough
+		// OpInvoked and OpUnknown events carry neither a response nor an error.
 	}
 	return Landmark{e, int64(x.count)}
 }

@@ -8,31 +8,32 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Timeline is a tree of runs with a playhead that can move to any event. Head, Landmark and similar methods refer to
-// the playhead's branch.
+// Timeline makes a simulation seekable: its current position (the playhead) can move to any step, forward or
+// backward, and the run can fork into alternative branches. Methods without a BranchID refer to the current branch.
 type Timeline struct {
-	// world is the world at the playhead.
+	// world is the state of the simulation at the current position (the playhead).
 	world *raftsim.World
 	// branch is the playhead's branch. branches contains all branches by ID, with nil for
 	// dropped ones.
 	branch   *branch
 	branches []*branch
-	// numBranches is the number of existing branches.
+	// numBranches is the number of branches that have not been dropped.
 	numBranches int
-	// near contains at most maxNearClones clones between the last checkpoint and the playhead. They make single steps
-	// back fast.
+	// near holds up to maxNearClones copies of the simulation from shortly before the playhead, so that stepping
+	// backward need not replay from the last checkpoint.
 	near []*raftsim.World
-	// nearCost is the cost of the events since the last clone in near.
+	// nearCost is the replay cost (World.StepCost) accumulated since a copy was last added to near.
 	nearCost int64
-	// sidePlayhead is the position of WorldOf.
+	// sidePlayhead is where the last call of WorldOf stopped, so that the next call can continue from there.
 	sidePlayhead sidePlayhead
-	// observer, if set, is called for every step of the playhead.
+	// observer, if set, is notified before and after each simulation step that moves the playhead.
 	observer Observer
 }
 
-// Observer observes the steps of a playhead. When the playhead jumps, it skips events.
+// Observer is notified of each simulation step that a Timeline runs at its playhead. It misses the steps that a seek
+// skips by restoring a checkpoint.
 type Observer interface {
-	// Before is called before a step, After after it.
+	// Before is called with the simulation just before each step, and After just after it.
 	Before(w *raftsim.World)
 	After(w *raftsim.World)
 }
@@ -40,10 +41,10 @@ type Observer interface {
 // SetObserver sets the observer for all following steps of the playhead; nil removes it.
 func (t *Timeline) SetObserver(o Observer) { t.observer = o }
 
-// WorldAt returns the world of the current branch right after an event before the head. It is a
-// clone that the caller can keep.
-func (t *Timeline) WorldAt(count int64) *raftsim.World {
-	return t.branch.worldAt(min(max(0, count), t.branch.count))
+// WorldAt returns a copy of the current branch's simulation right after the given step, which is clamped to the steps
+// simulated so far. The caller may keep the copy.
+func (t *Timeline) WorldAt(step int64) *raftsim.World {
+	return t.branch.worldAt(min(max(0, step), t.branch.count))
 }
 
 // New returns a timeline that takes ownership of w, which must not have been stepped yet. It returns nil if w can't
@@ -56,26 +57,26 @@ func New(w *raftsim.World) *Timeline {
 	return &Timeline{world: w, branch: b, branches: []*branch{b}, numBranches: 1}
 }
 
-// World returns the world at the playhead. The caller must not change it.
+// World returns the simulation at the current position (the playhead). The caller must not change it.
 func (t *Timeline) World() *raftsim.World { return t.world }
 
-// Head returns the time up to which the branch was simulated.
+// Head returns the furthest virtual time to which the current branch has been simulated.
 func (t *Timeline) Head() unit.Time { return t.branch.head }
 
-// NumLandmarks returns the number of landmarks up to the head.
+// NumLandmarks returns the number of notable events (landmarks) recorded for the current branch.
 func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
 
-// NumLandmarksUntil returns the number of landmarks up to an event.
-func (t *Timeline) NumLandmarksUntil(count int64) int { return t.branch.landmarks.countUntil(count) }
+// NumLandmarksUntil returns the number of notable events (landmarks) up to and including the given simulation step.
+func (t *Timeline) NumLandmarksUntil(step int64) int { return t.branch.landmarks.countUntil(step) }
 
-// Landmark returns landmark i, in order of time.
+// Landmark returns the i-th notable event of the current branch, in chronological order.
 func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 
-// NumEvents returns the number of events up to the head.
+// NumEvents returns the number of steps of the current branch that have been simulated so far.
 func (t *Timeline) NumEvents() int64 { return t.branch.count }
 
-// Seek moves the playhead to a time, after all events of that time. It simulates at most budget
-// new events, and stops early if they are not enough.
+// Seek moves the playhead to time to, after all events of that time. It stops early after budget steps that were
+// never simulated before; replayed steps do not count.
 func (t *Timeline) Seek(to unit.Time, budget int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
 	for last := t.eventLimit(budget); t.world.Steps() < last; {
@@ -88,12 +89,12 @@ func (t *Timeline) Seek(to unit.Time, budget int64) {
 	}
 }
 
-// SeekEvent moves the playhead right after event number count; 0 is the start. The budget is as
-// in Seek. The playhead also stops if the run ends earlier.
-func (t *Timeline) SeekEvent(count, budget int64) {
-	count = max(0, count)
-	t.restore(func(w *raftsim.World) bool { return w.Steps() <= count }, count < t.world.Steps())
-	for last := min(count, t.eventLimit(budget)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
+// SeekEvent moves the playhead to just after the given simulation step; 0 is the start. It stops early if the run
+// ends, or after budget steps that were never simulated before.
+func (t *Timeline) SeekEvent(step, budget int64) {
+	step = max(0, step)
+	t.restore(func(w *raftsim.World) bool { return w.Steps() <= step }, step < t.world.Steps())
+	for last := min(step, t.eventLimit(budget)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -101,31 +102,32 @@ func (t *Timeline) SeekEvent(count, budget int64) {
 // Step moves the playhead forward by n events, or backward if n is negative.
 func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
-// eventLimit returns the number of the last event that the budget of new events allows.
+// eventLimit returns the last step that a seek may reach if it may simulate at most budget new steps.
 func (t *Timeline) eventLimit(budget int64) int64 { return t.branch.count + budget }
 
-// hasEventUntil reports whether there is another event up to the given time.
+// hasEventUntil reports whether the simulation at the playhead has another step at or before time until.
 func (t *Timeline) hasEventUntil(until unit.Time) bool {
 	next, ok := t.world.NextStepTime()
 	return ok && next <= until
 }
 
-// restore replaces the world by the last clone before a target if the playhead has to go back,
-// or if that clone is ahead of it. before reports whether a world is before the target.
-func (t *Timeline) restore(before func(*raftsim.World) bool, back bool) {
+// restore begins a seek by jumping to the last saved state for which isBeforeTarget is true. Unless the seek is
+// backward, it jumps only if that state is ahead of the playhead.
+func (t *Timeline) restore(isBeforeTarget func(*raftsim.World) bool, backward bool) {
 	b := t.branch
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return !before(b.checkpoints[i].world) })
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return !isBeforeTarget(b.checkpoints[i].world) })
 	from := &b.checkpoints[max(0, k-1)]
-	near := t.near[:sort.Search(len(t.near), func(i int) bool { return !before(t.near[i]) })]
+	near := t.near[:sort.Search(len(t.near), func(i int) bool { return !isBeforeTarget(t.near[i]) })]
 	switch {
-	case back && len(near) > 0 && near[len(near)-1].Steps() > from.world.Steps():
+	case backward && len(near) > 0 && near[len(near)-1].Steps() > from.world.Steps():
 		t.world, t.near, t.nearCost = near[len(near)-1].Clone(), near, 0
-	case back || from.world.Steps() > t.world.Steps():
+	case backward || from.world.Steps() > t.world.Steps():
 		t.world, t.near, t.nearCost = b.restore(from), nil, 0
 	}
 }
 
-// advance runs one event and records it if it is new.
+// advance moves the playhead forward by one step. A step that was never simulated before is indexed, and may get a
+// checkpoint.
 func (t *Timeline) advance() {
 	b := t.branch
 	if t.observer != nil {
@@ -145,10 +147,12 @@ func (t *Timeline) advance() {
 	}
 }
 
-// maxNearClones is the maximum number of clones between the last checkpoint and the playhead.
+// maxNearClones limits the copies of the simulation that are kept just behind the playhead to make stepping backward
+// fast.
 const maxNearClones = 8
 
-// cloneNearby adds a clone to near if the last one is far enough away.
+// cloneNearby is called after each replayed step. At intervals, it saves a copy of the simulation in t.near, to make
+// stepping backward fast.
 func (t *Timeline) cloneNearby() {
 	t.nearCost += t.world.StepCost()
 	if t.nearCost < t.branch.spacing/maxNearClones {

@@ -19,19 +19,19 @@ const NoBranch BranchID = -1
 // MaxBranches is the maximum number of branches of a timeline.
 const MaxBranches = 32
 
-// Branch describes one run of a timeline.
+// Branch describes one of a timeline's alternative runs: where it forked from its parent, and how far it has been
+// simulated.
 type Branch struct {
 	// ID of the branch and of its parent, which is NoBranch for the first branch.
 	ID, Parent BranchID
-	// At is the time of the fork, and Shared the number of events up to it, which the branch
-	// shares with its parent.
+	// At is the time at which the branch was forked, and Shared the number of steps that it has in common with its
+	// parent.
 	At     unit.Time
 	Shared int64
-	// Head is the time up to which the branch was simulated, and Events the number of events up
-	// to it.
+	// Head and Events say how far the branch has been simulated, in virtual time and in steps.
 	Head   unit.Time
 	Events int64
-	// Schedule of the whole run.
+	// Schedule lists all of the branch's actions, including those from before the fork.
 	Schedule []action.Scheduled
 }
 
@@ -92,13 +92,13 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	return b.ID, nil
 }
 
-// ForkWithAction forks with one more action, one nanosecond after the playhead, so that it comes before
-// all other events of that time.
+// ForkWithAction is like Fork with the current schedule plus a. It schedules a one nanosecond after the playhead, so
+// that a precedes the other events of its time.
 func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
 	return t.Fork(withAction(t.branch.version.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
 }
 
-// withAction returns a schedule with one more action, after those of the same time.
+// withAction returns a copy of schedule, sorted by time, with s inserted after any other actions at s.At.
 func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Scheduled {
 	list := slices.Clone(schedule)
 	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
@@ -108,7 +108,8 @@ func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Schedu
 	return slices.Insert(list, i, s)
 }
 
-// setSchedule continues with another schedule from the playhead, which is at the head.
+// setSchedule replaces the current branch's schedule of actions, and drops cached copies of the simulation. The
+// branch must already be truncated at the playhead.
 func (t *Timeline) setSchedule(schedule []action.Scheduled) {
 	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
@@ -137,7 +138,8 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 		}
 	}
 	for i, s := range list[done:] {
-		// The playhead can stand between two actions of one moment. Then the second one is still to come.
+		// The playhead can be between two actions with the same time, so an unchanged action at the current time is
+		// not in the past.
 		if s.At <= t.world.Now() && (done+i >= len(old) || !same(s, old[done+i])) {
 			return fmt.Errorf("timeline: %v at %s lies in the past", s.Action, s.At.String())
 		}
@@ -145,8 +147,8 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	return nil
 }
 
-// Switch moves the playhead to another branch, at the same time. If that is beyond the branch's
-// head, Switch simulates at most budget events, as Seek does.
+// Switch moves the playhead to branch id, keeping the current virtual time. Like Seek, it stops early after budget
+// steps that were never simulated before.
 func (t *Timeline) Switch(id BranchID, budget int64) error {
 	b, err := t.branchOf(id)
 	if err != nil {
@@ -187,6 +189,7 @@ func (t *Timeline) Drop(id BranchID) error {
 	return nil
 }
 
+// branchOf returns branch id, or an error if it never existed or was dropped.
 func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 	if id < 0 || int(id) >= len(t.branches) || t.branches[id] == nil {
 		return nil, fmt.Errorf("timeline: branch %d does not exist", id)
@@ -194,11 +197,11 @@ func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 	return t.branches[id], nil
 }
 
-// sharedEvents returns the number of events that two branches have in common.
+// sharedEvents returns the number of initial steps that branches a and b have in common, before they forked.
 func (t *Timeline) sharedEvents(a, b *branch) int64 {
 	shared := min(a.count, b.count)
 	for a != b {
-		if a.ID < b.ID { // a parent is older than its children
+		if a.ID < b.ID { // walk up from the branch with the higher ID, which can't be the other's ancestor
 			a, b = b, a
 		}
 		shared = min(shared, a.Shared)

@@ -154,7 +154,7 @@ func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 		w.Step()
 		var has [numMarks]bool
 		for i := range w.Events() {
-			if m, ok := markOf(&w.Events()[i]); ok {
+			if m, ok := classifyEvent(&w.Events()[i]); ok {
 				has[m] = true
 			}
 		}

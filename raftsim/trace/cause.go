@@ -10,7 +10,7 @@ import (
 // Cause is the reason why a message was dropped, an action was skipped, a request got no response or a watch ended.
 type Cause uint8
 
-// The causes.
+// The reasons that an Event can give. NoCause means that nothing went wrong.
 const (
 	NoCause Cause = iota
 	// CausePartition: a partition blocks the link between the members.
@@ -33,21 +33,21 @@ const (
 	CauseDuplicate
 	// CauseManualDrop: an action dropped the message.
 	CauseManualDrop
-	// CauseNotInFlight: the message is not in flight.
+	// CauseNotInFlight: the message that a fault should drop or delay is not in flight.
 	CauseNotInFlight
 	// CauseAbsent: the member does not exist yet.
 	CauseAbsent
-	// CauseExists: the member already exists.
+	// CauseExists: the member that a membership change should add already exists.
 	CauseExists
-	// CauseTooMany: there would be too many members.
+	// CauseTooMany: the membership change would grow the cluster beyond action.MaxMembers.
 	CauseTooMany
-	// CauseRefused: this membership change is impossible because of the event's Err.
+	// CauseRefused: the membership change is invalid for the committed configuration; Event.Err says why.
 	CauseRefused
 	// CausePaused: the member is paused.
 	CausePaused
-	// CauseDead: the member has lost its identity and can never start again.
+	// CauseDead: the member can never start again, for example because its disk was wiped.
 	CauseDead
-	// CauseEmpty: the disk contains nothing that could be damaged.
+	// CauseEmpty: the file, offset or key that a fault should corrupt does not exist.
 	CauseEmpty
 	// CauseBeyondModel: the fault model excludes the fault, because the cluster could not survive it.
 	CauseBeyondModel
@@ -57,11 +57,12 @@ const (
 	CauseCompacted
 	// CauseCanceled: the member canceled the watch.
 	CauseCanceled
-	// CauseReplaced: the client now watches something else.
+	// CauseReplaced: the watch ended because its client started another watch.
 	CauseReplaced
-	// CauseRemoved: the member was removed, and its name is not used again.
+	// CauseRemoved: the member was removed from the cluster, and its ID can't be reused.
 	CauseRemoved
-	// CauseSuperseded: another change removes a member that this one is waiting for.
+	// CauseSuperseded: the membership change was canceled, because a later change removes the learner that it was
+	// waiting to promote.
 	CauseSuperseded
 	// CauseLearner: the member is a learner, and can't lead.
 	CauseLearner
@@ -69,17 +70,17 @@ const (
 	CauseNotMember
 	// CauseAlreadyLeader: the member is already the leader.
 	CauseAlreadyLeader
-	// CauseDiskStalled: the member, or the leader, does nothing until its disk has synced its log.
+	// CauseDiskStalled: the member that would have to act is blocked on a slow WAL fsync.
 	CauseDiskStalled
-	// CauseNoCopy: no copy of the member's disk was made.
+	// CauseNoCopy: action.RevertDisk has nothing to revert to, because no action.CopyDisk came before it.
 	CauseNoCopy
-	// CauseOtherCluster: the members belong to different clusters.
+	// CauseOtherCluster: a member, message or backup belongs to a cluster that disaster recovery has replaced.
 	CauseOtherCluster
-	// CauseNoBackup: there is no snapshot with this name.
+	// CauseNoBackup: no action.SaveSnapshot has saved a backup under the name to restore.
 	CauseNoBackup
 	// CauseNewCluster: disaster recovery replaced the cluster before the membership change was complete.
 	CauseNewCluster
-	// CauseNoWatch: the client watches nothing.
+	// CauseNoWatch: the client has no watch to stop or to request progress on.
 	CauseNoWatch
 	// CauseStopped: the client has ended the watch.
 	CauseStopped
@@ -88,6 +89,7 @@ const (
 // Name returns the name of the cause in JSON, which never changes.
 func (c Cause) Name() string { return causeNames[c] }
 
+// causeNames holds the stable name of each Cause in JSON output.
 var causeNames = [...]string{
 	NoCause:            "",
 	CausePartition:     "cut",
@@ -127,7 +129,7 @@ var causeNames = [...]string{
 	CauseBeyondModel:   "model",
 }
 
-// causeTemplates holds the text of each cause. % stands for the argument of Describe.
+// causeTemplates holds the English description of each Cause. Describe replaces % with a member's name.
 var causeTemplates = [...]string{
 	NoCause:            "the reason is unknown",
 	CausePartition:     "the link is partitioned",

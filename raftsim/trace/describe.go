@@ -47,7 +47,8 @@ func (e *Event) Sentence() (string, bool) {
 	panic(fmt.Sprintf("trace: unknown event %d", e.Kind))
 }
 
-// memberSentence describes an event at a member.
+// memberSentence implements Sentence for events about the state of a member or the cluster, such as a crash. It
+// returns false for a member's first start, which is routine.
 func (e *Event) memberSentence() (string, bool) {
 	name := raft.Name(e.Member)
 	switch e.Kind {
@@ -103,7 +104,7 @@ func (e *Event) memberSentence() (string, bool) {
 	}
 }
 
-// alarmSentence describes an alarm and what it means for clients.
+// alarmSentence says in English that the named member raises alarm, and what that means for clients.
 func alarmSentence(name string, alarm kv.Alarm) string {
 	if alarm == kv.NoSpace {
 		return fmt.Sprintf("%s raises the alarm %v: the quota is used up, and until the alarm is disarmed, "+
@@ -113,6 +114,8 @@ func alarmSentence(name string, alarm kv.Alarm) string {
 		"and until the alarm is disarmed, keys can only be read", name, alarm)
 }
 
+// newClusterSentence describes a ClusterCreated event: the members after disaster recovery, and how many writes were
+// lost.
 func (e *Event) newClusterSentence() string {
 	text := raft.Name(e.Member) + " restarts alone, as a new cluster: "
 	if len(e.Members.Voters) > 1 {
@@ -127,6 +130,7 @@ func (e *Event) newClusterSentence() string {
 	return text + fmt.Sprintf("%d acknowledged writes are lost", e.N)
 }
 
+// lossSentence describes a DataLossDetected event in English.
 func (e *Event) lossSentence() string {
 	text := fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
 		"until it has that part again, it votes only for members that have it", raft.Name(e.Member), e.Index)
@@ -136,7 +140,7 @@ func (e *Event) lossSentence() string {
 	return text
 }
 
-// formatConfig describes a configuration.
+// formatConfig describes membership configuration c in English: its voters, learners and any change in progress.
 func formatConfig(c *raft.Configuration) string {
 	text := raft.Names(c.Voters)
 	if c.Joint() {
@@ -152,6 +156,8 @@ func formatConfig(c *raft.Configuration) string {
 	return text
 }
 
+// roleSentence describes a RoleChanged event in English. It returns false if a follower merely changed its term, which
+// is routine.
 func (e *Event) roleSentence() (string, bool) {
 	name := raft.Name(e.Member)
 	switch e.Role {
@@ -172,6 +178,7 @@ func (e *Event) roleSentence() (string, bool) {
 	panic(fmt.Sprintf("trace: unknown role %d", e.Role))
 }
 
+// opSentence describes the retry, outcome or loss of a client operation in English.
 func (e *Event) opSentence() string {
 	name := raft.Name(e.Member)
 	switch e.Kind {
@@ -195,6 +202,7 @@ func (e *Event) opSentence() string {
 	}
 }
 
+// clientSentence describes a client opening or closing a watch, taking or releasing a lock, or resuming after a pause.
 func (e *Event) clientSentence() string {
 	name := raft.Name(e.Member)
 	switch e.Kind {
@@ -211,8 +219,8 @@ func (e *Event) clientSentence() string {
 	}
 }
 
-// deliverySentence describes a response to a watching client. Only changes and refusals are
-// important: the start and the end of a watch are events of their own.
+// deliverySentence implements Sentence for WatchDelivered. It returns false unless the response carries key changes
+// or a refusal, because WatchOpened and WatchClosed already describe the start and end of a watch.
 func (e *Event) deliverySentence() (string, bool) {
 	r := e.WatchResponse
 	if r.Reason != "" {
@@ -232,7 +240,7 @@ func (e *Event) deliverySentence() (string, bool) {
 	return fmt.Sprintf("%s: watch → %s", e.Client, strings.Join(words, ", ")), true
 }
 
-// FormatChange describes a change of a key that a watching client receives.
+// FormatChange formats watch event e as the key's new value or deletion, followed by the revision.
 func FormatChange(e *kv.Event) string {
 	change := fmt.Sprint(e.KV)
 	if e.Kind == kv.EventDelete {
@@ -241,6 +249,7 @@ func FormatChange(e *kv.Event) string {
 	return fmt.Sprintf("%s (revision %d)", change, e.KV.ModRevision)
 }
 
+// formatWatch describes the key range and start revision of watch request r.
 func formatWatch(r *watch.CreateRequest) string {
 	if r.Start == 0 {
 		return fmt.Sprintf("%v from now on", r.Span)
@@ -248,6 +257,7 @@ func formatWatch(r *watch.CreateRequest) string {
 	return fmt.Sprintf("%v from revision %d on", r.Span, r.Start)
 }
 
+// actionSentence describes the executed action of an ActionDone event in English.
 func (e *Event) actionSentence() string {
 	switch a := e.Action.(type) {
 	case action.When:
@@ -294,12 +304,12 @@ func (e *Event) actionSentence() string {
 	return diskSentence(e.Action)
 }
 
-// formatTargetsWithVerb returns "S1 is" or "S1 S2 are".
+// formatTargetsWithVerb returns the members in ts as the start of a sentence: "S1 is" or "S1 S2 are".
 func formatTargetsWithVerb(ts []action.Target) string {
 	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
 }
 
-// diskSentence describes a disk action. It returns any other action in scenario syntax.
+// diskSentence describes a in English if it is a disk fault or repair, and otherwise returns a in scenario syntax.
 func diskSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.SlowDisk:
@@ -328,6 +338,7 @@ func diskSentence(a action.Action) string {
 	return fmt.Sprint(a)
 }
 
+// requestFaultSentence says in English that a drops or delays e.Client's request or response.
 func (e *Event) requestFaultSentence(a action.RequestFault) string {
 	text := "the request of " + e.Client
 	if a.Response {
@@ -339,6 +350,7 @@ func (e *Event) requestFaultSentence(a action.RequestFault) string {
 	return text + " is dropped"
 }
 
+// skippedSentence says in English why e.Action was skipped or had no effect.
 func (e *Event) skippedSentence() string {
 	why := e.Cause.Describe(actionSubject(e.Action))
 	switch {
@@ -351,7 +363,7 @@ func (e *Event) skippedSentence() string {
 	}
 }
 
-// actionSubject names the member that an action is about, if there is only one.
+// actionSubject returns the name of the single member that a targets by ID, such as "S2", and otherwise "it".
 func actionSubject(a action.Action) string {
 	var named []action.Target
 	action.Retarget(a, func(t action.Target) action.Target {
@@ -396,12 +408,13 @@ func (e *Event) Describe() string {
 	case RoleChanged:
 		return fmt.Sprintf("%s follows in term %d", name, e.Term)
 	default:
-		return e.describeDiskEvent()
+		return e.describeRoutineEvent()
 	}
 }
 
-// describeDiskEvent describes a frequent event at a member, its disk or its links.
-func (e *Event) describeDiskEvent() string {
+// describeRoutineEvent implements Describe for a member's first start, disk writes, syncs, saved snapshots and
+// flapping links. It panics for any other kind of event.
+func (e *Event) describeRoutineEvent() string {
 	name := raft.Name(e.Member)
 	words, ok := map[Kind]string{
 		MemberStarted: name + " starts",

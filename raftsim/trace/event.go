@@ -8,20 +8,19 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Event is one entry of the trace: something that happened. The kind determines which fields
-// are set.
+// Event is one entry of a simulation's trace, such as a sent message, a crash or a client's response. Kind determines
+// which other fields are set.
 type Event struct {
 	Time unit.Time
 	Kind Kind
-	// Member at which it happened, or which sent the message. Peer is the receiver.
+	// Member is the member at which the event happened. For a message, Member is the sender and Peer the receiver.
 	Member, Peer raft.ID
 	Term         raft.Term
 	Index        raft.Index
 	// Client is the name of a client. Op is the index of its operation in the history.
 	Client string
 	Op     int
-	// N is a number whose meaning depends on the kind: a message's ID, a number of bytes, an
-	// incarnation.
+	// N depends on Kind: for example a message ID, a number of bytes, or how often the member has started.
 	N uint64
 	// Cause is the reason why a message was dropped or an action skipped.
 	Cause Cause
@@ -29,37 +28,36 @@ type Event struct {
 	Role, Before raft.Role
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
-	// Sent is when a delivered or dropped message was sent. It is not part of the hash.
+	// Sent is the time at which a delivered or dropped message was sent. [Event.Hash] ignores it.
 	Sent unit.Time
 	// Request and Response of a client's operation or of an applied entry.
 	Request  kv.Request
 	Response kv.Response
 	Err      error
-	// Manual reports whether the operation comes from an action.Invoke rather than a workload. Ranged and JSON are
-	// that action's display options, and FailedCompares explains its failed transaction. These fields are not part of
-	// the hash.
+	// Manual is set if the operation comes from an action.Invoke rather than a workload. Ranged and JSON are that
+	// action's display options, and FailedCompares lists the false comparisons if its transaction failed.
+	// [Event.Hash] ignores these fields.
 	Manual, Ranged, JSON bool
 	FailedCompares       []FailedCompare
-	// First reports whether no other member has applied the entry before. It is not part of the
-	// hash.
+	// First is set in an EntryApplied event if Member is the first to apply the entry. [Event.Hash] ignores it.
 	First bool
-	// Claim of a client to a lock.
+	// Claim is the lock of a LockClaimed or LockReleased event.
 	Claim *Claim
 	// Watch is what a client asked to watch, WatchResponse what it received.
 	Watch         *watch.CreateRequest
 	WatchResponse *watch.Response
 	// Action that was executed or skipped.
 	Action action.Action
-	// Members is the committed configuration.
+	// Members is the new membership configuration of a MembersChanged or ClusterCreated event.
 	Members *raft.Configuration
 }
 
-// Kind is the kind of an event.
+// Kind says what an Event reports, and thereby which of the Event's fields are set.
 type Kind uint8
 
 // The kinds of events.
 const (
-	// MemberStarted: incarnation N of Member started in Term, with a log up to Index.
+	// MemberStarted: Member started for the Nth time, in Term, with a log that ends at Index.
 	MemberStarted Kind = iota
 	// StartFailed: Member can't start from its disk, because of Err.
 	StartFailed
@@ -69,11 +67,10 @@ const (
 	// DataLossUndetected: Member has lost acknowledged data up to Index and Term without detecting it.
 	// The other members can tolerate that.
 	DataLossUndetected
-	// FaultSkipped: Member would have lost, without detecting it, data on which the cluster
-	// relies. The fault model excludes that, so its disk was repaired.
+	// FaultSkipped: a disk fault of Member was undone, because it would have silently lost data that the cluster
+	// relies on, which is outside the fault model.
 	FaultSkipped
-	// BeyondModel: Member has a fault that no replication can survive. It excuses all later
-	// violations.
+	// BeyondModel: Member suffered a fault outside the fault model, so later violations do not indicate a bug.
 	BeyondModel
 	// MemberCrashed: Member lost power.
 	MemberCrashed
@@ -82,7 +79,8 @@ const (
 	// RoleChanged: Member changed to Role in Term. For a leader without a no-op entry, N is the number of entries
 	// that it can't commit until a client sends a request.
 	RoleChanged
-	// MessageSent, MessageDelivered, MessageDropped: message N from Member to Peer.
+	// MessageSent, MessageDelivered and MessageDropped report the fate of the Raft message with ID N, from Member to
+	// Peer.
 	MessageSent
 	MessageDelivered
 	MessageDropped
@@ -101,15 +99,16 @@ const (
 	// SnapshotInstalled: Member has installed another member's snapshot of the state after
 	// Index.
 	SnapshotInstalled
-	// LinkFlapped: the flapping partition of Action began (N is 1) or healed (N is 0).
+	// LinkFlapped: the flapping partition described by Action has blocked its links (N is 1) or unblocked them (N is
+	// 0).
 	LinkFlapped
 	// MembersChanged: the configuration Members was committed at Index.
 	MembersChanged
-	// EntryApplied: Member applied Index.
+	// EntryApplied: Member applied the log entry at Index to its state machine.
 	EntryApplied
 	// OpInvoked: Client sent the request of operation Op to Member.
 	OpInvoked
-	// OpArrived: the request reached Member.
+	// OpArrived: the request of Client's operation Op reached Member.
 	OpArrived
 	// OpRetried: Client sent the request again, to Member, because of Cause or Err.
 	OpRetried
@@ -120,11 +119,11 @@ const (
 	// OpUnknown: Client stopped waiting or lost its connection: the operation may have taken
 	// effect.
 	OpUnknown
-	// WatchOpened: Client opened stream N at Member, to watch Watch.
+	// WatchOpened: Client opened the watch stream with ID N at Member. Watch is the create request.
 	WatchOpened
-	// WatchDelivered: Client received WatchResponse on stream N of Member.
+	// WatchDelivered: Client received WatchResponse from Member, on the watch stream with ID N.
 	WatchDelivered
-	// WatchClosed: stream N between Client and Member ended because of Cause.
+	// WatchClosed: the watch stream with ID N between Client and Member ended because of Cause.
 	WatchClosed
 	// LockClaimed: Client now believes that it holds the lock of Claim.
 	LockClaimed
@@ -138,29 +137,29 @@ const (
 	ActionSkipped
 	// Settled: all faults have ended, and the cluster has recovered with Member as its leader.
 	Settled
-	// QuorumLost: the cluster does not recover, and need not: the voters with intact data can't
-	// elect a leader.
+	// QuorumLost: the cluster did not recover after all faults ended. That is no violation, because the voters with
+	// intact data can't elect a leader.
 	QuorumLost
 	// PropertyViolated: a check failed; Err is the *Violation.
 	PropertyViolated
 	// ReconfigureBlocked: the membership change Action can't proceed yet. Err says what it is waiting for.
 	ReconfigureBlocked
-	// ActionWithoutEffect: Action was requested, but has no effect, because of Cause. This only
-	// explains the run, and is not part of the hash.
+	// ActionWithoutEffect: Action was executed, but Cause keeps it from working, such as a leadership transfer to a
+	// learner. The event is only informational, and is not part of the run's hash.
 	ActionWithoutEffect
 	// DiskStalled: the leader Member sends no heartbeats until its disk has synced its log.
 	DiskStalled
-	// AlarmRaised: Member has raised the alarm of Request.
+	// AlarmRaised: Member has raised an alarm, such as NOSPACE. Request is the kv.AlarmRequest.
 	AlarmRaised
 	// MemberRemoved: Member stops permanently, because it was removed from the cluster. It learned that from Peer, or
 	// from its own log if Peer is 0.
 	MemberRemoved
-	// ClusterCreated: Members are a new cluster, which has the committed log up to Index. N acknowledged
-	// changes are gone.
+	// ClusterCreated: disaster recovery made Members a new cluster, which keeps the committed log up to Index. N
+	// acknowledged writes were lost.
 	ClusterCreated
-	// OpLost: a new cluster lacks the acknowledged change of operation Op of Client.
+	// OpLost: disaster recovery discarded the write of operation Op, which had been acknowledged to Client.
 	OpLost
-	// ClusterSplit: Member leads a former cluster while a new one exists (split brain).
+	// ClusterSplit: Member leads a cluster that disaster recovery has replaced (split brain).
 	ClusterSplit
 )
 
@@ -229,7 +228,8 @@ func (k Kind) String() string {
 	}[k]
 }
 
-// IsLandmark reports whether an overview of the whole run shows the event.
+// IsLandmark reports whether e is notable enough for an overview of the run. Routine events, such as timers, Raft
+// messages and disk writes, are not.
 func (e *Event) IsLandmark() bool {
 	switch e.Kind {
 	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
@@ -247,10 +247,10 @@ func (e *Event) IsLandmark() bool {
 
 // Violation reports that a cluster-wide property does not hold.
 type Violation struct {
-	// Property is its usual name: ElectionSafety, LogMatching, …
+	// Property is the name of the violated property, such as ElectionSafety or LogMatching.
 	Property string
 	Members  []raft.ID
-	// Detail is a sentence that describes the contradiction.
+	// Detail is a sentence that describes how the property was violated.
 	Detail string
 	// Time and Step identify the simulation step that violated the property.
 	Time unit.Time
@@ -270,7 +270,7 @@ func (v *Violation) Error() string {
 
 // Claim is a lock that a client believes it holds.
 type Claim struct {
-	// Key of the lock.
+	// Key is the key in the store that represents the lock.
 	Key string
 	// Token is the fencing token: the revision that created the key. It increases with each
 	// holder.

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
-// FailedCompare is a failed comparison of a transaction.
+// FailedCompare is a transaction's comparison that was false, together with what the store actually held.
 type FailedCompare struct {
 	kv.Compare
 	// Found is the key-value pair that was compared, or nil if the key did not exist.
@@ -46,6 +46,7 @@ func hasChanged(r kv.TxnResponse) bool {
 	return false
 }
 
+// failedComparesAt returns the single-key comparisons in compares that are false in store at revision at.
 func failedComparesAt(store *mvcc.Store, compares []kv.Compare, at kv.Revision) []FailedCompare {
 	if at < 1 {
 		return nil
@@ -60,15 +61,15 @@ func failedComparesAt(store *mvcc.Store, compares []kv.Compare, at kv.Revision) 
 		if len(r.KVs) > 0 {
 			u.Found = &r.KVs[0]
 		}
-		if !u.holds() {
+		if !u.isSatisfied() {
 			list = append(list, u)
 		}
 	}
 	return list
 }
 
-// holds reports whether the comparison is true for the key that was found.
-func (u *FailedCompare) holds() bool {
+// isSatisfied evaluates the comparison against u.Found, the key's actual state.
+func (u *FailedCompare) isSatisfied() bool {
 	order := 0
 	if u.Target == kv.TargetValue {
 		if u.Found == nil {
@@ -76,7 +77,7 @@ func (u *FailedCompare) holds() bool {
 		}
 		order = strings.Compare(u.Found.Value, u.Value)
 	} else {
-		order = cmp.Compare(u.number(u.Target), u.Number)
+		order = cmp.Compare(u.actualNumber(u.Target), u.Number)
 	}
 	switch u.Operator {
 	case kv.Equal:
@@ -92,7 +93,8 @@ func (u *FailedCompare) holds() bool {
 	}
 }
 
-// holdsNumerically reports whether a comparison of values would hold if they were compared as numbers.
+// holdsNumerically reports whether a < or > comparison of values would be true if the values were compared as
+// integers instead of as bytes.
 func (u *FailedCompare) holdsNumerically() bool {
 	found, err1 := strconv.ParseInt(u.Found.Value, 10, 64)
 	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
@@ -100,8 +102,8 @@ func (u *FailedCompare) holdsNumerically() bool {
 		(u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
 }
 
-// number returns the key's version, revision or lease, as t selects, or 0 if the key does not exist.
-func (u *FailedCompare) number(t kv.Target) int64 {
+// actualNumber returns the compared key's version, revision or lease ID, as t selects, or 0 if the key did not exist.
+func (u *FailedCompare) actualNumber(t kv.Target) int64 {
 	if u.Found == nil {
 		return 0
 	}
@@ -125,7 +127,7 @@ var confusableTargets = []struct {
 	name   string
 }{{kv.TargetMod, "mod revision"}, {kv.TargetVersion, "version"}, {kv.TargetCreate, "create revision"}}
 
-// String says what was found instead, and suggests what was probably meant.
+// String explains why the comparison failed: it gives the key's actual state, and points out likely mistakes.
 func (u FailedCompare) String() string {
 	operand := kv.Compare{Key: u.Key, Target: u.Target}.String()
 	operand = operand[:strings.LastIndex(operand, "=")]
@@ -142,29 +144,29 @@ func (u FailedCompare) String() string {
 	case u.Target == kv.TargetLease:
 		return fmt.Sprintf("%s is %v", operand, u.Found.Lease)
 	}
-	text := fmt.Sprintf("%s is %d", operand, u.number(u.Target))
+	text := fmt.Sprintf("%s is %d", operand, u.actualNumber(u.Target))
 	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
 		return text + ": the key exists"
 	}
 	for _, n := range confusableTargets {
-		if u.Operator == kv.Equal && n.target != u.Target && u.number(n.target) == u.Number && u.cannotBeStale() {
+		if u.Operator == kv.Equal && n.target != u.Target && u.actualNumber(n.target) == u.Number && u.cannotBeStale() {
 			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.name, u.Number, n.target, u.Number)
 		}
 	}
 	return text
 }
 
-// cannotBeStale reports whether the key can never have had the expected number. If so, the user probably chose the
-// wrong target; otherwise another client may simply have written first.
+// cannotBeStale reports whether the key can't have had the expected version or revision (u.Number) earlier either. If
+// so, the user probably compared the wrong field; otherwise another client may simply have written first.
 func (u *FailedCompare) cannotBeStale() bool {
 	if u.Target == kv.TargetMod {
-		return u.Number < u.number(kv.TargetCreate)
+		return u.Number < u.actualNumber(kv.TargetCreate)
 	}
-	return u.Number > u.number(u.Target)
+	return u.Number > u.actualNumber(u.Target)
 }
 
-// hint returns a hint about a possible mistake in a manual request, in parentheses, or
-// "".
+// hint returns a parenthesized note for the response to a hand-written request: why its transaction failed, or that
+// its two keys denote a range. It returns "" if there is nothing to point out.
 func (e *Event) hint() string {
 	if !e.Manual {
 		return ""

@@ -44,7 +44,8 @@ func (e *Event) Hash(h *mix.Hash) {
 	}
 }
 
-// hashError hashes the text of etcd's errors, which is part of its protocol, and only the presence of other errors.
+// hashError adds an error message to h: in full for etcd's errors, whose text is part of its protocol, and otherwise
+// only whether there is an error.
 func hashError(h *mix.Hash, text string) {
 	h.Word(bit(text != ""))
 	if strings.HasPrefix(text, "etcdserver: ") {
@@ -130,7 +131,7 @@ func HashResponse(h *mix.Hash, r kv.Response) {
 			hashKeyValue(h, &r.KVs[i])
 		}
 	case kv.PutResponse:
-		hashPrevious(h, r.PrevKV)
+		hashPrevKV(h, r.PrevKV)
 	case kv.DeleteRangeResponse:
 		h.Word(uint64(r.Deleted))
 		for i := range r.PrevKVs {
@@ -172,7 +173,8 @@ func hashKeyValue(h *mix.Hash, p *kv.KeyValue) {
 	h.Word(uint64(p.Lease))
 }
 
-func hashPrevious(h *mix.Hash, p *kv.KeyValue) {
+// hashPrevKV adds p, a put's previous key-value pair, to h unless p is nil.
+func hashPrevKV(h *mix.Hash, p *kv.KeyValue) {
 	if p != nil {
 		hashKeyValue(h, p)
 	}
@@ -208,7 +210,7 @@ func (e *Event) Equal(f *Event) bool {
 	if x != y || e.Client != f.Client {
 		return false
 	}
-	// The hash omits the text of actions and errors.
+	// Event.Hash ignores the parameters of actions and most error messages, so compare those as text.
 	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }
 

@@ -9,24 +9,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// derivedEvents lists the event names for patterns that test more than the kind.
+// derivedEvents defines the names for action.Pattern.Event that are narrower than a Kind, such as "becomes-leader"
+// for a RoleChanged event whose new role is leader.
 var derivedEvents = []struct {
 	name    string
 	matches func(*Event) bool
 }{
-	{"becomes-follower", becomes(raft.Follower)},
-	{"becomes-pre-candidate", becomes(raft.PreCandidate)},
-	{"becomes-candidate", becomes(raft.Candidate)},
-	{"becomes-leader", becomes(raft.Leader)},
+	{"becomes-follower", matchRoleChange(raft.Follower)},
+	{"becomes-pre-candidate", matchRoleChange(raft.PreCandidate)},
+	{"becomes-candidate", matchRoleChange(raft.Candidate)},
+	{"becomes-leader", matchRoleChange(raft.Leader)},
 	{"entry-committed", func(e *Event) bool { return e.Kind == EntryApplied && e.First }},
 	{"txn-succeeded", func(e *Event) bool { return endsTxn(e, true) }},
 	{"txn-failed", func(e *Event) bool { return endsTxn(e, false) }},
 }
 
-func becomes(role raft.Role) func(*Event) bool {
+// matchRoleChange returns a predicate that matches the events in which a member changes to role.
+func matchRoleChange(role raft.Role) func(*Event) bool {
 	return func(e *Event) bool { return e.Kind == RoleChanged && e.Role == role }
 }
 
+// endsTxn reports whether e is a client's receipt of a transaction response whose Succeeded equals succeeded.
 func endsTxn(e *Event, succeeded bool) bool {
 	txn, ok := e.Response.(kv.TxnResponse)
 	return ok && e.Kind == OpCompleted && txn.Succeeded == succeeded
@@ -45,13 +48,14 @@ func EventNames() []string {
 	return names
 }
 
-// Matches reports whether the pattern matches an event.
+// Matches reports whether e has the event name of p and satisfies all of p's optional filters.
 func (e *Event) Matches(p *action.Pattern) bool {
 	return e.hasName(p.Event) && (p.Member == 0 || e.Member == p.Member) &&
 		(p.Client == "" || IsConnectionOf(e.Client, p.Client)) &&
-		(p.Of == "" || e.carries(p.Of)) && (p.On == "" || concernsKey(e, p.On))
+		(p.Of == "" || e.hasPayloadKind(p.Of)) && (p.On == "" || concernsKey(e, p.On))
 }
 
+// hasName reports whether name is e's Kind, or a narrower event name that applies to e, such as "becomes-leader".
 func (e *Event) hasName(name string) bool {
 	for i := range derivedEvents {
 		if derivedEvents[i].name == name {
@@ -61,8 +65,9 @@ func (e *Event) hasName(name string) bool {
 	return e.Kind.String() == name
 }
 
-// carries reports whether the event has a request or a message of that kind, such as "put" or "RequestVote".
-func (e *Event) carries(kind string) bool {
+// hasPayloadKind reports whether e carries a client request or Raft message of that kind, such as "put" or
+// "RequestVote".
+func (e *Event) hasPayloadKind(kind string) bool {
 	if e.Request != nil {
 		command, _, _ := strings.Cut(kv.Command(e.Request), " ")
 		return command == kind
@@ -70,7 +75,7 @@ func (e *Event) carries(kind string) bool {
 	return e.Message != nil && raft.KindOf(e.Message).String() == kind
 }
 
-// concernsKey reports whether an event concerns a key.
+// concernsKey reports whether e's request accesses key, or e's watch response reports a change to key.
 func concernsKey(e *Event, key string) bool {
 	if e.WatchResponse != nil {
 		return slices.ContainsFunc(e.WatchResponse.Events, func(x kv.Event) bool { return x.KV.Key == key })

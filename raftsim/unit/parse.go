@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
-// timeSuffixes lists the suffixes of a time; µ is U+00B5.
+// timeSuffixes lists the unit suffixes that ParseTime accepts. µ is the micro sign, U+00B5.
 var timeSuffixes = []struct {
 	name string
 	size Time
@@ -51,8 +51,8 @@ func ParsePositiveTime(text string) (Time, error) {
 	return t, err
 }
 
-// parseDecimal reads a number such as 1.5 in units of 1/scale. The only prime factors of
-// scale are 2, 3 and 5.
+// parseDecimal parses a decimal number and returns it multiplied by scale: "1.5" with scale 1000 gives 1500. It
+// returns an error instead of rounding. scale may have only the prime factors 2, 3 and 5.
 func parseDecimal(text string, scale int64) (int64, error) {
 	whole, fraction, point := strings.Cut(text, ".")
 	if !syntax.IsDigits(whole) || point && !syntax.IsDigits(fraction) {
@@ -72,7 +72,7 @@ func parseDecimal(text string, scale int64) (int64, error) {
 		if scale%10 == 0 {
 			scale /= 10
 		} else {
-			scale = 0 // only zeros can follow
+			scale = 0 // the precision is exhausted, so all further digits must be 0
 		}
 	}
 	return n, nil
@@ -111,8 +111,8 @@ func ParseSignedTime(text string) (Time, error) {
 	return t, err
 }
 
-// ParseRate reads the deviation of a clock's rate in millionths. A clock with a negative
-// rate is slow.
+// ParseRate parses a signed clock drift such as "+100ppm", and returns it in parts per million. A negative drift
+// means a slow clock.
 func ParseRate(text string) (int64, error) {
 	digits, negative, err := cutSign(text, "a rate", "+100ppm or -100ppm")
 	if err != nil {
@@ -125,6 +125,8 @@ func ParseRate(text string) (int64, error) {
 	return n, err
 }
 
+// cutSign removes the mandatory leading + or - from text. kind and example describe the expected value in the error
+// message.
 func cutSign(text, kind, example string) (rest string, negative bool, err error) {
 	if text == "" || text[0] != '+' && text[0] != '-' {
 		return "", false, fmt.Errorf("%s is not %s: expected a sign first, as in %s", syntax.Quote(text), kind, example)

@@ -35,13 +35,13 @@ func (s Range) Validate() error {
 // PerMillion is a probability in millionths. Write 5*Percent for 5%.
 type PerMillion uint32
 
-// Probabilities to calculate with: 5*Percent, Always/2.
+// Percent is a probability of 1%, and Always one of 100%. Use them as in 5*Percent or Always/2.
 const (
 	Percent PerMillion = 10_000
 	Always  PerMillion = 1_000_000
 )
 
-// timeUnits, the largest first.
+// timeUnits lists the units that Time.String chooses from, largest first.
 var timeUnits = []struct {
 	name string
 	size Time
@@ -81,7 +81,7 @@ func formatDecimal(n, scale int64) string {
 	return text + "." + strings.TrimRight(fraction, "0")
 }
 
-// sizeUnits, the largest first.
+// sizeUnits lists the byte units of FormatSize and ParseSize, largest first.
 var sizeUnits = []struct {
 	name string
 	size int64
@@ -100,7 +100,7 @@ func FormatSize(bytes int64) string {
 // MaxDrift is the largest deviation of a clock's rate from real time, in parts per million.
 const MaxDrift = 900_000
 
-// FormatRate returns the rate of a clock: +100ppm.
+// FormatRate formats a clock drift in parts per million, with its sign: "+100ppm".
 func FormatRate(millionths int64) string {
 	if millionths < 0 {
 		return strconv.FormatInt(millionths, 10) + "ppm"

@@ -14,7 +14,7 @@ const SectorSize = 512
 
 // Errors of a disk.
 var (
-	// ErrFull reports that only a part of the data fitted.
+	// ErrFull means that the disk ran out of space, so that the data was written only in part or not at all.
 	ErrFull = errors.New("raftsim: no space left on the disk")
 	// ErrNotExist reports that there is no file of that name.
 	ErrNotExist = errors.New("raftsim: no such file")
@@ -30,39 +30,41 @@ func (e *SectorError) Error() string {
 	return fmt.Sprintf("raftsim: sector %d of %s can't be read", e.Sector, e.File)
 }
 
-// Disk holds the files of one machine. The zero Disk is empty and has no limit.
-// Clone copies it cheaply, as copies share their sectors.
+// Disk simulates the files of one machine, both in the page cache and on stable storage (the medium). The zero Disk
+// is empty and has unlimited capacity. Clone is cheap, because copies share their sectors.
 type Disk struct {
-	// files are in the order of their names.
+	// files is sorted by name.
 	files []file
-	// limit is the number of bytes that fit, 0 for any number.
+	// limit is the disk's capacity in bytes, or 0 for unlimited.
 	limit int64
-	// loseNextSync and failNextSync determine the result of the next sync that ends.
+	// loseNextSync makes the next sync to complete report success without persisting anything. failNextSync makes it
+	// fail.
 	loseNextSync, failNextSync bool
 }
 
-// file is one file. Invariant: it is present or durable, or expected is not empty.
+// file is a simulated file, with its contents in the page cache and on stable storage (the medium). Invariant:
+// present or durable is set, or expected is not empty.
 type file struct {
 	name string
-	// present reports whether the process sees the file, durable whether the medium has it. A
-	// file that is only durable was removed, and may reappear after a crash.
+	// present is set if the process sees the file, and durable if the file exists on stable storage. A file that is
+	// durable but not present was removed, and may reappear after a crash.
 	present, durable bool
 	cache, medium    image
-	// dirty contains the sectors written since the last sync began, syncing those that the
-	// current sync writes. A later write of a sector contains the earlier ones.
+	// dirty holds the sectors written since the last sync began, and syncing the sectors that the sync in progress
+	// persists. Each element has the sector's entire contents.
 	dirty, syncing []sectorWrite
 	// inSync reports whether a sync in progress includes the file, or its removal.
 	inSync bool
-	// synced is the size that was reported as durable, and syncingSize the size that the sync in progress will
-	// report.
+	// synced is the file size in bytes that the last sync reported as durable. syncingSize replaces it when the sync
+	// in progress completes.
 	synced, syncingSize int64
 
-	// skipped contains the writes that a lost sync has skipped.
+	// skipped holds the writes that a sync reported as durable without persisting them; see Disk.LoseNextSync.
 	skipped []sectorWrite
-	// expected contains, in order, the correct contents of all sectors that are wrong on the
-	// medium because of a lost sync or a flipped bit.
+	// expected holds the correct contents of each sector that a lost sync or a flipped bit has left wrong on stable
+	// storage, sorted by sector index. Disk.Repair restores them.
 	expected []sectorWrite
-	// unreadable contains the unreadable sectors of the medium, in order.
+	// unreadable holds the sorted indexes of the sectors whose reads from stable storage fail.
 	unreadable []int
 }
 
@@ -72,12 +74,13 @@ type sectorWrite struct {
 	contents string
 }
 
-// find returns the position of a name in files, and whether it is there.
+// find returns the index in d.files at which name is or would be inserted, and whether it was found.
 func (d *Disk) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(d.files, name, func(f file, name string) int { return cmp.Compare(f.name, name) })
 }
 
-// visibleFile returns the file that the process sees under a name, or nil.
+// visibleFile returns the named file, or nil if it does not exist or was removed, even if the removal is not durable
+// yet.
 func (d *Disk) visibleFile(name string) *file {
 	if i, ok := d.find(name); ok && d.files[i].present {
 		return &d.files[i]
@@ -92,6 +95,7 @@ func (d *Disk) Append(name string, data []byte) error { return appendTo(d, name,
 // AppendString is like Append, but disks to which the same string is written share its memory.
 func (d *Disk) AppendString(name, data string) error { return appendTo(d, name, data) }
 
+// appendTo implements Disk.Append and Disk.AppendString.
 func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
 	if free := d.Free(); int64(len(data)) > free {
 		data, err = data[:free], ErrFull
@@ -100,7 +104,7 @@ func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
 	if f == nil {
 		f = d.create(name)
 	}
-	write(f, data)
+	appendToCache(f, data)
 	return err
 }
 
@@ -115,7 +119,8 @@ func (d *Disk) create(name string) *file {
 	return &d.files[i]
 }
 
-func write[T []byte | string](f *file, data T) {
+// appendToCache appends data to f in the page cache, and marks the affected sectors dirty.
+func appendToCache[T []byte | string](f *file, data T) {
 	for len(data) > 0 {
 		index := int(f.cache.size / SectorSize)
 		n := min(len(data), SectorSize-int(f.cache.size%SectorSize))
@@ -198,8 +203,8 @@ func (d *Disk) Read(name string) ([]byte, error) {
 	return data, err
 }
 
-// ReadPart returns n bytes at an offset of what Read returns, without copying the rest. It
-// returns false if Read fails or the file is too short.
+// ReadPart returns n bytes of the named file, starting at offset. It returns false if the file is missing or too
+// short, or has an unreadable sector anywhere.
 func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	f := d.visibleFile(name)
 	if f == nil || int64(offset+n) > f.cache.size || slices.ContainsFunc(f.unreadable, f.readsFromMedium) {
@@ -213,12 +218,13 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	return part.String()[offset%SectorSize:][:n], true
 }
 
-// readsFromMedium reports whether reading the file needs a sector from the medium.
+// readsFromMedium reports whether sector index is within the file and has no unsynced write, so that a read of it
+// goes to stable storage (the medium).
 func (f *file) readsFromMedium(index int) bool {
 	return !f.isUnsynced(index) && int64(index)*SectorSize < f.cache.size
 }
 
-// ReadDurable returns a whole file as it is on the medium.
+// ReadDurable returns the persisted contents of the named file, ignoring the page cache.
 func (d *Disk) ReadDurable(name string) ([]byte, error) {
 	i, ok := d.find(name)
 	if !ok || !d.files[i].durable {
@@ -227,8 +233,8 @@ func (d *Disk) ReadDurable(name string) ([]byte, error) {
 	return d.files[i].medium.bytes(), nil
 }
 
-// Tail returns the last sectors of a file as the process sees it, with at least the last n
-// bytes. It returns nil if the file does not exist.
+// Tail returns about the last n bytes of the named file, starting at a sector boundary and including unsynced data.
+// It returns nil if the file does not exist.
 func (d *Disk) Tail(name string, n int64) []byte {
 	f := d.visibleFile(name)
 	if f == nil {
@@ -242,7 +248,7 @@ func (d *Disk) Tail(name string, n int64) []byte {
 	return tail
 }
 
-// isUnsynced reports whether the cache has a newer sector than the medium.
+// isUnsynced reports whether sector index has a write that no completed sync has covered yet.
 func (f *file) isUnsynced(index int) bool {
 	sameSector := func(w sectorWrite) bool { return w.index == index }
 	return slices.ContainsFunc(f.dirty, sameSector) || slices.ContainsFunc(f.syncing, sameSector)
@@ -256,7 +262,7 @@ func (d *Disk) Size() (n int64) {
 	return n
 }
 
-// Unsynced returns how many bytes of Size were not reported as durable.
+// Unsynced returns the number of bytes, across all files, that no sync has reported as durable yet.
 func (d *Disk) Unsynced() (n int64) {
 	for i := range d.files {
 		n += d.files[i].cache.size - d.files[i].synced

@@ -18,12 +18,12 @@ func (d *Disk) SetLimit(bytes int64) { d.limit = bytes }
 // Wipe removes all files, immediately and durably.
 func (d *Disk) Wipe() { *d = Disk{limit: d.limit} }
 
-// ReplaceFiles replaces all files by copies of those of another disk. The capacity and the fault of
-// the next sync belong to the device, and stay as they are.
+// ReplaceFiles replaces all of d's files with copies of the files of from. d keeps its own capacity, and any pending
+// LoseNextSync or FailNextSync.
 func (d *Disk) ReplaceFiles(from *Disk) { d.files = from.Clone().files }
 
-// FlipBit flips one bit of a file on the medium, and in the cache if the sector is not dirty.
-// It reports whether the file has that bit.
+// FlipBit flips the bit at the given bit offset of the named file on stable storage, and in the page cache unless the
+// sector is dirty. It returns false if no persisted data exists at that offset.
 func (d *Disk) FlipBit(name string, bit int64) bool {
 	i, ok := d.find(name)
 	if !ok || bit < 0 || bit/8 >= d.files[i].medium.size {
@@ -61,8 +61,8 @@ func (d *Disk) MakeUnreadable(name string, sector int) bool {
 	return true
 }
 
-// ClearFaults makes all sectors readable, and removes the size limit and the faults of the next
-// sync. Wrong contents stay wrong.
+// ClearFaults makes all sectors readable, removes the size limit, and cancels a pending LoseNextSync or FailNextSync.
+// It does not repair corrupted data.
 func (d *Disk) ClearFaults() {
 	d.limit, d.loseNextSync, d.failNextSync = 0, false, false
 	for i := range d.files {
@@ -101,7 +101,8 @@ func (d *Disk) Accept() {
 	d.dropDeletedFiles()
 }
 
-// loseSync ends a sync of the file without writing anything.
+// loseSync completes the file's sync without persisting anything, and remembers the skipped writes for Crash and
+// Repair.
 func (f *file) loseSync() {
 	for _, w := range f.syncing {
 		f.setExpected(w.index, w.contents, f.medium.at(w.index))
@@ -109,13 +110,15 @@ func (f *file) loseSync() {
 	f.skipped = append(f.skipped, f.syncing...)
 }
 
+// findExpected returns the position in f.expected at which damaged sector index is or would be inserted, and whether
+// it was found.
 func (f *file) findExpected(index int) (int, bool) {
 	return slices.BinarySearchFunc(f.expected, index, func(w sectorWrite, index int) int {
 		return cmp.Compare(w.index, index)
 	})
 }
 
-// expectedAt returns the correct contents of a sector, or false if the medium has them.
+// expectedAt returns what the damaged sector index should contain, or false if the sector is not damaged.
 func (f *file) expectedAt(index int) (string, bool) {
 	if i, ok := f.findExpected(index); ok {
 		return f.expected[i].contents, true
@@ -123,7 +126,8 @@ func (f *file) expectedAt(index int) (string, bool) {
 	return "", false
 }
 
-// setExpected records the correct contents of a sector, given its actual ones.
+// setExpected records that sector index should contain want but contains actual. If the two are equal, the sector no
+// longer counts as damaged.
 func (f *file) setExpected(index int, want, actual string) {
 	i, ok := f.findExpected(index)
 	switch {

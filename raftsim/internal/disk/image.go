@@ -6,14 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/internal/cow"
 )
 
-// image is the contents of a file.
+// image is one version of a file's contents, cached or persisted, as a copy-on-write list of sectors.
 type image struct {
-	// sectors are immutable; all but the last are full.
+	// sectors holds the file's data. Every sector except the last is exactly SectorSize bytes long.
 	sectors cow.List[string]
 	size    int64
 }
 
-// at returns the contents of a sector, or "" after the end.
+// at returns the contents of sector index, or "" if it is past the end of the file.
 func (m *image) at(index int) string {
 	if index >= m.sectors.Len() {
 		return ""
@@ -21,34 +21,35 @@ func (m *image) at(index int) string {
 	return m.sectors.At(index)
 }
 
-// put sets a sector. A gap between the end of the file and the sector is filled with zeros.
+// put writes contents to sector index. If that is past the end of the file, the space in between is filled with
+// zeros.
 func (m *image) put(index int, contents string) {
 	last := m.sectors.Len() - 1
 	if index > last && last >= 0 {
-		m.set(last, pad(m.sectors.At(last)))
+		m.set(last, padSector(m.sectors.At(last)))
 	}
 	for m.sectors.Len() < index {
-		m.sectors.Append(pad(""))
+		m.sectors.Append(padSector(""))
 	}
 	switch {
 	case index > last:
 		m.sectors.Append(contents)
 	case index < last:
-		m.set(index, pad(contents))
+		m.set(index, padSector(contents))
 	default:
 		m.set(index, contents)
 	}
 	m.updateSize()
 }
 
-// set replaces an existing sector. If nothing changes, memory stays shared.
+// set replaces the existing sector index. It skips an identical write, to avoid a needless copy-on-write.
 func (m *image) set(index int, contents string) {
 	if m.sectors.At(index) != contents {
 		m.sectors.Set(index, contents)
 	}
 }
 
-// truncate keeps the first size bytes. The image must not be shorter.
+// truncate keeps the first size bytes. size must not exceed the current size.
 func (m *image) truncate(size int64) {
 	n := int((size + SectorSize - 1) / SectorSize)
 	m.sectors.Truncate(n)
@@ -58,6 +59,7 @@ func (m *image) truncate(size int64) {
 	m.size = size
 }
 
+// updateSize recomputes m.size, in bytes, from the sectors. There must be at least one sector.
 func (m *image) updateSize() {
 	last := m.sectors.Len() - 1
 	m.size = int64(last)*SectorSize + int64(len(m.sectors.At(last)))
@@ -74,6 +76,7 @@ func (m *image) bytes() []byte {
 
 func (m *image) clone() image { return image{m.sectors.Clone(), m.size} }
 
-func pad(contents string) string {
+// padSector extends contents with zero bytes to SectorSize.
+func padSector(contents string) string {
 	return contents + strings.Repeat("\x00", SectorSize-len(contents))
 }

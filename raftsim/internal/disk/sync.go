@@ -6,22 +6,23 @@ import (
 	"strings"
 )
 
-// A LossFunc decides whether the i-th unsynced write of a sector is lost. Writes are
-// numbered by file name, and within a file from the oldest to the newest.
+// A LossFunc decides whether a crash or failed sync loses the i-th unsynced sector write. Writes are numbered by file
+// name, and within a file from the oldest to the newest.
 type LossFunc func(i int) bool
 
-// A TearFunc returns how many of the n bytes of the i-th write reach the medium.
+// A TearFunc simulates a torn write in a crash: it returns how many of the n bytes of the i-th unsynced sector write
+// are persisted.
 type TearFunc func(i, n int) int
 
-// writeFilter numbers unsynced writes and decides how much of each survives.
+// writeFilter decides, for one unsynced sector write after another, how much of it survives a crash or a failed sync.
 type writeFilter struct {
 	lost LossFunc
 	torn TearFunc // nil if no write is torn
 	next int
 }
 
-// nextKeptBytes returns how many of the next write's n bytes reach the medium, or −1 if the write is
-// lost.
+// nextKeptBytes returns how many of the n bytes of the next unsynced write are persisted, or −1 if the write is lost
+// entirely.
 func (x *writeFilter) nextKeptBytes(n int) int {
 	i := x.next
 	x.next++
@@ -50,7 +51,8 @@ func (d *Disk) BeginSync(prefix string) {
 	}
 }
 
-// EndSync ends a sync successfully. After LoseNextSync, it writes nothing.
+// EndSync completes the sync that BeginSync started for the files whose names begin with prefix, and persists their
+// data. After LoseNextSync, it persists nothing.
 func (d *Disk) EndSync(prefix string) {
 	lost := d.loseNextSync
 	d.loseNextSync = false
@@ -59,7 +61,7 @@ func (d *Disk) EndSync(prefix string) {
 		switch {
 		case lost && f.present:
 			f.loseSync()
-		case lost: // a crash may still undo the removal
+		case lost: // the file's removal is not persisted, so a crash may still undo it
 		case f.present:
 			for _, w := range f.syncing {
 				f.persist(w, len(w.contents))
@@ -71,12 +73,11 @@ func (d *Disk) EndSync(prefix string) {
 	})
 }
 
-// SyncFails reports whether the next sync must end with EndFailedSync.
+// SyncFails reports whether FailNextSync is pending. If so, the caller must use EndFailedSync instead of EndSync.
 func (d *Disk) SyncFails() bool { return d.failNextSync }
 
-// EndFailedSync ends a sync with an error. The lost writes never reach the medium, not even by
-// a later sync, although the cache still contains them. Therefore the process must restart from
-// the contents of the medium.
+// EndFailedSync fails the sync of the files whose names begin with prefix. The writes that lost selects stay in the
+// page cache, but not even a later sync persists them. The process must therefore restart from the persisted data.
 func (d *Disk) EndFailedSync(prefix string, lost LossFunc) {
 	d.failNextSync = false
 	x := writeFilter{lost: lost}
@@ -89,7 +90,8 @@ func (d *Disk) EndFailedSync(prefix string, lost LossFunc) {
 	})
 }
 
-// finishSync calls end for each file of a sync, and ends the sync.
+// finishSync calls end for each file that is being synced and whose name begins with prefix, and then clears the
+// file's sync state.
 func (d *Disk) finishSync(prefix string, end func(f *file)) {
 	for i := range d.files {
 		if f := &d.files[i]; f.inSync && strings.HasPrefix(f.name, prefix) {
@@ -100,9 +102,9 @@ func (d *Disk) finishSync(prefix string, end func(f *file)) {
 	d.dropDeletedFiles()
 }
 
-// Crash discards the cache, as in a power failure. The function lost decides which unsynced
-// writes are lost, and torn, if it is not nil, how much of the others reaches the medium.
-// Removals count as writes: if one is lost, the file reappears.
+// Crash discards the page cache, as in a power failure. lost decides which unsynced writes are lost, and torn, if not
+// nil, how much of each remaining write is persisted. A file's removal counts as a write: if it is lost, the file
+// reappears.
 func (d *Disk) Crash(lost LossFunc, torn TearFunc) {
 	x := writeFilter{lost: lost, torn: torn}
 	for i := range d.files {
@@ -120,7 +122,7 @@ func (d *Disk) Crash(lost LossFunc, torn TearFunc) {
 	d.dropDeletedFiles()
 }
 
-// persistSurvivors writes the surviving parts of unsynced writes to the medium.
+// persistSurvivors persists as much of each unsynced write as filter x lets survive a crash or a failed sync.
 func (f *file) persistSurvivors(writes []sectorWrite, x *writeFilter) {
 	for _, w := range writes {
 		if n := x.nextKeptBytes(len(w.contents)); n >= 0 {
@@ -130,11 +132,12 @@ func (f *file) persistSurvivors(writes []sectorWrite, x *writeFilter) {
 	}
 }
 
-// persist writes the first n bytes of a write to the medium.
+// persist copies the first n bytes of sector write w to stable storage.
 func (f *file) persist(w sectorWrite, n int) {
 	contents := overwrite(f.medium.at(w.index), w.contents[:n])
 	if expected, ok := f.expectedAt(w.index); ok {
-		// The write was based on the damaged contents, so that only its new bytes are correct.
+		// w appended to a damaged sector, so the correct contents are the old expected bytes followed by w's new
+		// bytes.
 		f.setExpected(w.index, overwrite(w.contents[:n], expected), contents)
 	}
 	f.medium.put(w.index, contents)
@@ -151,7 +154,8 @@ func overwrite(old, contents string) string {
 	return contents
 }
 
-// dropDeletedFiles removes files that neither the process nor the medium has.
+// dropDeletedFiles forgets the files that exist neither in the page cache nor on stable storage, unless Repair could
+// restore them.
 func (d *Disk) dropDeletedFiles() {
 	d.files = slices.DeleteFunc(d.files, func(f file) bool { return !f.present && !f.durable && len(f.expected) == 0 })
 }

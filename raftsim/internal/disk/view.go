@@ -1,19 +1,19 @@
 package disk
 
-// SectorState says where the newest contents of a sector are.
+// SectorState says whether the latest contents of a sector are durable, only cached, being synced, or damaged.
 type SectorState uint8
 
 // The states of a sector.
 const (
-	// Durable: on the medium.
+	// Durable means that the sector's latest contents are persisted.
 	Durable SectorState = iota
-	// Dirty: only in the page cache.
+	// Dirty means that the sector's latest contents are only in the page cache.
 	Dirty
-	// Syncing: on the way to the medium.
+	// Syncing means that an fsync of the sector is in progress.
 	Syncing
-	// Differs: not on the medium, although the disk has reported them as durable.
+	// Differs means that the persisted contents are wrong, because of a lost or failed sync or a flipped bit.
 	Differs
-	// Unreadable: the medium can't read the sector.
+	// Unreadable means that reading the sector from stable storage fails.
 	Unreadable
 )
 
@@ -21,10 +21,11 @@ func (s SectorState) String() string {
 	return [...]string{"durable", "dirty", "syncing", "differs", "unreadable"}[s]
 }
 
-// File describes one file.
+// File is a read-only view of a simulated file: its size and the state of each sector.
 type File struct {
 	Name string
-	// Size is the size that the process sees, Synced the part that was reported as durable.
+	// Size is the file's size in bytes, including unsynced data. Synced is how many of those bytes were reported as
+	// durable.
 	Size, Synced int64
 	Sectors      []SectorState
 }
@@ -34,13 +35,13 @@ func (d *Disk) Files() []File {
 	var list []File
 	for i := range d.files {
 		if f := &d.files[i]; f.present {
-			list = append(list, File{f.name, f.cache.size, f.synced, f.states()})
+			list = append(list, File{f.name, f.cache.size, f.synced, f.sectorStates()})
 		}
 	}
 	return list
 }
 
-func (f *file) states() []SectorState {
+func (f *file) sectorStates() []SectorState {
 	states := make([]SectorState, f.cache.sectors.Len())
 	for i := range states {
 		if f.cache.at(i) != f.medium.at(i) {
@@ -67,7 +68,7 @@ func (f *file) states() []SectorState {
 	return states
 }
 
-// Faults describes the faults of a disk.
+// Faults summarizes the injected faults that currently affect a disk.
 type Faults struct {
 	// Limited reports whether there is a size limit. Free is the number of free bytes.
 	Limited bool
@@ -79,7 +80,7 @@ type Faults struct {
 	Unreadable, Differing int
 }
 
-// Faults returns what is wrong with the disk.
+// Faults returns a summary of the injected faults that currently affect d.
 func (d *Disk) Faults() Faults {
 	v := Faults{Limited: d.limit > 0, Free: d.Free(), NextSyncFails: d.failNextSync, NextSyncLost: d.loseNextSync}
 	for i := range d.files {

@@ -35,10 +35,11 @@ func (n *Network) forEachLink(s LinkSet, update func(*link)) {
 	}
 }
 
-// Partition blocks links.
+// Partition blocks the links in s, so that they drop all messages until Heal.
 func (n *Network) Partition(s LinkSet) { n.forEachLink(s, func(l *link) { l.blocked = true }) }
 
-// Heal unblocks links, and ends the flaps that include one of them in either direction.
+// Heal unblocks the links in s, and ends every flapping partition that includes one of those links in either
+// direction.
 func (n *Network) Heal(s LinkSet) {
 	n.forEachLink(s, func(l *link) { l.blocked = false })
 	n.flaps = slices.DeleteFunc(n.flaps, func(f Flap) bool {
@@ -49,7 +50,8 @@ func (n *Network) Heal(s LinkSet) {
 // IsBlocked reports whether a partition blocks the link from one member to another.
 func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blocked }
 
-// SetLink overrides the settings of links, or restores the defaults if settings is nil.
+// SetLink gives the links in s their own latency, loss and bandwidth settings, or restores the defaults if settings
+// is nil.
 func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	n.forEachLink(s, func(l *link) {
 		if l.hasOverride = settings != nil; l.hasOverride {
@@ -58,7 +60,8 @@ func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	})
 }
 
-// Override returns the settings of a link, or nil if they equal the defaults.
+// Override returns the settings that SetLink gave the link between from and to, or nil if the link has the default
+// settings.
 func (n *Network) Override(from, to raft.ID) *action.Link {
 	if l := n.link(from, to); l.hasOverride && l.override != n.defaults {
 		return &l.override
@@ -77,21 +80,23 @@ func (n *Network) EndFaults() {
 // Flap is a partition that alternately begins and heals.
 type Flap struct {
 	LinkSet
-	// Period is the duration of each phase.
+	// Period is how long the links stay blocked, and then how long they stay unblocked.
 	Period unit.Time
-	// Blocked is the current phase.
+	// Blocked is set while the flapping partition blocks its links.
 	Blocked bool
 	id      uint64
 }
 
-// AddFlap registers a flap and returns its ID. The caller must call ToggleFlap now and after each period.
+// AddFlap registers a flapping partition of the links in s, and returns its ID. The caller must call ToggleFlap now
+// and after each period.
 func (n *Network) AddFlap(s LinkSet, period unit.Time) uint64 {
 	id := n.NextID()
 	n.flaps = append(n.flaps, Flap{LinkSet: s, Period: period, id: id})
 	return id
 }
 
-// ToggleFlap starts the next phase of a flap and returns the flap. It returns false if Heal has ended it.
+// ToggleFlap switches flapping partition id between blocked and unblocked, and returns its new state. It returns
+// false if Heal has ended the partition.
 func (n *Network) ToggleFlap(id uint64) (Flap, bool) {
 	i := slices.IndexFunc(n.flaps, func(f Flap) bool { return f.id == id })
 	if i < 0 {

@@ -13,12 +13,12 @@ import (
 // Network is the state of all links between members.
 type Network struct {
 	rng *random.Source
-	// defaults are the settings of links without an override.
+	// defaults holds the latency, loss and bandwidth of every link that SetLink has not changed.
 	defaults action.Link
-	// links is a members × members matrix, with one row per sender.
+	// members is the number of members. links is a members × members matrix, with one row per sender.
 	members int
 	links   []link
-	// lastID is the last ID given to a message or a flap.
+	// lastID is the last ID given to a message or a flapping partition.
 	lastID uint64
 	flaps  []Flap
 }
@@ -36,7 +36,8 @@ type link struct {
 	counters                      [raft.NumMessageKinds]messageCounter
 }
 
-// messageCounter counts the messages of one kind since the first one with the highest term so far.
+// messageCounter numbers the messages of one type on one link. n restarts whenever a message has a higher term than
+// term.
 type messageCounter struct {
 	term raft.Term
 	n    uint64
@@ -54,7 +55,7 @@ func (n *Network) Clone() Network {
 	return c
 }
 
-// AddMember connects the member with the next ID to all others.
+// AddMember grows the network by one member, with the next unused ID and default links to all other members.
 func (n *Network) AddMember() {
 	old := n.links
 	n.members++
@@ -74,16 +75,18 @@ func (n *Network) NextID() uint64 {
 	return n.lastID
 }
 
-// Route is the fate of a message.
+// Route is the network's decision about one message: whether it is dropped, when it arrives, and whether it is
+// duplicated.
 type Route struct {
-	// Dropped is the reason why the message is dropped, or NoCause. A dropped message has no other fields.
+	// Dropped is the reason why the message is dropped, or NoCause. If it is dropped, the other fields are zero.
 	Dropped trace.Cause
 	Name    action.MessageName
 	// Arrival is the arrival time of the message, and DuplicateArrival that of its duplicate, or 0.
 	Arrival, DuplicateArrival unit.Time
 }
 
-// Route decides the fate of a message that is sent now.
+// Route decides whether message m, sent at time now, is dropped or duplicated, and when it arrives. The caller
+// schedules the delivery.
 func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Route) {
 	l := n.link(from, to)
 	key := l.nextKey(from, to, m)
@@ -108,8 +111,8 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	return r
 }
 
-// nextKey returns the key for the random choices about the next message. A message of an earlier term counts as one
-// of the highest term so far, so that each key is unique.
+// nextKey counts message m on the link, and returns the key from which m's random latency and loss are derived. A
+// message with a stale term is numbered under the highest term so far, so that each key is unique.
 func (l *link) nextKey(from, to raft.ID, m raft.Message) random.Key {
 	kind, term := raft.KindOf(m), m.MessageTerm()
 	c := &l.counters[kind]
@@ -120,7 +123,8 @@ func (l *link) nextKey(from, to raft.ID, m raft.Message) random.Key {
 	return random.Key{Kind: kind, From: uint16(from), To: uint16(to), Term: uint64(c.term), Ordinal: c.n}
 }
 
-// arrivalTime applies the bandwidth, the latency and the ordering of a link to a message that is sent now.
+// arrivalTime returns when message m, sent on link l at time now, arrives under the bandwidth, latency and reordering
+// in settings. key identifies m's random choices.
 func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key random.Key, m raft.Message) unit.Time {
 	at := now
 	if settings.Bandwidth > 0 {

@@ -11,23 +11,27 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// Checker holds the global view of a cluster that the safety properties refer to.
+// Checker checks Raft's safety properties across a cluster, by tracking every member's log, term and vote, and the
+// committed log.
 type Checker struct {
 	// members is indexed by ID minus one.
 	members []member
 	// leaders lists the leader of each term that had one, ordered by term.
 	leaders []termLeader
-	// seen holds, for each index, the digest of every entry that any log has had there: one per term.
+	// seen holds, for each log index and each term, the digest of the first log that had such an entry. LogMatching
+	// requires all other logs to agree.
 	seen cow.List[[]termDigest]
-	// committed holds the digests of the committed log. commitTerm is the term in which its last entry was committed.
+	// committed[i-1] is the digest of the committed log up to index i. commitTerm is the term in which the last entry
+	// was committed.
 	committed  cow.List[uint64]
 	commitTerm raft.Term
-	// applied holds, for each index, a digest of the applied entry and its result. It is 0 if only members of a former
-	// cluster have applied the entry.
+	// applied holds, for each log index, a digest of the applied entry and its result. The digest is 0 if it is
+	// unknown, because disaster recovery started from a snapshot that covers the entry.
 	applied cow.List[uint64]
 	// snapshots lists the checksums of saved snapshots, ordered by index.
 	snapshots []snapshotChecksum
-	// storesMayDiffer disables the comparison of results and snapshots.
+	// storesMayDiffer is set once a fault has corrupted a store. Members' apply results and snapshots are then not
+	// compared.
 	storesMayDiffer bool
 	// config is the newest committed configuration, and stableConfig the newest one with no change in progress.
 	config, stableConfig raft.Configuration
@@ -35,21 +39,26 @@ type Checker struct {
 
 // member is the checker's view of one member.
 type member struct {
-	// role and term are the last ones reported. A member that is down counts as a follower.
+	// role and term are the member's Raft role and term as last reported to the checker. A member that is down counts
+	// as a follower.
 	role raft.Role
 	term raft.Term
-	// abandoned is set if a new cluster was created without this member. Its log is no longer checked.
+	// abandoned is set if disaster recovery created a new cluster without this member. Its log is then no longer
+	// checked.
 	abandoned bool
 	log       hashChain
 	acked     ackedState
-	// durableIncarnation is the newest incarnation that has synced its log, and so may have sent messages.
+	// durableIncarnation identifies the member's latest process start (incarnation) that has synced its log, and so
+	// may have sent messages.
 	durableIncarnation raft.Incarnation
-	// lostLog is the log, up to lostIndex, that the member had before a data loss that it has detected. It still
-	// refuses to vote for candidates without these entries. lostIndex is 0 if nothing is missing.
+	// lostLog holds the digests of the log, up to lostIndex, that the member had before it detected a data loss.
+	// These entries still count toward a quorum, because the member votes only for candidates that have them.
+	// lostIndex is 0 if nothing is missing.
 	lostLog   hashChain
 	lostIndex raft.Index
 }
 
+// termLeader records which member won the election of a term.
 type termLeader struct {
 	term   raft.Term
 	leader raft.ID
@@ -87,13 +96,13 @@ func (c *Checker) AddMember(id raft.ID) {
 
 func (c *Checker) member(id raft.ID) *member { return &c.members[id-1] }
 
-// violate returns a violation of a property by a member.
-func violate(property string, id raft.ID, format string, args ...any) *trace.Violation {
+// newViolation returns a violation of the named property by member id, with a description built from format and args.
+func newViolation(property string, id raft.ID, format string, args ...any) *trace.Violation {
 	return &trace.Violation{Property: property, Members: []raft.ID{id}, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Started records the start of a member, and checks the log that it has read from disk like LogChanged. lostData
-// reports whether the member has detected a data loss.
+// Started records that member id has started with the recovered Raft node n, and checks n's log for LogMatching.
+// lostData is true if recovery detected a data loss.
 func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Violation {
 	m := c.member(id)
 	if lostData && m.lostIndex == 0 {
@@ -106,23 +115,23 @@ func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Viol
 // Stopped records that a member is down.
 func (c *Checker) Stopped(id raft.ID) { c.member(id).role = raft.Follower }
 
-// RoleChanged records a member's new role and term. It checks MonotonicTerm: a member's term never falls below a term
-// in which it has sent a binding message.
+// RoleChanged records the new role and term of member id. It checks MonotonicTerm: the term never falls below one in
+// which the member has sent a message other than a pre-vote.
 func (c *Checker) RoleChanged(id raft.ID, role raft.Role, term raft.Term) *trace.Violation {
 	m := c.member(id)
 	m.role, m.term = role, term
 	if role == raft.Leader {
-		m.acked.advance(term, id) // a single voter is elected without any message
+		m.acked.advance(term, id) // record the vote for itself here, because a sole voter sends no RequestVote
 	}
 	if term < m.acked.term {
-		return violate("MonotonicTerm", id,
+		return newViolation("MonotonicTerm", id,
 			"%s is in term %d but has sent messages in term %d", raft.Name(id), term, m.acked.term)
 	}
 	return nil
 }
 
-// Elected checks a member that RoleChanged has reported as the leader, for LeaderCompleteness and for ElectionSafety:
-// there is at most one leader in a term.
+// Elected checks the new leader id for ElectionSafety (at most one leader per term) and LeaderCompleteness. Call
+// RoleChanged first.
 func (c *Checker) Elected(id raft.ID) *trace.Violation {
 	term := c.member(id).term
 	i, found := slices.BinarySearchFunc(c.leaders, term, func(l termLeader, t raft.Term) int {
@@ -131,7 +140,7 @@ func (c *Checker) Elected(id raft.ID) *trace.Violation {
 	if !found {
 		c.leaders = slices.Insert(c.leaders, i, termLeader{term, id})
 	} else if other := c.leaders[i].leader; other != id {
-		v := violate("ElectionSafety", id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
+		v := newViolation("ElectionSafety", id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
 		v.Members = append(v.Members, other)
 		return v
 	}
@@ -144,14 +153,15 @@ func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
 	if term <= c.commitTerm || c.HasCommitted(id, last) {
 		return nil
 	}
-	return violate("LeaderCompleteness", id,
+	return newViolation("LeaderCompleteness", id,
 		"%s leads term %d, but its log lacks an entry that was committed, at or before index %d",
 		raft.Name(id), term, last)
 }
 
-// NewCluster continues with a cluster that disaster recovery has created, and abandons all other members. The new
-// cluster keeps the committed log up to kept, and starts from a snapshot at snapshotIndex.
-func (c *Checker) NewCluster(config raft.Configuration, kept, snapshotIndex raft.Index) {
+// NewCluster switches the checker to the cluster config that disaster recovery has created, and stops checking all
+// other members. The new cluster inherits the committed log up to lastKept, and starts from a snapshot at
+// snapshotIndex.
+func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex raft.Index) {
 	for i := range c.members {
 		c.members[i].abandoned = true
 	}
@@ -159,12 +169,12 @@ func (c *Checker) NewCluster(config raft.Configuration, kept, snapshotIndex raft
 		m := c.member(id)
 		m.abandoned, m.acked, m.lostLog, m.lostIndex = false, ackedState{hasSynced: true}, hashChain{}, 0
 	}
-	c.committed.Truncate(int(kept))
-	c.applied.Truncate(min(int(kept), c.applied.Len()))
+	c.committed.Truncate(int(lastKept))
+	c.applied.Truncate(min(int(lastKept), c.applied.Len()))
 	for c.applied.Len() < int(snapshotIndex) {
 		c.applied.Append(0)
 	}
-	c.snapshots = slices.DeleteFunc(c.snapshots, func(s snapshotChecksum) bool { return s.index > kept })
+	c.snapshots = slices.DeleteFunc(c.snapshots, func(s snapshotChecksum) bool { return s.index > lastKept })
 	c.leaders, c.seen, c.commitTerm = nil, cow.List[[]termDigest]{}, 0
 	c.config, c.stableConfig = config, config
 }

@@ -9,21 +9,23 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// ackedState is the state that a member must remember, because other members rely on it.
+// ackedState is the term, vote and log that a member has acknowledged, and must not lose because other members rely
+// on them.
 type ackedState struct {
 	// hasSynced reports whether any part of the log was ever durable.
 	hasSynced bool
-	// term is the highest term in which the member has sent a binding message. vote is its vote in that term, or 0.
+	// term is the highest term in which the member has sent a message other than a pre-vote. vote is the candidate
+	// that it voted for in that term, or 0.
 	term raft.Term
 	vote raft.ID
-	// previousVoteTerm is the last term before term in which the member has voted, or 0.
+	// previousVoteTerm is the latest earlier term in which the member voted, or 0.
 	previousVoteTerm raft.Term
 	// index is the last durable index of the log, and digest the digest of the log up to it.
 	index  raft.Index
 	digest uint64
 }
 
-// advance records that the member has acted in a term, and its vote unless that is 0.
+// advance raises the acknowledged term to term if that is higher, and records vote unless it is 0.
 func (a *ackedState) advance(term raft.Term, vote raft.ID) {
 	if term > a.term {
 		if a.vote != 0 {
@@ -36,12 +38,14 @@ func (a *ackedState) advance(term raft.Term, vote raft.ID) {
 	}
 }
 
-// keepsTermAndVote reports whether s has the acknowledged term and vote, or a later term.
+// keepsTermAndVote reports whether the recovered state s still has the acknowledged term and vote, or has a later
+// term.
 func (a *ackedState) keepsTermAndVote(s *raft.State) bool {
 	return s.Term > a.term || s.Term == a.term && (a.vote == 0 || s.Vote == a.vote)
 }
 
-// Sent records the term and the vote to which a message commits its sender.
+// Sent records the term and any vote that member from reveals in message, and must therefore remember after a
+// restart.
 func (c *Checker) Sent(from, to raft.ID, message raft.Message) {
 	vote := raft.ID(0)
 	switch m := message.(type) {
@@ -57,7 +61,7 @@ func (c *Checker) Sent(from, to raft.ID, message raft.Message) {
 	c.member(from).acked.advance(message.MessageTerm(), vote)
 }
 
-// Synced records that an incarnation of a member has synced its log.
+// Synced records that member id has synced its log during the given process lifetime (incarnation).
 func (c *Checker) Synced(id raft.ID, incarnation raft.Incarnation) {
 	m := c.member(id)
 	m.acked.hasSynced, m.durableIncarnation = true, incarnation
@@ -66,8 +70,8 @@ func (c *Checker) Synced(id raft.ID, incarnation raft.Incarnation) {
 // HasSynced reports whether a member has ever synced its log.
 func (c *Checker) HasSynced(id raft.ID) bool { return c.member(id).acked.hasSynced }
 
-// CheckCleanRecovery checks SyncedIsKept, given the results of replica.Open: a member whose disk never had a fault
-// recovers everything that it has synced.
+// CheckCleanRecovery checks SyncedIsKept for member id, whose disk never had a fault: report and err, the results of
+// replica.Open, must show no error and no lost data.
 func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trace.Violation {
 	var problem string
 	switch {
@@ -80,31 +84,33 @@ func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trac
 	default:
 		return nil
 	}
-	return violate("SyncedIsKept", id, "the disk of %s never had a fault, but %s", raft.Name(id), problem)
+	return newViolation("SyncedIsKept", id, "the disk of %s never had a fault, but %s", raft.Name(id), problem)
 }
 
-// HasLostState reports whether n, which a member has recovered from disk, lacks acknowledged state. That includes its
-// incarnation: if it reused one, others could mistake its messages and requests for old ones.
+// HasLostState reports whether n, the Raft node recovered from member id's disk, lacks an acknowledged term, vote or
+// entry. Reusing a start counter (incarnation) also counts, because peers could mistake new messages for old ones.
 func (c *Checker) HasLostState(id raft.ID, n replica.Core) bool {
 	m, s := c.member(id), n.State()
 	return !m.acked.keepsTermAndVote(&s) || c.hasLostEntries(m, n) || s.Incarnation <= m.durableIncarnation
 }
 
-// hasLostEntries reports whether a recovered log differs from the acknowledged one.
+// hasLostEntries reports whether the log of the recovered Raft node n lacks entries that member m had reported as
+// durable.
 func (c *Checker) hasLostEntries(m *member, n replica.Core) bool {
 	return m.acked.index > 0 && c.computeDigest(n, m.acked.index) != m.acked.digest
 }
 
-// KnowsExtentOfLoss reports whether a member that has detected a loss up to lostIndex still knows its term, its vote
-// and the former length of its log. Damage in several places can reveal a loss but hide its extent.
+// KnowsExtentOfLoss reports whether member id, recovered as n with a detected loss of entries up to lostIndex, still
+// knows its term, its vote and the former length of its log. Damage in several places can reveal a loss but hide its
+// extent.
 func (c *Checker) KnowsExtentOfLoss(id raft.ID, n replica.Core, lostIndex raft.Index) bool {
 	acked, s := &c.member(id).acked, n.State()
 	return acked.keepsTermAndVote(&s) && max(lostIndex, s.Lost.Index, n.Last().Index) >= acked.index
 }
 
-// ToleratesLoss reports whether the cluster stays safe if a member restarts as n, unaware that it has lost state.
-// The other members that have this state must be a quorum in the committed configuration and in all of configs, the
-// configurations in use. This is conservative, because it includes state that no longer matters.
+// ToleratesLoss reports whether the cluster stays safe if member id restarts as Raft node n, unaware that it has lost
+// state. The other members that have the lost state must be a quorum in the committed configuration and in each of
+// configs, the configurations in use. The test is conservative: it includes state that no longer matters.
 func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Configuration) bool {
 	m, s := c.member(id), n.State()
 	acked := &m.acked
@@ -124,12 +130,12 @@ func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Confi
 	return !lostVote || c.mayVoteAgain(id, configs)
 }
 
-// mayVoteAgain reports whether a second vote in the member's acknowledged term is harmless, because its candidate has
-// stopped campaigning or did not need the vote.
+// mayVoteAgain reports whether it is safe for member id to forget its vote and vote again in the same term: the
+// candidate that it voted for has stopped campaigning, or has a quorum in all of configs without that vote.
 func (c *Checker) mayVoteAgain(id raft.ID, configs []raft.Configuration) bool {
 	term, vote := c.member(id).acked.term, c.member(id).acked.vote
 	if vote == id {
-		return false // it could win the term again, with the votes for the log that it had then
+		return false // the member could win the same term again, with votes cast for its former log
 	}
 	if slices.Contains(c.leaders, termLeader{term, vote}) {
 		hasSameVote := func(x *member) bool { return x.acked.term == term && x.acked.vote == vote }
@@ -152,8 +158,8 @@ func (c *Checker) hasQuorumWithout(id raft.ID, configs []raft.Configuration, con
 	return !lacksQuorum(c.config) && !slices.ContainsFunc(configs, lacksQuorum)
 }
 
-// AcceptLoss lowers a member's acknowledged state to the recovered state n, after a loss that the cluster tolerates.
-// It returns the term and the index that had been acknowledged.
+// AcceptLoss resets what member id must remember to the state of its recovered Raft node n, after a data loss that
+// the cluster tolerates. It returns the term and log index that the member had acknowledged before.
 func (c *Checker) AcceptLoss(id raft.ID, n replica.Core) (raft.Term, raft.Index) {
 	m, s := c.member(id), n.State()
 	old := m.acked
@@ -161,5 +167,6 @@ func (c *Checker) AcceptLoss(id raft.ID, n replica.Core) (raft.Term, raft.Index)
 	return old.term, old.index
 }
 
-// ResetAcked discards a member's acknowledged state, after a loss that is beyond the fault model.
+// ResetAcked forgets the term, vote and log that member id has acknowledged, after a data loss outside the fault
+// model.
 func (c *Checker) ResetAcked(id raft.ID) { c.member(id).acked = ackedState{hasSynced: true} }

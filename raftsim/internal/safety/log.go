@@ -13,19 +13,20 @@ import (
 
 // hashChain holds the digests of a log. The digest of an entry covers the whole log up to that entry.
 type hashChain struct {
-	// base is the index before the first digest. All entries up to base are committed.
+	// base is the last compacted log index: digests starts at index base+1. All entries up to base are committed.
 	base    raft.Index
 	digests cow.Vector[uint64]
 }
 
 func (h *hashChain) lastIndex() raft.Index { return h.base + raft.Index(h.digests.Len()) }
 
+// termDigest is the digest of a log up to some entry, together with that entry's term.
 type termDigest struct {
 	term   raft.Term
 	digest uint64
 }
 
-// nextDigest returns the digest of a log after appending e.
+// nextDigest returns the digest of a log after appending e, given the log's previous digest.
 func nextDigest(previous uint64, e *raft.Entry) uint64 {
 	h := mix.Hash(previous)
 	e.Hash(&h)
@@ -46,12 +47,12 @@ func (c *Checker) CommittedDigest(i raft.Index) uint64 {
 	return c.committed.At(int(i - 1))
 }
 
-// HasCommitted reports whether a member's log equals the committed log up to i.
+// HasCommitted reports whether the log of member id equals the committed log up to index i.
 func (c *Checker) HasCommitted(id raft.ID, i raft.Index) bool {
 	return c.digestAt(&c.member(id).log, i) == c.CommittedDigest(i)
 }
 
-// digestAt returns the digest of a log up to i, or 0 if the log is shorter.
+// digestAt returns the digest of log's entries up to index i, or 0 if log ends before i.
 func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
 	switch {
 	case i <= log.base:
@@ -62,7 +63,8 @@ func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
 	return log.digests.At(int(i - log.base - 1))
 }
 
-// computeDigest is like digestAt for a log that has no hash chain yet.
+// computeDigest hashes the log of Raft node n up to index i, without using cached digests for its entries. It returns
+// 0 if the log ends before i.
 func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
 	digest := c.CommittedDigest(min(i, n.First()-1))
 	for k := n.First(); k <= i; k++ {
@@ -86,9 +88,9 @@ func (c *Checker) CommittedPrefix(n replica.Core, limit raft.Index) raft.Index {
 	return i
 }
 
-// LogChanged must be called after each step of a member. from is the first index that the step has written, or 0.
-// It checks LeaderAppendOnly, and LogMatching: two logs that have an entry with the same index and term are equal up
-// to that entry.
+// LogChanged must be called after each step of member id, whose Raft node is n. from is the first log index that the
+// step wrote, or 0. It checks LeaderAppendOnly, and LogMatching: two logs that have an entry with the same index and
+// term are equal up to that entry.
 func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *trace.Violation) {
 	m := c.member(id)
 	if m.abandoned {
@@ -97,7 +99,7 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *tr
 	log := &m.log
 	if from > 0 {
 		if from <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
-			v = violate("LeaderAppendOnly", id,
+			v = newViolation("LeaderAppendOnly", id,
 				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, from)
 		}
 		log.digests.Truncate(int(max(from-1, log.base) - log.base))
@@ -112,7 +114,8 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *tr
 	return v
 }
 
-// compactChain drops the digests up to base, provided that they match the committed log.
+// compactChain mirrors a log compaction: it drops log's digests up to index base, provided that they match the
+// committed log.
 func (c *Checker) compactChain(log *hashChain, base raft.Index) {
 	if base > log.base && base <= log.lastIndex() && c.digestAt(log, base) == c.CommittedDigest(base) {
 		log.digests.Discard(int(base - log.base))
@@ -120,14 +123,15 @@ func (c *Checker) compactChain(log *hashChain, base raft.Index) {
 	}
 }
 
-// extendChain appends the digests of a member's new entries, and checks LogMatching for them.
+// extendChain appends to log the digests of the new entries in n, member id's Raft node, and checks LogMatching for
+// them.
 func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *trace.Violation) {
 	for i := log.lastIndex() + 1; i <= n.Last().Index; i++ {
 		e, _ := n.Entry(i)
 		digest := nextDigest(c.digestAt(log, i-1), &e)
 		log.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
-			v = violate("LogMatching", id,
+			v = newViolation("LogMatching", id,
 				"the log of %s has index %d of term %d like another member's, "+
 					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
@@ -136,8 +140,8 @@ func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *tr
 	return v
 }
 
-// recordDigest records the digest of an entry. It reports whether all entries with this index and term have the same
-// digest.
+// recordDigest records the digest of a log up to its entry with index i and the given term. It returns false if
+// another log had a different digest for that index and term, which violates LogMatching.
 func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool {
 	for int(i) > c.seen.Len() {
 		c.seen.Append(nil)
@@ -160,7 +164,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 		return nil
 	}
 	if !c.HasCommitted(id, before) {
-		v = violate("CommittedLogAppendOnly", id,
+		v = newViolation("CommittedLogAppendOnly", id,
 			"%s considers index %d committed, but its log differs from what was committed up to %d",
 			raft.Name(id), commit, before)
 	}
@@ -179,14 +183,15 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 		}
 	}
 	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
-		v = violate("CommittedIsDurable", id,
+		v = newViolation("CommittedIsDurable", id,
 			"%s considers index %d committed, but only %d of the %d voters have it on disk",
 			raft.Name(id), commit, len(holders), len(config.Voters))
 	}
 	return v
 }
 
-// hasDurable reports whether a member has the committed log up to i on disk, or knows that it has lost it.
+// hasDurable reports whether m counts toward the quorum for committed index i: m has the log up to i on disk, or had
+// it and knows of the loss, which restricts m's votes in the same way.
 func (c *Checker) hasDurable(m *member, i raft.Index) bool {
 	return m.acked.index >= i && c.digestAt(&m.log, i) == c.CommittedDigest(i) ||
 		m.lostIndex >= i && c.digestAt(&m.lostLog, i) == c.CommittedDigest(i)

@@ -7,10 +7,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Config returns the newest committed configuration.
+// Config returns the newest committed membership configuration.
 func (c *Checker) Config() raft.Configuration { return c.config }
 
-// IsReconfiguring reports whether a membership change has been committed in part.
+// IsReconfiguring reports whether the committed configuration is joint, or has learners that await promotion.
 func (c *Checker) IsReconfiguring() bool { return c.config.Joint() || len(c.config.Promoting) > 0 }
 
 // ConfigCommitted records a configuration that member id is the first to apply. It checks ToleranceIsKept: during a
@@ -22,14 +22,14 @@ func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace
 		c.stableConfig = c.config
 	}
 	if now < min(before, after) {
-		return violate("ToleranceIsKept", id,
+		return newViolation("ToleranceIsKept", id,
 			"the voters are now %s: the cluster survives %d failures during the change, but %d before and %d after it",
 			raft.Names(config.Voters), now, before, after)
 	}
 	return nil
 }
 
-// faultTolerance returns how many voters may fail, no matter which.
+// faultTolerance returns how many arbitrary voters of configuration c may fail without losing the quorum.
 func faultTolerance(c *raft.Configuration) int {
 	if c.Joint() {
 		return min(maxFailures(c.Voters), maxFailures(c.Outgoing))
@@ -40,7 +40,7 @@ func faultTolerance(c *raft.Configuration) int {
 // maxFailures returns how many of the voters may fail while the rest are still a majority.
 func maxFailures(voters []raft.ID) int { return (len(voters) - 1) / 2 }
 
-// finalVoters returns the voters at the end of the change in progress.
+// finalVoters returns the voters that c will have once its pending promotions and removals are complete.
 func finalVoters(c *raft.Configuration) []raft.ID {
 	isLeaving := func(id raft.ID) bool { return slices.Contains(c.Removing, id) }
 	return slices.DeleteFunc(slices.Concat(c.Voters, c.Promoting), isLeaving)
@@ -52,6 +52,7 @@ func IsQuorum(list []raft.ID, c raft.Configuration) bool {
 	return isMajority(list, c.Voters) && (!c.Joint() || isMajority(list, c.Outgoing))
 }
 
+// isMajority reports whether list contains more than half of voters.
 func isMajority(list, voters []raft.ID) bool {
 	n := 0
 	for _, id := range voters {

@@ -10,6 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
+// snapshotChecksum is the checksum of the first snapshot saved at a log index, which all other members' snapshots must
+// match.
 type snapshotChecksum struct {
 	index    raft.Index
 	checksum uint64
@@ -18,12 +20,12 @@ type snapshotChecksum struct {
 // AppliedIndex returns the highest index that any member has applied.
 func (c *Checker) AppliedIndex() raft.Index { return raft.Index(c.applied.Len()) }
 
-// SetStoresMayDiffer sets whether a fault has corrupted a member's store. Different results and snapshots are then no
-// violation of Raft.
+// SetStoresMayDiffer turns the comparison of members' apply results and snapshots off (true) or on. After a fault has
+// corrupted a store, a difference is not a violation of Raft.
 func (c *Checker) SetStoresMayDiffer(mayDiffer bool) { c.storesMayDiffer = mayDiffer }
 
-// Applied checks StateMachineSafety: no two members apply different entries at the same index, or get different
-// results.
+// Applied records that member id has applied entry a. It checks StateMachineSafety: no two members apply different
+// entries at the same index, or get different results.
 func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation {
 	m := c.member(id)
 	if m.abandoned {
@@ -41,14 +43,15 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 	} else if first := c.applied.At(i); first == 0 {
 		c.applied.Set(i, h.Sum())
 	} else if first != h.Sum() && !c.storesMayDiffer {
-		return violate("StateMachineSafety", id,
+		return newViolation("StateMachineSafety", id,
 			"%s applied a different entry at index %d than another member, or got a different result",
 			raft.Name(id), a.Position.Index)
 	}
 	return nil
 }
 
-// SnapshotSaved checks StateMachineSafety: all snapshots at the same index are equal, byte for byte.
+// SnapshotSaved records that member id has saved snapshot s. It checks StateMachineSafety: all snapshots at the same
+// index have the same checksum.
 func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 	if c.member(id).abandoned {
 		return nil
@@ -60,7 +63,7 @@ func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 	if !found {
 		c.snapshots = slices.Insert(c.snapshots, i, snapshotChecksum{index, s.Checksum})
 	} else if c.snapshots[i].checksum != s.Checksum && !c.storesMayDiffer {
-		return violate("StateMachineSafety", id,
+		return newViolation("StateMachineSafety", id,
 			"the state of %s after index %d differs from another member's", raft.Name(id), index)
 	}
 	return nil
@@ -75,7 +78,7 @@ func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violati
 	}
 	m.log = hashChain{base: index}
 	if index > c.CommitIndex() {
-		return violate("StateMachineSafety", id,
+		return newViolation("StateMachineSafety", id,
 			"%s installs a snapshot up to index %d, which is not committed", raft.Name(id), index)
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 // Rand returns a random number in [0, n). The label names the choice in rapid's output.
 type Rand func(label string, n int) int
 
-// RapidRand returns a Rand whose choices rapid makes and shrinks.
+// RapidRand returns a Rand that draws from the property test t, so that package rapid can shrink the choices.
 func RapidRand(t *rapid.T) Rand {
 	return func(label string, n int) int { return rapid.IntRange(0, n-1).Draw(t, label) }
 }
@@ -60,6 +60,8 @@ func FaultyConfig(rng Rand) raftsim.Config {
 	return c
 }
 
+// faultySchedule returns random crashes, restarts and partitions for a cluster with the given number of members. All
+// faults end at FaultPeriod.
 func faultySchedule(rng Rand, members int) []action.Scheduled {
 	var list []action.Scheduled
 	anyMember := func() action.Target {
@@ -105,7 +107,7 @@ func NewWorld(t interface{ Fatal(...any) }, c raftsim.Config) *raftsim.World {
 	return w
 }
 
-// SettleTimeout is the time in which a cluster must settle.
+// SettleTimeout is how long a cluster may take to recover after action.Settle has ended all faults.
 const SettleTimeout = 60 * unit.Second
 
 // StressConfig returns a run with every fault that a cluster must survive, followed by Settle. It does not use the
@@ -131,7 +133,8 @@ func StressConfig(rng Rand) raftsim.Config {
 	return c
 }
 
-// StressSchedule returns faults and repairs up to a time.
+// StressSchedule returns a random schedule of faults, repairs and membership changes for cluster c, all before time
+// until.
 func StressSchedule(rng Rand, c *raftsim.Config, until unit.Time) []action.Scheduled {
 	var list []action.Scheduled
 	lastID := c.Members
@@ -142,7 +145,7 @@ func StressSchedule(rng Rand, c *raftsim.Config, until unit.Time) []action.Sched
 		}
 		a := stressAction(rng, c, &lastID)
 		list = append(list, action.Scheduled{At: at, Action: a})
-		// A lost sync has an effect only after a power failure.
+		// An fsync that persists nothing matters only if a power failure follows, so schedule one half of the time.
 		if lostSync, ok := a.(action.LoseSync); ok && rng("power", 2) == 1 {
 			at = min(at+unit.Time(1+rng("soon", 40))*unit.Millisecond, until-1)
 			list = append(list, action.Scheduled{At: at, Action: action.Crash{Member: lostSync.Member}})
@@ -150,7 +153,8 @@ func StressSchedule(rng Rand, c *raftsim.Config, until unit.Time) []action.Sched
 	}
 }
 
-// stressAction returns a fault or a repair.
+// stressAction returns a random fault, repair or membership change for cluster c. *lastID is the highest member ID so
+// far, and is incremented if the action adds a member.
 func stressAction(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	anyMember := func() action.Target {
 		if rng("leader", 3) == 0 {
@@ -219,8 +223,9 @@ func stressAction(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	return randomReconfigure(rng, c, lastID)
 }
 
-// randomReconfigure returns a membership change. Without leader stickiness it removes nobody, because a removed member
-// would disrupt the others forever (§6).
+// randomReconfigure returns a random membership change, or Heal if the chosen change is impossible. A new member gets
+// the ID after *lastID, which is updated. Without leader stickiness nobody is removed, because a removed member would
+// disrupt the others forever (§6).
 func randomReconfigure(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	old := []action.Target{action.Target(1 + rng("member", c.Members))}
 	if !c.Options.Stickiness {

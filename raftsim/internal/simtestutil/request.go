@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// genText generates text that is hard to quote.
+// genText generates strings that stress quoting: whitespace, quotes, flags and invalid UTF-8.
 func genText() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		pieces := rapid.SliceOfN(rapid.SampledFrom([]string{
@@ -19,6 +19,7 @@ func genText() *rapid.Generator[string] {
 	})
 }
 
+// genSpan generates key ranges: a single key, a prefix, all keys from a start key, or an explicit range.
 func genSpan() *rapid.Generator[kv.Span] {
 	return rapid.Custom(func(t *rapid.T) kv.Span {
 		key := genText().Draw(t, "key")
@@ -35,6 +36,7 @@ func genSpan() *rapid.Generator[kv.Span] {
 	})
 }
 
+// genOperation generates put, delete and range requests with arbitrary options.
 func genOperation() *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {
 		number := func(label string) int64 { return rapid.Int64Range(-1, 9).Draw(t, label) }
@@ -76,7 +78,7 @@ func genLease() *rapid.Generator[kv.LeaseID] {
 	})
 }
 
-// genNonTxnRequest generates commands that can't be in a transaction.
+// genNonTxnRequest generates the requests that a transaction can't contain: compactions and lease requests.
 func genNonTxnRequest() *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {
 		id := genLease().Draw(t, "id")
@@ -136,7 +138,7 @@ func genTxn(depth int) *rapid.Generator[kv.Request] {
 	})
 }
 
-// The values of --order and --sort-by.
+// All values of the flags --order and --sort-by of `etcdctl get`.
 var (
 	sortOrders  = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
 	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}

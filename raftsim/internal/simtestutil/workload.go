@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Putter puts one number after the other, regardless of the results.
+// Putter is a workload that endlessly puts 1, 2, 3, … to Key, and ignores the responses.
 type Putter struct {
 	Key string
 	n   int
@@ -29,8 +29,8 @@ func (p *Putter) Clone() raftsim.Workload {
 	return &c
 }
 
-// Counter increments a number with compare-and-swap until Remaining is 0, or forever if it is negative. Unlike
-// workload.CASCounter, it counts an unknown outcome as an increment.
+// Counter is a workload that increments the number at Key with compare-and-swap, Remaining times, or forever if
+// Remaining is negative. Unlike workload.CASCounter, it counts an unknown outcome as an increment.
 type Counter struct {
 	Key       string
 	Remaining int
@@ -55,6 +55,8 @@ func (c *Counter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	return Get(c.Key), c.Remaining != 0
 }
 
+// increment returns the compare-and-swap that adds 1 to the counter. found is the result of reading c.Key, and is
+// empty if the key does not exist.
 func (c *Counter) increment(found []kv.KeyValue) kv.Request {
 	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, 0
 	if len(found) > 0 {
@@ -76,11 +78,11 @@ func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: v
 // Get returns a request that reads one key.
 func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
 
-// Accumulator is a user's state machine that adds numbers.
+// Accumulator is a custom state machine for tests. Each command is a number that it adds to a running sum.
 type Accumulator struct {
 	sum int
-	// Poison is a number at which Apply panics, or 0. If Clones is set, it counts the clones, and each of them adds a
-	// different salt, so that members diverge.
+	// Poison, if not 0, makes Apply panic on the command with that number. Clones, if set, counts the calls of Clone
+	// and gives each clone a different salt to add to every command, so that members diverge.
 	Poison int
 	Clones *int
 	salt   int

@@ -12,15 +12,15 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Storage is a Disk with the files of a member: log segments, each of which starts with a Base record, and snapshots.
-// The zero value is empty.
+// Storage is a simulated disk that holds one member's snapshots and WAL segments. Each segment starts with a record
+// of the full Raft state (a Base record). The zero value is empty.
 type Storage struct {
 	disk.Disk
 	// segment is the name of the log segment that is being written.
 	segment  string
 	hadFault bool
-	// savedCopy is the result of SaveCopy. beforeRevert is the disk before RevertToCopy, until the member has started
-	// from the copy. Both are immutable.
+	// savedCopy is the backup that SaveCopy made. beforeRevert is the disk as it was before RevertToCopy, kept for
+	// UndoLoss until the member restarts. Neither disk is ever modified.
 	savedCopy, beforeRevert *disk.Disk
 }
 
@@ -30,12 +30,13 @@ func (s *Storage) MarkFault() { s.hadFault = true }
 // HadFault reports whether the disk has ever had a fault that can lose data.
 func (s *Storage) HadFault() bool { return s.hadFault }
 
-// The prefixes of file names.
+// LogDir and SnapshotDir are the name prefixes of WAL segments and snapshot files.
 const (
 	LogDir      = "log/"
 	SnapshotDir = "snapshot/"
 )
 
+// segmentName returns the file name of the WAL segment whose first record has the given sequence number.
 func segmentName(number uint64) string { return fmt.Sprintf("%s%016x", LogDir, number) }
 
 // SnapshotName returns the name of a snapshot file. Names sort by index.
@@ -72,17 +73,18 @@ func (s *Storage) Contents() (replica.DiskContents, error) {
 	return f, nil
 }
 
-// OpenLog prepares the log for writing. It syncs what the member has read and truncates a torn tail.
-func (s *Storage) OpenLog(torn bool, c wal.LogEnd) {
+// OpenLog prepares the WAL for appending after recovery. It syncs the existing segments and, if torn is set,
+// truncates the torn tail after validEnd.
+func (s *Storage) OpenLog(torn bool, validEnd wal.LogEnd) {
 	s.beforeRevert = nil
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
 	names := s.List(LogDir)
 	for i, name := range names {
 		switch {
-		case torn && i == c.Segment:
-			_ = s.Truncate(name, c.Size) // it exists
-		case torn && i > c.Segment:
+		case torn && i == validEnd.Segment:
+			_ = s.Truncate(name, validEnd.Size) // can't fail, because the file was just listed
+		case torn && i > validEnd.Segment:
 			s.Remove(name)
 			continue
 		}
@@ -90,7 +92,8 @@ func (s *Storage) OpenLog(torn bool, c wal.LogEnd) {
 	}
 }
 
-// AppendLog appends records to the log.
+// AppendLog appends records to the WAL without syncing, and returns the number of bytes written. Each full-state
+// (Base) record starts a new segment.
 func (s *Storage) AppendLog(records []wal.Encoded) (n int, err error) {
 	for _, r := range records {
 		if r.Base || s.segment == "" {
@@ -104,7 +107,7 @@ func (s *Storage) AppendLog(records []wal.Encoded) (n int, err error) {
 	return n, nil
 }
 
-// ReplaceLog durably replaces the whole log by a Base.
+// ReplaceLog durably replaces the whole WAL with base, a single record that holds the full Raft state.
 func (s *Storage) ReplaceLog(base wal.Encoded) error {
 	name := segmentName(base.Number)
 	if err := s.Append(name, base.Data); err != nil {
@@ -119,7 +122,7 @@ func (s *Storage) ReplaceLog(base wal.Encoded) error {
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
 	s.Accept()                             // damage to the old log no longer needs to be undone
-	s.savedCopy, s.beforeRevert = nil, nil // they belong to a former cluster
+	s.savedCopy, s.beforeRevert = nil, nil // these disk copies predate the disaster recovery
 	return nil
 }
 
@@ -132,11 +135,11 @@ func (s *Storage) WriteChunk(c *raft.Chunk) error {
 	return s.AppendString(name, c.Data)
 }
 
-// Trim removes the segments before a record, and the old snapshots that are no longer sent to
-// other members.
-func (s *Storage) Trim(number uint64, n replica.Core) {
+// Trim removes the WAL segments that start before record number firstKept, and the old snapshot files that Raft node
+// n is no longer sending to followers.
+func (s *Storage) Trim(firstKept uint64, n replica.Core) {
 	for _, name := range s.List(LogDir) {
-		if name < segmentName(number) {
+		if name < segmentName(firstKept) {
 			s.Remove(name)
 		}
 	}
@@ -151,7 +154,7 @@ func (s *Storage) Trim(number uint64, n replica.Core) {
 	}
 }
 
-// ReadChunk returns a chunk of a snapshot file, or false if the file is damaged or missing.
+// ReadChunk reads the snapshot bytes that message m should carry. It returns false if the file is damaged or missing.
 func (s *Storage) ReadChunk(m *raft.InstallSnapshot) (string, bool) {
 	name := SnapshotName(&m.Snapshot)
 	if m.Offset == 0 {
@@ -177,14 +180,14 @@ func (s *Storage) SaveCopy() {
 	var c disk.Disk
 	for _, name := range s.List("") {
 		data, _ := s.Read(name)
-		_ = c.Append(name, data) // it has no limit
+		_ = c.Append(name, data) // can't fail, because the copy has unlimited space
 	}
 	c.BeginSync("")
 	c.EndSync("")
 	s.savedCopy = &c
 }
 
-// HasCopy reports whether there is a copy to revert to.
+// HasCopy reports whether SaveCopy has saved a copy of the files for RevertToCopy.
 func (s *Storage) HasCopy() bool { return s.savedCopy != nil }
 
 // RevertToCopy replaces all files with the copy from SaveCopy.
@@ -206,7 +209,8 @@ func (s *Storage) UndoLoss() {
 	s.Repair()
 }
 
-// NewestFile returns the newest file with a prefix, and the size of its durable data.
+// NewestFile returns the newest file whose name begins with prefix, and its persisted size in bytes. It returns "", 0
+// if there is none.
 func (s *Storage) NewestFile(prefix string) (name string, size int64) {
 	names := s.List(prefix)
 	if len(names) == 0 {
@@ -217,12 +221,13 @@ func (s *Storage) NewestFile(prefix string) (name string, size int64) {
 	return name, int64(len(data))
 }
 
-// SnapshotsAt returns the names of the snapshot files that end at an index.
+// SnapshotsAt returns the names of the snapshot files whose last included log entry is at index.
 func (s *Storage) SnapshotsAt(index raft.Index) []string {
 	return s.List(fmt.Sprintf("%s%016x-", SnapshotDir, uint64(index)))
 }
 
-// WriteSnapshot replaces a snapshot file, without syncing it. After an error, the file does not exist.
+// WriteSnapshot creates or replaces the file of snapshot with data, without syncing it. After an error, the file does
+// not exist.
 func (s *Storage) WriteSnapshot(snapshot *raft.Snapshot, data string) error {
 	name := SnapshotName(snapshot)
 	s.Remove(name)
@@ -233,10 +238,11 @@ func (s *Storage) WriteSnapshot(snapshot *raft.Snapshot, data string) error {
 	return err
 }
 
-// FromBackup returns a storage that durably contains a snapshot and the Base record of a new log.
+// FromBackup returns the synced disk of a member restored from a backup: the file of snapshot, with contents data,
+// and a WAL that holds only the full-state record base.
 func FromBackup(snapshot *raft.Snapshot, data string, base wal.Encoded) Storage {
 	var s Storage
-	_ = s.WriteSnapshot(snapshot, data) // a new disk has no limit
+	_ = s.WriteSnapshot(snapshot, data) // can't fail, because a new disk has unlimited space
 	_ = s.ReplaceLog(base)
 	s.BeginSync(SnapshotDir)
 	s.EndSync(SnapshotDir)
