@@ -100,7 +100,7 @@ func (r *historyRecorder) recordReturn(number int, reply any, err error) {
 	r.busy[op.Client], op.Return, op.Err = false, r.logicalTime, err
 	switch {
 	case err == nil:
-		op.Outcome, op.Response = linearize.Answered, api.ResponseFromWire(reply)
+		op.Outcome, op.Response = linearize.Completed, api.ResponseFromWire(reply)
 	case isDefinite(err):
 		op.Outcome = linearize.Refused
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 )
 
-// A campaign finds a planted bug, and the shrinker reduces the run to a short scenario.
+// A campaign finds an injected bug, and the shrinker reduces the run to a short scenario.
 func Example() {
 	profile, _ := generate.FindProfile("elections")
 	search := campaign.Campaign{Profile: &profile, Bug: "local-leader-read"}

@@ -332,7 +332,7 @@ func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
 
 // hasResponse reports whether operation i has a response that must be checked. The minimizer ignores some responses.
 func (mc *modelChecker[S, I, O]) hasResponse(i int) bool {
-	return mc.history[i].Outcome == Answered && (mc.relaxed == nil || !mc.relaxed[i])
+	return mc.history[i].Outcome == Completed && (mc.relaxed == nil || !mc.relaxed[i])
 }
 
 // describeOp formats operation i with its index, client, input and output, for Verdict.Reason.

@@ -38,9 +38,9 @@ var stack = linearize.Model[string, push, int]{
 func ExampleCheckModel() {
 	seven := 7
 	history := []linearize.Event[push, int]{
-		{Client: 1, Call: 1, Return: 2, Input: &seven, Outcome: linearize.Answered},
-		{Client: 1, Call: 3, Return: 6, Input: nil, Outcome: linearize.Answered, Output: 7},
-		{Client: 2, Call: 4, Return: 5, Input: nil, Outcome: linearize.Answered, Output: 7},
+		{Client: 1, Call: 1, Return: 2, Input: &seven, Outcome: linearize.Completed},
+		{Client: 1, Call: 3, Return: 6, Input: nil, Outcome: linearize.Completed, Output: 7},
+		{Client: 2, Call: 4, Return: 5, Input: nil, Outcome: linearize.Completed, Output: 7},
 	}
 	verdict := linearize.CheckModel(stack, history, linearize.Options{})
 	for _, op := range linearize.ExplainModel(stack, history, verdict, linearize.Options{}).Core {

@@ -14,8 +14,8 @@ import (
 type Outcome uint8
 
 const (
-	// Answered means that the operation took effect and the client received its response.
-	Answered Outcome = iota + 1
+	// Completed means that the operation took effect and the client received its response.
+	Completed Outcome = iota + 1
 	// Refused means that the store returned a definite error: the operation has not taken effect and never will.
 	Refused
 	// Unknown means that no response arrived. The operation may take effect at any time after its call, or never.
@@ -27,7 +27,7 @@ func (o Outcome) String() string {
 	switch o {
 	case Unknown:
 		return "unknown"
-	case Answered:
+	case Completed:
 		return "answered"
 	case Refused:
 		return "refused"
@@ -50,7 +50,7 @@ type Operation struct {
 	Call, Return int64
 	Request      kv.Request
 	Outcome      Outcome
-	// Response is set if and only if the outcome is Answered.
+	// Response is set if and only if the outcome is Completed.
 	Response kv.Response
 	// Err is the definite error of a Refused operation. For an Unknown one it may say why there was no response.
 	Err error
@@ -69,7 +69,7 @@ func (h History) Describe(i int) string {
 func (op *Operation) Describe() string {
 	response := "no response"
 	switch op.Outcome {
-	case Answered:
+	case Completed:
 		response = format.Response(op.Response)
 	case Refused:
 		response = "refused"
@@ -82,7 +82,7 @@ func (op *Operation) Describe() string {
 func (h History) LacksRevisions() bool {
 	responses := false
 	for i := range h {
-		if h[i].Outcome == Answered && h[i].Response != nil {
+		if h[i].Outcome == Completed && h[i].Response != nil {
 			if h[i].Response.At() != 0 {
 				return false
 			}

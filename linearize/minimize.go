@@ -52,7 +52,7 @@ func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v V
 	made, ended := -1, -1
 	for _, i := range v.Order {
 		var out *O
-		if history[i].Outcome == Answered {
+		if history[i].Outcome == Completed {
 			out = &history[i].Output
 		}
 		state, _ = m.Step(state, history[i].Input, out)
@@ -119,7 +119,7 @@ func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
 	last := int64(0)
 	var returns []int64
 	for _, op := range ops {
-		if op.Outcome == Answered {
+		if op.Outcome == Completed {
 			returns = append(returns, op.Return)
 			if slices.Contains(conflict, op.index) {
 				last = max(last, op.Return)
@@ -154,7 +154,7 @@ func truncateAt[I, O any](ops []indexedEvent[I, O], end int64) []indexedEvent[I,
 		if op.Call > end {
 			continue
 		}
-		if op.Outcome == Answered && op.Return > end {
+		if op.Outcome == Completed && op.Return > end {
 			op.Outcome = Unknown
 		}
 		truncated = append(truncated, op)
@@ -190,7 +190,7 @@ func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	var kept, others []int
 	for i, op := range c.ops {
 		switch {
-		case op.Outcome != Answered:
+		case op.Outcome != Completed:
 			c.relaxed[i] = true
 		case slices.Contains(suspects, op.index):
 			kept = append(kept, i)

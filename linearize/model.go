@@ -38,7 +38,7 @@ type Model[S, I, O any] struct {
 // DescribeEvent formats an operation's input and output, with Describe if that is set.
 func (m *Model[S, I, O]) DescribeEvent(op *Event[I, O]) string {
 	var out *O
-	if op.Outcome == Answered {
+	if op.Outcome == Completed {
 		out = &op.Output
 	}
 	switch {
@@ -64,7 +64,7 @@ type Event[I, O any] struct {
 	Call, Return int64
 	Input        I
 	Outcome      Outcome
-	// Output is set if the outcome is Answered.
+	// Output is set if the outcome is Completed.
 	Output O
 }
 
@@ -98,7 +98,7 @@ func ValidateEvents[I, O any](history []Event[I, O]) error {
 // validate checks that op has an outcome and does not return before its call. i is its index, for the error.
 func (op *Event[I, O]) validate(i int) error {
 	switch {
-	case op.Outcome < Answered || op.Outcome > Unknown:
+	case op.Outcome < Completed || op.Outcome > Unknown:
 		return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, errNoOutcome)
 	case op.Outcome != Unknown && op.Return < op.Call:
 		return fmt.Errorf("linearize: operation %d of client %d: it returns at %d, before its call at %d: "+

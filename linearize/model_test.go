@@ -75,7 +75,7 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 			Call:    moment - int64(choose(25)),
 			Return:  moment + int64(choose(25)),
 			Input:   in,
-			Outcome: Answered,
+			Outcome: Completed,
 		}
 		switch in.f {
 		case cellRead:
@@ -104,7 +104,7 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 // bruteForceModel tries every order that real time allows, with every subset of the
 // operations with an unknown outcome.
 func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed []bool, done []bool, s int) bool {
-	counts := func(i int) bool { return h[i].Outcome == Answered && !relaxed[i] }
+	counts := func(i int) bool { return h[i].Outcome == Completed && !relaxed[i] }
 	pending, soonest := false, int64(0)
 	for i, e := range h {
 		if !done[i] && counts(i) && (!pending || e.Return < soonest) {
@@ -216,12 +216,12 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 	s := m.Init
 	for n, i := range order {
 		for _, later := range order[n:] {
-			if h[later].Outcome == Answered && h[later].Return < h[i].Call {
+			if h[later].Outcome == Completed && h[later].Return < h[i].Call {
 				t.Fatalf("order %v is against real time\n%+v", order, h)
 			}
 		}
 		var out *int
-		if h[i].Outcome == Answered {
+		if h[i].Outcome == Completed {
 			out = &h[i].Output
 		}
 		next, ok := m.Step(s, h[i].Input, out)
@@ -233,7 +233,7 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 		}
 	}
 	for i, op := range h {
-		if op.Outcome == Answered && !slices.Contains(order, i) {
+		if op.Outcome == Completed && !slices.Contains(order, i) {
 			t.Fatalf("order %v has no place for %d\n%+v", order, i, h)
 		}
 	}
@@ -246,19 +246,19 @@ func TestReasonNamesPossibleStates(t *testing.T) {
 			Client: client, Call: call, Return: ret, Input: cellInput{f: cellWrite, arg: value}, Outcome: outcome,
 		}
 	}
-	wrong := Event[cellInput, int]{Client: 2, Call: 3, Return: 6, Input: cellInput{f: cellRead}, Outcome: Answered, Output: 9}
+	wrong := Event[cellInput, int]{Client: 2, Call: 3, Return: 6, Input: cellInput{f: cellRead}, Outcome: Completed, Output: 9}
 	for _, c := range []struct {
 		name, want string
 		others     []Event[cellInput, int]
 	}{
-		{"one", "only be 1", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 7, 8, 2, Answered)}},
-		{"written meanwhile", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 4, 5, 2, Answered)}},
+		{"one", "only be 1", []Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(1, 7, 8, 2, Completed)}},
+		{"written meanwhile", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(1, 4, 5, 2, Completed)}},
 		{
 			"written without a response",
 			"be 1 or 2",
-			[]Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(3, 1, 0, 2, Unknown)},
+			[]Event[cellInput, int]{write(1, 1, 2, 1, Completed), write(3, 1, 0, 2, Unknown)},
 		},
-		{"overwritten in time", "only be 2", []Event[cellInput, int]{write(1, 0, 1, 1, Answered), write(1, 2, 2, 2, Answered)}},
+		{"overwritten in time", "only be 2", []Event[cellInput, int]{write(1, 0, 1, 1, Completed), write(1, 2, 2, 2, Completed)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := CheckModel(cellModel(true), append(c.others, wrong), Options{})

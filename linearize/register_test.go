@@ -52,7 +52,7 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 			Call:    moment - int64(choose(25)),
 			Return:  moment + int64(choose(25)),
 			Input:   in,
-			Outcome: Answered,
+			Outcome: Completed,
 		}
 		switch {
 		case in.f == cellRead:
@@ -63,7 +63,7 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 		if choose(5) == 0 {
 			e.Outcome = Unknown
 		}
-		if e.Outcome == Answered || choose(2) == 0 {
+		if e.Outcome == Completed || choose(2) == 0 {
 			s, _ = m.Step(s, in, &e.Output)
 		}
 		if choose(5) == 0 {
@@ -129,7 +129,7 @@ func TestUnwrittenValueAmongRepeatedOnes(t *testing.T) {
 	m := registerModel(0)
 	var h []Event[cellInput, int]
 	for i := range 2000 {
-		e := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Answered}
+		e := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Completed}
 		if e.Input = (cellInput{f: cellWrite, arg: i % 5}); i%2 == 0 {
 			e.Input, e.Output = cellInput{f: cellRead}, i/2%5
 		}

@@ -80,7 +80,7 @@ func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	s.verdict.Count(op.Outcome)
 	t := sweepOp[I, O]{Event: &op, index: s.count}
 	s.count++
-	if op.Outcome == Answered {
+	if op.Outcome == Completed {
 		t.out = &op.Output
 	}
 	if op.Outcome == Refused || t.out == nil && s.checker.ReadOnly != nil && s.checker.ReadOnly(op.Input, nil) {

@@ -73,7 +73,7 @@ func TestModelStreamForgets(t *testing.T) {
 	at := int64(0)
 	add := func(in cellInput, out int) {
 		at += 2
-		if _, err := s.Add(Event[cellInput, int]{Call: at, Return: at + 1, Input: in, Outcome: Answered, Output: out}); err != nil {
+		if _, err := s.Add(Event[cellInput, int]{Call: at, Return: at + 1, Input: in, Outcome: Completed, Output: out}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,7 +98,7 @@ func TestModelStreamForgets(t *testing.T) {
 func TestModelStreamOutOfBudget(t *testing.T) {
 	s := NewModelStream(cellModel(true), Options{})
 	for i := range 2000 {
-		op := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Answered}
+		op := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Completed}
 		if op.Input = (cellInput{f: cellWrite, arg: i % 5}); i%2 == 0 {
 			op.Input, op.Output = cellInput{f: cellRead}, i/2%5
 		}

@@ -15,7 +15,7 @@ var ErrNotInCallOrder = errors.New("operations are not in the order of their cal
 	"sort them, or check the history as a whole")
 
 // errNoOutcome reports an Outcome that is zero or out of range.
-var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
+var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refused or Unknown")
 
 // Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
 // contradicts its response, whose response belongs to another kind of request, or that overlaps another operation of
@@ -112,7 +112,7 @@ func (op *Operation) validate(valuesOnly bool) error {
 			return fmt.Errorf("it is refused without an error: name the error, or make the outcome unknown")
 		}
 		return nil
-	case Answered:
+	case Completed:
 		if op.Err != nil {
 			return fmt.Errorf("it is answered but has an error, %w: "+
 				"make the outcome refused if the error is definite, else unknown", op.Err)

@@ -27,15 +27,15 @@ func TestValidate(t *testing.T) {
 			"unknown, then the next",
 			linearize.History{
 				{Client: 1, Call: 5, Return: 9, Request: kvtest.Put("x", "1"), Outcome: linearize.Unknown},
-				kvtest.Answered(1, 6, 7, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 6, 7, kvtest.Get("x"), kvtest.NotFound(1)),
 			},
 			"",
 		},
 		{
 			"in any order",
 			linearize.History{
-				kvtest.Answered(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)),
-				kvtest.Answered(1, 1, 2, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 1, 2, kvtest.Get("x"), kvtest.NotFound(1)),
 			},
 			"",
 		},
@@ -49,7 +49,7 @@ func TestValidate(t *testing.T) {
 		},
 		{
 			"return before call",
-			linearize.History{kvtest.Answered(1, 2, 1, kvtest.Get("x"), kvtest.NotFound(1))},
+			linearize.History{kvtest.Completed(1, 2, 1, kvtest.Get("x"), kvtest.NotFound(1))},
 			"returns at 1, before its call at 2",
 		},
 		{
@@ -59,7 +59,7 @@ func TestValidate(t *testing.T) {
 		},
 		{
 			"answered without a response",
-			linearize.History{kvtest.Answered(1, 1, 2, kvtest.Get("x"), nil)},
+			linearize.History{kvtest.Completed(1, 1, 2, kvtest.Get("x"), nil)},
 			"make the outcome unknown",
 		},
 		{
@@ -69,7 +69,7 @@ func TestValidate(t *testing.T) {
 					Call:     1,
 					Return:   2,
 					Request:  kvtest.Get("x"),
-					Outcome:  linearize.Answered,
+					Outcome:  linearize.Completed,
 					Response: kvtest.NotFound(1),
 					Err:      kvtest.ErrTimeout,
 				},
@@ -78,23 +78,23 @@ func TestValidate(t *testing.T) {
 		},
 		{
 			"another kind of response",
-			linearize.History{kvtest.Answered(1, 1, 2, kvtest.Get("x"), kvtest.PutOK(2))},
+			linearize.History{kvtest.Completed(1, 1, 2, kvtest.Get("x"), kvtest.PutOK(2))},
 			"kv.PutResponse is not a response to a kv.RangeRequest",
 		},
 		{
 			"too few responses",
-			linearize.History{kvtest.Answered(1, 1, 2, txn, kv.TxnResponse{Succeeded: true})},
+			linearize.History{kvtest.Completed(1, 1, 2, txn, kv.TxnResponse{Succeeded: true})},
 			"1 operations, but 0 responses",
 		},
 		{
 			"the other branch's response",
-			linearize.History{kvtest.Answered(1, 1, 2, txn, kv.TxnResponse{Responses: []kv.Response{kvtest.PutOK(2)}})},
+			linearize.History{kvtest.Completed(1, 1, 2, txn, kv.TxnResponse{Responses: []kv.Response{kvtest.PutOK(2)}})},
 			"0 operations, but 1 responses",
 		},
 		{
 			"another kind inside",
 			linearize.History{
-				kvtest.Answered(1, 1, 2, txn, kv.TxnResponse{Succeeded: true, Responses: []kv.Response{kvtest.NotFound(1)}}),
+				kvtest.Completed(1, 1, 2, txn, kv.TxnResponse{Succeeded: true, Responses: []kv.Response{kvtest.NotFound(1)}}),
 			},
 			"in operation 0 of a transaction",
 		},
@@ -113,8 +113,8 @@ func TestValidate(t *testing.T) {
 		{
 			"two at a time",
 			linearize.History{
-				kvtest.Answered(1, 1, 5, kvtest.Get("x"), kvtest.NotFound(1)),
-				kvtest.Answered(1, 4, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 1, 5, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 4, 6, kvtest.Get("x"), kvtest.NotFound(1)),
 			},
 			"operation 1 of client 1 is called at 4, while operation 0",
 		},

@@ -93,8 +93,8 @@ type Verdict struct {
 	Rule Rule
 	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable reads.
 	Operations int
-	// Answered counts the checked operations that have a response. A history without any is trivially linearizable.
-	Answered int
+	// Completed counts the checked operations that have a response. A history without any is trivially linearizable.
+	Completed int
 	// Serializable counts the reads that were skipped because they may be stale.
 	Serializable int
 	// Refused counts the operations that were skipped because they did not take effect.
@@ -123,13 +123,13 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("%v (%d operations): %s", v.Result, v.Operations, v.Reason)
 }
 
-// Count updates the counters Operations, Answered and Refused for one operation with outcome o.
+// Count updates the counters Operations, Completed and Refused for one operation with outcome o.
 func (v *Verdict) Count(o Outcome) {
 	switch o {
 	case Refused:
 		v.Refused++
-	case Answered:
-		v.Answered++
+	case Completed:
+		v.Completed++
 		fallthrough
 	case Unknown:
 		v.Operations++

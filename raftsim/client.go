@@ -291,7 +291,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 	e := trace.Event{
 		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
 	}
-	op.Outcome, op.Response, op.Err = linearize.Answered, x.reply.response, x.reply.err
+	op.Outcome, op.Response, op.Err = linearize.Completed, x.reply.response, x.reply.err
 	op.Incarnation = uint64(x.incarnation)
 	if op.Err != nil {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
@@ -350,7 +350,7 @@ func (w *World) endAttempt(opIndex int, op record.Op, e trace.Event) {
 	}
 	if !w.invokeQueued(op.Client) && c.workload != nil {
 		minPause := unit.Time(0)
-		if op.Outcome != linearize.Answered {
+		if op.Outcome != linearize.Completed {
 			minPause = minBackoff
 		}
 		w.scheduleTurn(c, op.Client, minPause)
@@ -397,7 +397,7 @@ func (w *World) retryLater(opIndex int, op record.Op) {
 // chooseEndpoint makes client c fail over if op failed and was addressed to AnyMember: to the leader if op.Err names
 // one, and otherwise to the next member.
 func (w *World) chooseEndpoint(c *client, op record.Op) {
-	if c.target != 0 || op.Outcome == linearize.Answered {
+	if c.target != 0 || op.Outcome == linearize.Completed {
 		return
 	}
 	if refusal, ok := errors.AsType[*replica.NotLeaderError](op.Err); ok && refusal.Leader != 0 {

@@ -41,7 +41,7 @@ func TestPauseClient(t *testing.T) {
 		{"put k 2", 10 * unit.Second, 0},
 	} {
 		op := w.Op(i)
-		if op.Request.String() != want.request || op.Called != want.called || op.Outcome != linearize.Answered ||
+		if op.Request.String() != want.request || op.Called != want.called || op.Outcome != linearize.Completed ||
 			want.returned != 0 && op.Returned != want.returned {
 			t.Errorf("operation %d: %v, called %d, returned %d, %v; want %+v", i, op.Request, op.Called, op.Returned, op.Outcome, want)
 		}
@@ -131,7 +131,7 @@ func TestSettleResumesClients(t *testing.T) {
 			}
 		}
 	}
-	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Answered {
+	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Completed {
 		t.Errorf("resumed %d times, %d actions are skipped; %+v", resumed, skipped, op)
 	}
 }

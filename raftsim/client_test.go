@@ -137,7 +137,7 @@ func TestRequestsToPausedMember(t *testing.T) {
 	}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Answered || op.Returned < 2*unit.Second {
+	if op := w.Op(0); op.Outcome != linearize.Completed || op.Returned < 2*unit.Second {
 		t.Errorf("sent while the member is paused: %+v", op)
 	}
 	if op := w.Op(1); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || op.Effect.Applied {

@@ -65,7 +65,7 @@ func ExampleWorkload() {
 	world.RunUntil(10 * unit.Second)
 	puts := 0
 	for _, op := range world.History() {
-		if _, ok := op.Request.(kv.PutRequest); ok && op.Outcome == linearize.Answered {
+		if _, ok := op.Request.(kv.PutRequest); ok && op.Outcome == linearize.Completed {
 			puts++
 		}
 	}

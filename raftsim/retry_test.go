@@ -48,7 +48,7 @@ func TestRetryRule(t *testing.T) {
 	w = simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	op := w.Op(0)
-	if op.Outcome != linearize.Answered || op.Retries == 0 || op.Effect.ReappliedAt <= op.Effect.Index {
+	if op.Outcome != linearize.Completed || op.Retries == 0 || op.Effect.ReappliedAt <= op.Effect.Index {
 		t.Fatalf("retried by a naive client: %+v", op)
 	}
 	if v := kvcheck.Check(w.History(), linearize.Options{}); v.Result != linearize.Violation {
@@ -57,7 +57,7 @@ func TestRetryRule(t *testing.T) {
 
 	w = simtestutil.NewWorld(t, lostResponseConfig(simtestutil.Get("k")))
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); w.NumOps() != 1 || op.Outcome != linearize.Answered || op.Retries == 0 {
+	if op := w.Op(0); w.NumOps() != 1 || op.Outcome != linearize.Completed || op.Retries == 0 {
 		t.Errorf("a read without a response: %+v", op)
 	}
 }
@@ -80,7 +80,7 @@ func TestRetriesEnd(t *testing.T) {
 		}
 	}
 	op := w.Op(w.NumOps() - 2)
-	if took := op.Returned - op.Called; op.Outcome == linearize.Answered || op.Retries != 3 || took > 4*100*unit.Millisecond+Backoff(0)+Backoff(1)+Backoff(2) {
+	if took := op.Returned - op.Called; op.Outcome == linearize.Completed || op.Retries != 3 || took > 4*100*unit.Millisecond+Backoff(0)+Backoff(1)+Backoff(2) {
 		t.Errorf("after %d ns: %+v", took, op)
 	}
 	if retried < 9 {

@@ -83,7 +83,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	}
 	op := w.Op(number)
 	switch op.Outcome {
-	case linearize.Answered:
+	case linearize.Completed:
 		return op.Response, nil
 	case linearize.Refused:
 		return nil, op.Err

@@ -42,7 +42,7 @@ func TestDoEqualsSchedule(t *testing.T) {
 				}
 			case 2:
 				_, err := w.Send("manual", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.NumOps())})
-				if op := lastOp(w, "manual"); (err == nil) != (op.Outcome == linearize.Answered) {
+				if op := lastOp(w, "manual"); (err == nil) != (op.Outcome == linearize.Completed) {
 					t.Fatalf("%v, and it was %v", err, op.Outcome)
 				}
 			case 3:
@@ -149,7 +149,7 @@ func TestBurstAtAFollower(t *testing.T) {
 			t.Fatalf("seed %d: revision %d: %v", seed, w.CommittedStore().Revision(), err)
 		}
 		for i, op := range w.History() {
-			if op.Outcome != linearize.Answered {
+			if op.Outcome != linearize.Completed {
 				t.Fatalf("seed %d: operation %d is %v", seed, i, op.Outcome)
 			}
 		}

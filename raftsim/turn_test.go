@@ -205,7 +205,7 @@ func TestEndpoints(t *testing.T) {
 	if len(m) != 2 {
 		t.Errorf("a client of two leaders uses %v", m)
 	}
-	if last := w.Op(w.NumOps() - 2); last.Outcome != linearize.Answered || last.Member != w.Leader() {
+	if last := w.Op(w.NumOps() - 2); last.Outcome != linearize.Completed || last.Member != w.Leader() {
 		t.Errorf("at the end it used %v and %s leads: %v", raft.Name(last.Member), raft.Name(w.Leader()), last.Outcome)
 	}
 }

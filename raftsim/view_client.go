@@ -127,7 +127,7 @@ func (w *World) Watchers() []WatcherView {
 func (w *World) IsStaleRead(op *record.Op) bool {
 	read, ok := op.Request.(kv.RangeRequest)
 	response, isRange := op.Response.(kv.RangeResponse)
-	if !ok || !isRange || op.Outcome != linearize.Answered || read.Revision > 0 {
+	if !ok || !isRange || op.Outcome != linearize.Completed || read.Revision > 0 {
 		return false
 	}
 	committed, ok := w.record.RevisionBefore(op.Call)
@@ -147,7 +147,7 @@ func (w *World) HasLostWrite() bool {
 	}
 	for i := range w.record.NumOps() {
 		op := w.record.Op(i)
-		if op.Outcome == linearize.Answered && op.Effect.Applied && !w.safety.HasCommitted(leader, op.Effect.Index) {
+		if op.Outcome == linearize.Completed && op.Effect.Applied && !w.safety.HasCommitted(leader, op.Effect.Index) {
 			return true
 		}
 	}

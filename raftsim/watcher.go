@@ -79,7 +79,7 @@ func (w *World) startResync(i int) {
 func (w *World) finishResync(op *record.Op) {
 	x := &w.clients[op.Client].watcher
 	x.resyncOpPlusOne = 0
-	if op.Outcome != linearize.Answered {
+	if op.Outcome != linearize.Completed {
 		w.retryWatchLater(op.Client)
 		return
 	}

@@ -15,7 +15,7 @@ func TestLabKV(t *testing.T) {
 	t.Run("2025", func(t *testing.T) { Run(t, LabKV(kv.StartServices, kv.MakeVersionClerk), Seeds(8)) })
 }
 
-// Each planted mistake must be found and named. With -short, only two are tested.
+// Each injected mistake must be found and named. With -short, only two are tested.
 func TestLabKVMistakes(t *testing.T) {
 	for _, test := range []struct {
 		mistake   kv.Mistake

@@ -41,7 +41,7 @@ func (c *clientGroup) start(n *Node, random *rand.Rand) *sync.WaitGroup {
 
 func (c *clientGroup) run(client int, n *Node, random *rand.Rand) {
 	for {
-		op := linearize.Operation{Client: client, Call: c.clock.Add(1), Outcome: linearize.Answered}
+		op := linearize.Operation{Client: client, Call: c.clock.Add(1), Outcome: linearize.Completed}
 		op.Request = someRequest(random, fmt.Sprint(client, ".", op.Call))
 		op.Response, op.Err = n.Do(context.Background(), op.Request)
 		op.Return = c.clock.Add(1)

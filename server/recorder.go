@@ -95,7 +95,7 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	}
 	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)
-	outcome := linearize.Answered
+	outcome := linearize.Completed
 	switch {
 	case errors.Is(err, ErrStopped), err != nil && ctx.Err() != nil:
 		outcome = linearize.Unknown

@@ -52,7 +52,7 @@ func TestShards(t *testing.T) {
 	}
 }
 
-// A campaign finds a planted bug. The shrunk case is short and deterministic, violates the same property, and
+// A campaign finds an injected bug. The shrunk case is short and deterministic, violates the same property, and
 // passes without the bug.
 func TestFindAndShrink(t *testing.T) {
 	for _, bug := range []string{"quorum-miscounted", "heartbeat-truncates", "ack-before-fsync"} {

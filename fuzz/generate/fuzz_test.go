@@ -17,7 +17,7 @@ import (
 var fuzzProfile = &Profiles[len(Profiles)-1]
 
 // FuzzWorld turns the bytes of Go's fuzzer into a case and all random choices of its
-// simulation, so that code coverage guides the search. BUG=NAME plants a bug, and the test
+// simulation, so that code coverage guides the search. BUG=NAME injects a bug, and the test
 // fails when the bug is found.
 func FuzzWorld(f *testing.F) {
 	bug := os.Getenv("BUG")
@@ -32,8 +32,8 @@ func FuzzWorld(f *testing.F) {
 		if err != nil {
 			t.Fatalf("the bytes make an invalid case: %v", err)
 		}
-		b, planted := bugs.Find(bug)
-		if o.Property == "" || o.Excuse != "" || planted && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
+		b, injected := bugs.Find(bug)
+		if o.Property == "" || o.Excuse != "" || injected && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
 			return
 		}
 		t.Fatalf("%s is violated in\n%s", o.Property, shrunkText(&c, o))
@@ -52,9 +52,9 @@ func shrunkText(c *fuzz.Case, o fuzz.Outcome) string {
 	return s.Best.Annotated()
 }
 
-// Saved inputs of Go's fuzzer still expose their planted bug, and pass without it.
+// Saved inputs of Go's fuzzer still expose their injected bug, and pass without it.
 func TestFuzzWorldFinds(t *testing.T) {
-	files, err := filepath.Glob("testdata/planted/*")
+	files, err := filepath.Glob("testdata/injected/*")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// The incremental checker suspects every run that the full checker rejects, and no run without a planted bug.
+// The incremental checker suspects every run that the full checker rejects, and no run without an injected bug.
 func TestIncrementalChecker(t *testing.T) {
 	for _, p := range Profiles {
 		for seed := range uint64(100) {

@@ -30,8 +30,8 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 		{Name: "c1", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.CASCounter{Key: "n"}},
 	}
 	c := fuzz.Case{Config: config, Length: 4 * unit.Second, Bug: bug}
-	planted := c.WithBugApplied()
-	w, err := raftsim.New(planted.Config)
+	injected := c.WithBugApplied()
+	w, err := raftsim.New(injected.Config)
 	if err != nil {
 		t.Fatal(err)
 	}

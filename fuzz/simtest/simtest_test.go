@@ -100,15 +100,15 @@ func countedOnce(w *raftsim.World) error {
 
 func TestRun(t *testing.T) { Run(t, election(""), Seeds(30), Check(countedOnce)) }
 
-// TestPlanted fails, for TestFindings, if BUG names a bug.
-func TestPlanted(t *testing.T) {
+// TestInjected fails, for TestFindings, if BUG names a bug.
+func TestInjected(t *testing.T) {
 	if bug, ok := os.LookupEnv("BUG"); ok {
 		Run(t, election(bug), Seeds(30), Check(countedOnce))
 	}
 }
 
-// runPlanted runs TestPlanted in a process of its own, which must fail, and returns its output.
-func runPlanted(t *testing.T, bug, pattern string, flags ...string) (output, temp string) {
+// runInjected runs TestInjected in a process of its own, which must fail, and returns its output.
+func runInjected(t *testing.T, bug, pattern string, flags ...string) (output, temp string) {
 	t.Helper()
 	temp = t.TempDir()
 	cmd := exec.Command(os.Args[0], append(flags, "-test.run", pattern)...)
@@ -120,14 +120,14 @@ func runPlanted(t *testing.T, bug, pattern string, flags ...string) (output, tem
 	return string(out), temp
 }
 
-// Run finds planted bugs, shrinks what it finds to a few actions, and prints a command that repeats
+// Run finds injected bugs, shrinks what it finds to a few actions, and prints a command that repeats
 // exactly that seed.
 func TestFindings(t *testing.T) {
 	for bug, sentence := range map[string]string{
 		"repeated":  `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
 		"forgotten": `seed \d+: the state machine of S\d responds to "\w+ \d+" at index \d+ with "\d+", but another member's responded with "\d+" \(StateMachineSafety\)`,
 	} {
-		out, temp := runPlanted(t, bug, "^TestPlanted$")
+		out, temp := runInjected(t, bug, "^TestInjected$")
 		t.Log(out)
 		if !regexp.MustCompile(`simtest_test\.go:\d+: ` + sentence).MatchString(out) {
 			t.Errorf("%s: there is no %s", bug, sentence)
@@ -141,10 +141,10 @@ func TestFindings(t *testing.T) {
 		}
 		pattern, seed := between(out, "go test -run '", "'"), between(out, ": seed ", ":")
 		seedFlag := "-castaway.seed=" + seed
-		if pattern != "^TestPlanted$" || !strings.Contains(out, seedFlag+"\n") {
-			t.Errorf("%s: the command runs %s, want TestPlanted with %s", bug, pattern, seedFlag)
+		if pattern != "^TestInjected$" || !strings.Contains(out, seedFlag+"\n") {
+			t.Errorf("%s: the command runs %s, want TestInjected with %s", bug, pattern, seedFlag)
 		}
-		if again, _ := runPlanted(t, bug, pattern, seedFlag); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
+		if again, _ := runInjected(t, bug, pattern, seedFlag); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
 			t.Errorf("%s: alone, the seed shows something else:\n%s", bug, again)
 		}
 		if pages, _ := filepath.Glob(temp + "/*.html"); len(pages) != 1 {
@@ -162,7 +162,7 @@ func between(text, before, after string) string {
 
 // Run reports where two runs of a nondeterministic state machine diverge.
 func TestNondeterministic(t *testing.T) {
-	out, _ := runPlanted(t, "random", "^TestPlanted$")
+	out, _ := runInjected(t, "random", "^TestInjected$")
 	t.Log(out)
 	for _, want := range []string{"your workload or state machine is not deterministic: two runs are identical for ", "first: ", "second: ", "many"} {
 		if !strings.Contains(out, want) {
@@ -174,7 +174,7 @@ func TestNondeterministic(t *testing.T) {
 // With -artifacts, reports are kept with the test's artifacts.
 func TestArtifacts(t *testing.T) {
 	dir := t.TempDir()
-	out, _ := runPlanted(t, "repeated", "^TestPlanted$", "-test.artifacts", "-test.outputdir", dir)
+	out, _ := runInjected(t, "repeated", "^TestInjected$", "-test.artifacts", "-test.outputdir", dir)
 	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
 		t.Errorf("the report is %s, not in %s", page, dir)
 	}

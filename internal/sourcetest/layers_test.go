@@ -55,7 +55,7 @@ var pureImports = []string{
 
 // layerImports lists additional imports of single layers.
 var layerImports = map[string][]string{
-	// Explain replaces whichever rule a bug has planted, and rules have many types.
+	// Explain replaces whichever rule a bug has injected, and rules have many types.
 	"fuzz": {"reflect"},
 	// Clones that share memory may be used in different goroutines. A counter decides only
 	// what is copied.

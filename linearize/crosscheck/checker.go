@@ -96,7 +96,7 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 			index[name], all = len(all), append(all, nil)
 		}
 		op := porcupine.Operation{ClientId: e.Client, Input: i, Call: e.Call, Return: math.MaxInt64}
-		if e.Outcome == linearize.Answered {
+		if e.Outcome == linearize.Completed {
 			op.Return = e.Return
 			a.responses[name]++
 		}
@@ -140,7 +140,7 @@ func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i 
 	}
 	e, pending := &a.history[i], from.pending
 	var out *O
-	if e.Outcome == linearize.Answered {
+	if e.Outcome == linearize.Completed {
 		out = &e.Output
 		pending--
 	}

@@ -32,9 +32,9 @@ func TestPorcupineLimits(t *testing.T) {
 	for i := range int64(30) {
 		id := kv.LeaseID(i + 1)
 		h = append(h, kvtest.Granted(1, 2*i, 2*i+1, id, 5),
-			kvtest.Answered(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, kvtest.PutOK(kv.Revision(i+2))))
+			kvtest.Completed(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, kvtest.PutOK(kv.Revision(i+2))))
 	}
-	h = append(h, kvtest.Answered(1, 200, 201, kvtest.Get("a"), kvtest.NotFound(46)))
+	h = append(h, kvtest.Completed(1, 200, 201, kvtest.Get("a"), kvtest.NotFound(46)))
 	if c := Run(h, linearize.Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != MaxSteps {
 		t.Errorf("steps: %v", c)
 	}
@@ -57,7 +57,7 @@ func TestPorcupinePanicReachesCaller(t *testing.T) {
 	}()
 	m := linearize.Model[int, int, int]{Step: func(int, int, *int) (int, bool) { panic("step") }}
 	ForModel(m, []linearize.Event[int, int]{
-		{Outcome: linearize.Answered}, {Outcome: linearize.Answered},
+		{Outcome: linearize.Completed}, {Outcome: linearize.Completed},
 	}).Check(linearize.Options{})
 }
 
@@ -78,8 +78,8 @@ func TestAgreement(t *testing.T) {
 
 func TestPorcupineNamesTheStaleRead(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 2, kvtest.Put("a", "1"), kvtest.PutOK(2)),
-		kvtest.Answered(1, 3, 4, kvtest.Get("a"), kvtest.NotFound(1)),
+		kvtest.Completed(1, 1, 2, kvtest.Put("a", "1"), kvtest.PutOK(2)),
+		kvtest.Completed(1, 3, 4, kvtest.Get("a"), kvtest.NotFound(1)),
 	}
 	if v := ForStore(h).Check(linearize.Options{}); v.Result != linearize.Violation || v.Conflict[0] != 1 {
 		t.Error(v)

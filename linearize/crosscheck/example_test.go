@@ -14,11 +14,11 @@ func ExampleRun() {
 	history := linearize.History{
 		{
 			Client: 1, Call: 1, Return: 2, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
+			Outcome: linearize.Completed, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
 		},
 		{
 			Client: 2, Call: 3, Return: 4, Request: kv.RangeRequest{Span: kv.Span{Key: "x"}},
-			Outcome: linearize.Answered, Response: kv.RangeResponse{Header: kv.Header{Revision: 1}},
+			Outcome: linearize.Completed, Response: kv.RangeResponse{Header: kv.Header{Revision: 1}},
 		},
 	}
 	verdict := kvcheck.Check(history, linearize.Options{})

@@ -116,7 +116,7 @@ func (m *storeModel) addOperation(i int, counts *linearize.Verdict) linearize.Ev
 		Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
 	}
 	switch {
-	case op.Outcome == linearize.Answered:
+	case op.Outcome == linearize.Completed:
 		m.revisions = append(m.revisions, op.Response.At())
 		if linearize.Wrote(op.Response) {
 			m.written[op.Response.At()] = true
@@ -124,7 +124,7 @@ func (m *storeModel) addOperation(i int, counts *linearize.Verdict) linearize.Ev
 	case isUnknownGrant(op):
 		// The lease's ID may be unknown too, so the specification creates the lease when another operation needs it.
 		// This event only marks the earliest time at which the lease can exist.
-		e.Outcome, e.Return = linearize.Answered, e.Call
+		e.Outcome, e.Return = linearize.Completed, e.Call
 	case op.Outcome == linearize.Refused || !spec.MayWrite(op.Request) || spec.IsLeaseRequest(op.Request):
 		// Skip operations that no response can depend on. A revoke without a response is modeled as an expiry.
 		return skipped
@@ -165,7 +165,7 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 		}
 		results.add(m.applyOperation(s, v, op))
 	}
-	if s.versions = results.list; op.Outcome == linearize.Answered {
+	if s.versions = results.list; op.Outcome == linearize.Completed {
 		s.responses++
 	}
 	m.checker.bytes += bytesPerState * int64(max(0, len(s.versions)-1))

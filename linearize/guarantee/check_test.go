@@ -51,14 +51,14 @@ func validRecord(seed uint64) *Record {
 			}
 			resp := s.Response(past).(kv.RangeResponse)
 			resp.Revision = lag[m]
-			add(get, Process{uint64(m + 1), 1}, linearize.Answered, resp, nil)
+			add(get, Process{uint64(m + 1), 1}, linearize.Completed, resp, nil)
 			continue
 		case 3: // a read of a past or future revision
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(1 + choose(int(s.Revision())+3))}
 			if err := s.Apply(get); err != nil {
 				add(get, Process{1, 1}, linearize.Refused, nil, err)
 			} else {
-				add(get, Process{1, 1}, linearize.Answered, s.Response(get), nil)
+				add(get, Process{1, 1}, linearize.Completed, s.Response(get), nil)
 			}
 			continue
 		default:
@@ -71,7 +71,7 @@ func validRecord(seed uint64) *Record {
 		if err := s.Apply(req); err != nil {
 			continue
 		}
-		outcome, resp := linearize.Answered, s.Response(req)
+		outcome, resp := linearize.Completed, s.Response(req)
 		if choose(8) == 0 {
 			outcome, resp = linearize.Unknown, nil
 		}
@@ -153,7 +153,7 @@ type corruption struct {
 	name   string
 	check  linearize.PropertyName
 	reason string
-	plant  func(*Record) bool
+	inject func(*Record) bool
 }
 
 var corruptions = []corruption{
@@ -166,7 +166,7 @@ var corruptions = []corruption{
 	}},
 	{"a serializable read from beyond the log", SerializableReads, "never reached", func(r *Record) bool {
 		i := r.findOp(func(op *linearize.Operation) bool {
-			return op.Outcome == linearize.Answered && spec.IsSerializable(op.Request)
+			return op.Outcome == linearize.Completed && spec.IsSerializable(op.Request)
 		})
 		if i < 0 {
 			return false
@@ -286,12 +286,12 @@ var corruptions = []corruption{
 	{"an acknowledged write is gone", Durability, "the log ends at", func(r *Record) bool {
 		last := r.Applied[len(r.Applied)-1]
 		r.Applied = r.Applied[:len(r.Applied)-1]
-		return last.Changed && r.History[last.Op].Outcome == linearize.Answered
+		return last.Changed && r.History[last.Op].Outcome == linearize.Completed
 	}},
 	{"an acknowledged write is another one", Durability, "was made by", func(r *Record) bool {
 		for k := range r.Applied {
 			a := &r.Applied[k]
-			if p, ok := a.Request.(kv.PutRequest); ok && r.History[a.Op].Outcome == linearize.Answered {
+			if p, ok := a.Request.(kv.PutRequest); ok && r.History[a.Op].Outcome == linearize.Completed {
 				p.Value += "?"
 				a.Request = p
 				return true
@@ -325,13 +325,13 @@ func TestCorruptionsAreDetected(t *testing.T) {
 	}
 	for _, e := range corruptions {
 		t.Run(e.name, func(t *testing.T) {
-			planted := 0
+			injected := 0
 			for seed := range uint64(40) {
 				r := validRecord(seed)
-				if !e.plant(r) {
+				if !e.inject(r) {
 					continue
 				}
-				planted++
+				injected++
 				found := slices.ContainsFunc(Check(r), func(p linearize.Property) bool {
 					return p.Name == e.check && p.Result == linearize.Violated && strings.Contains(p.Reason, e.reason)
 				})
@@ -339,7 +339,7 @@ func TestCorruptionsAreDetected(t *testing.T) {
 					t.Fatalf("seed %d: %v; want that %s is violated: %q", seed, Check(r), e.check, e.reason)
 				}
 			}
-			if planted == 0 {
+			if injected == 0 {
 				t.Error("the corruption never applied")
 			}
 		})

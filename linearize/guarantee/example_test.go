@@ -13,7 +13,7 @@ func ExampleCheck() {
 	put := kv.PutRequest{Key: "x", Value: "1"}
 	record := guarantee.Record{
 		History: linearize.History{{
-			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{
+			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Completed, Response: kv.PutResponse{
 				Header: kv.Header{Revision: 2},
 			},
 		}},

@@ -10,9 +10,9 @@ import (
 
 // A read of the old value is valid only if it was called before the write returned.
 func TestIncrementalSuspectsStaleRead(t *testing.T) {
-	put := kvtest.Answered(1, 1, 3, kvtest.Put("x", "1"), kvtest.PutOK(2))
-	concurrent := kvtest.Answered(2, 2, 5, kvtest.Get("x"), kvtest.NotFound(1))
-	stale := kvtest.Answered(3, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))
+	put := kvtest.Completed(1, 1, 3, kvtest.Put("x", "1"), kvtest.PutOK(2))
+	concurrent := kvtest.Completed(2, 2, 5, kvtest.Get("x"), kvtest.NotFound(1))
+	stale := kvtest.Completed(3, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))
 
 	inc := NewIncremental()
 	inc.Call(0, put.Call)

@@ -16,7 +16,7 @@ func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: SerializableReads}
 	var reads []int
 	for i := range r.History {
-		if op := &r.History[i]; op.Outcome == linearize.Answered && spec.IsSerializable(op.Request) {
+		if op := &r.History[i]; op.Outcome == linearize.Completed && spec.IsSerializable(op.Request) {
 			reads = append(reads, i)
 		}
 	}
@@ -108,7 +108,7 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 			continue
 		}
 		switch {
-		case op.Outcome == linearize.Answered:
+		case op.Outcome == linearize.Completed:
 			reads = append(reads, i)
 		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrCompacted):
 			p.Checked++
@@ -174,7 +174,7 @@ func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result)
 	}
 	for k := range r.History {
 		op := &r.History[k]
-		if op.Outcome == linearize.Answered && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
+		if op.Outcome == linearize.Completed && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
 			p.violatef([]int{k, i}, get.Revision, "%s, but %s had returned before",
 				r.History.Describe(i), r.History.Describe(k))
 			return

@@ -335,7 +335,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 		o.Outcome, o.Err = linearize.Refused, errors.New(out.ClientError)
 		return o, nil
 	}
-	o.Outcome = linearize.Answered
+	o.Outcome = linearize.Completed
 	o.Response, err = op.response()
 	return o, err
 }

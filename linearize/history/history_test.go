@@ -319,7 +319,7 @@ func TestRoundTrip(t *testing.T) {
 			op := linearize.Operation{Client: i, Call: int64(i), Return: int64(i + 9), Request: anyRequest(t, 2), Outcome: linearize.Unknown}
 			switch rapid.IntRange(0, 2).Draw(t, "outcome") {
 			case 0:
-				op.Outcome, op.Response = linearize.Answered, anyResponse(t, op.Request)
+				op.Outcome, op.Response = linearize.Completed, anyResponse(t, op.Request)
 			case 1:
 				op.Outcome, op.Err = linearize.Refused, errors.New("no")
 			}

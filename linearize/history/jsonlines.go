@@ -251,7 +251,7 @@ func (j *jsonReader) readInput(l *jsonLine, e *Entry) (err error) {
 
 // readOutcome decodes l's outcome, error and response into e, whose request and times must already be set.
 func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
-	outcomes := []linearize.Outcome{linearize.Unknown, linearize.Answered, linearize.Refused}
+	outcomes := []linearize.Outcome{linearize.Unknown, linearize.Completed, linearize.Refused}
 	if l.Outcome == "" {
 		return errors.New(`an operation has no "outcome": use answered, refused or unknown`)
 	}
@@ -267,7 +267,7 @@ func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 	switch {
 	case e.Outcome != linearize.Unknown && e.Return < e.Call:
 		return fmt.Errorf(`an operation with the outcome %v has no "return"`, e.Outcome)
-	case e.Outcome != linearize.Answered:
+	case e.Outcome != linearize.Completed:
 	case e.Request == nil:
 		e.Result, err = decodeValue(l.Result)
 	case l.Response == nil:

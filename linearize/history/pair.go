@@ -158,7 +158,7 @@ func (p *eventPairer) clientID(client string) int {
 func (w *pendingEntry) finish(e *event) error {
 	switch e.kind {
 	case eventOK:
-		w.Outcome, w.Result = linearize.Answered, e.result
+		w.Outcome, w.Result = linearize.Completed, e.result
 		if w.Request == nil {
 			return nil
 		}

@@ -110,14 +110,14 @@ func (w *Writer) Call(client string, request kv.Request) error {
 	return w.encoder.Encode(eventJSON{Type: string(eventInvoke), Client: client, Request: r})
 }
 
-// Return writes the line that completes client's pending request: response if outcome is Answered, or else opErr.
+// Return writes the line that completes client's pending request: response if outcome is Completed, or else opErr.
 func (w *Writer) Return(client string, response kv.Response, outcome linearize.Outcome, opErr error) error {
 	line := eventJSON{Client: client}
 	if opErr != nil {
 		line.Error = opErr.Error()
 	}
 	switch outcome {
-	case linearize.Answered:
+	case linearize.Completed:
 		r, err := encodeResponse(response)
 		if err != nil {
 			return err

@@ -76,7 +76,7 @@ func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize
 		if lost {
 			op.Outcome = linearize.Unknown
 		} else {
-			op.Outcome, op.Response = linearize.Answered, store.Response(op.Request)
+			op.Outcome, op.Response = linearize.Completed, store.Response(op.Request)
 		}
 		if len(h) == operations {
 			break
@@ -144,7 +144,7 @@ func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckR
 	ops := make([]porcupine.Operation, len(h))
 	for i := range h {
 		ops[i] = porcupine.Operation{ClientId: h[i].Client, Input: i, Call: h[i].Call, Return: end}
-		if h[i].Outcome == linearize.Answered {
+		if h[i].Outcome == linearize.Completed {
 			ops[i].Return = h[i].Return
 		}
 	}
@@ -155,7 +155,7 @@ func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckR
 			tree.moveTo(s.(*stateNode))
 			mark := tree.store.Mark()
 			err := tree.store.Apply(h[i].Request)
-			if h[i].Outcome == linearize.Answered && (err != nil || !tree.store.Matches(h[i].Request, h[i].Response)) {
+			if h[i].Outcome == linearize.Completed && (err != nil || !tree.store.Matches(h[i].Request, h[i].Response)) {
 				tree.store.Undo(mark)
 				return false, s
 			}

@@ -38,18 +38,18 @@ var histories = []struct {
 	{
 		name: "concurrent writes, ordered by what was read",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 5, kvtest.Put("x", "1"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 2, 6, kvtest.Put("x", "2"), kvtest.PutOK(2)),
-			kvtest.Answered(3, 7, 8, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
+			kvtest.Completed(1, 1, 5, kvtest.Put("x", "1"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 2, 6, kvtest.Put("x", "2"), kvtest.PutOK(2)),
+			kvtest.Completed(3, 7, 8, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
 		},
 		result: linearize.Linearizable, order: []int{1, 0, 2},
 	},
 	{
 		name: "stale read",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 5, 6, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 5, 6, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 		},
 		result: linearize.Violation, conflict: []int{2, 1},
 		reason: "was called after operation 1 (client 1: put x 2: OK at revision 3) had returned",
@@ -57,43 +57,43 @@ var histories = []struct {
 	{
 		name: "a read of the old value beside the write",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 6, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 4, 5, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 6, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 4, 5, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 		},
 		result: linearize.Linearizable, order: []int{0, 2, 1},
 	},
 	{
 		name: "a read of the future",
 		history: linearize.History{
-			kvtest.Answered(2, 1, 2, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
-			kvtest.Answered(1, 3, 4, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(2, 1, 2, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(1, 3, 4, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 		},
 		result: linearize.Violation, conflict: []int{1, 0}, reason: "was called, although the latter created that revision",
 	},
 	{
 		name: "lost update: both swaps succeed from the same value",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("counter", "5"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 6, increment(), swapOK(3)),
-			kvtest.Answered(2, 4, 7, increment(), swapOK(4)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("counter", "5"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 6, increment(), swapOK(3)),
+			kvtest.Completed(2, 4, 7, increment(), swapOK(4)),
 		},
 		result: linearize.Violation, conflict: []int{2}, reason: "the response would be FAILURE: counter=6 at revision 3",
 	},
 	{
 		name: "lost update: both swaps made the same revision",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("counter", "5"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 6, increment(), swapOK(3)),
-			kvtest.Answered(2, 4, 7, increment(), swapOK(3)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("counter", "5"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 6, increment(), swapOK(3)),
+			kvtest.Completed(2, 4, 7, increment(), swapOK(3)),
 		},
 		result: linearize.Violation, conflict: []int{1, 2}, reason: "both created revision 3",
 	},
 	{
 		name: "doubled increment: one put, two revisions",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(2, 3, 4, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(2, 3, 4, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
 		},
 		result: linearize.Violation, conflict: []int{1}, reason: "no operation can have created revision 3",
 	},
@@ -101,15 +101,15 @@ var histories = []struct {
 		name: "doubled write of an operation with an unknown outcome",
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
-			kvtest.Answered(2, 3, 4, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
+			kvtest.Completed(2, 3, 4, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
 		},
 		result: linearize.Violation, conflict: []int{1}, reason: "even with the 1 without a response",
 	},
 	{
 		name: "phantom value",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(2, 3, 4, kvtest.Get("x"), kvtest.Found(2, "x", "7", 2, 1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(2, 3, 4, kvtest.Get("x"), kvtest.Found(2, "x", "7", 2, 1)),
 		},
 		result: linearize.Violation, conflict: []int{1}, reason: `at revision 2 the response would be x=1`,
 	},
@@ -117,8 +117,8 @@ var histories = []struct {
 		name: "unknown write seen later",
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
-			kvtest.Answered(2, 2, 3, kvtest.Get("x"), kvtest.NotFound(1)),
-			kvtest.Answered(2, 4, 5, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(2, 2, 3, kvtest.Get("x"), kvtest.NotFound(1)),
+			kvtest.Completed(2, 4, 5, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 		},
 		result: linearize.Linearizable, order: []int{1, 0, 2},
 	},
@@ -126,14 +126,14 @@ var histories = []struct {
 		name: "unknown write never seen",
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
-			kvtest.Answered(2, 4, 5, kvtest.Get("x"), kvtest.NotFound(1)),
+			kvtest.Completed(2, 4, 5, kvtest.Get("x"), kvtest.NotFound(1)),
 		},
 		result: linearize.Linearizable, order: []int{1},
 	},
 	{
 		name: "unknown write seen before its call",
 		history: linearize.History{
-			kvtest.Answered(2, 1, 2, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(2, 1, 2, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 			kvtest.Unknown(1, 3, kvtest.Put("x", "1")),
 		},
 		result: linearize.Violation, conflict: []int{0},
@@ -142,8 +142,8 @@ var histories = []struct {
 		name: "unknown write seen, then not",
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
-			kvtest.Answered(2, 2, 3, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
-			kvtest.Answered(2, 4, 5, kvtest.Get("x"), kvtest.NotFound(2)),
+			kvtest.Completed(2, 2, 3, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(2, 4, 5, kvtest.Get("x"), kvtest.NotFound(2)),
 		},
 		result: linearize.Violation, conflict: []int{1},
 	},
@@ -152,8 +152,8 @@ var histories = []struct {
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
 			kvtest.Unknown(2, 2, kvtest.Put("x", "2")),
-			kvtest.Answered(3, 3, 4, kvtest.Get("y"), kvtest.NotFound(2)),
-			kvtest.Answered(3, 5, 6, kvtest.Get("x"), kvtest.Found(2, "x", "2", 2, 1)),
+			kvtest.Completed(3, 3, 4, kvtest.Get("y"), kvtest.NotFound(2)),
+			kvtest.Completed(3, 5, 6, kvtest.Get("x"), kvtest.Found(2, "x", "2", 2, 1)),
 		},
 		result: linearize.Linearizable, order: []int{1, 2, 3},
 	},
@@ -161,42 +161,42 @@ var histories = []struct {
 		name: "refused write that was seen",
 		history: linearize.History{
 			{Client: 1, Call: 1, Return: 2, Request: kvtest.Put("x", "1"), Outcome: linearize.Refused, Err: kv.ErrTooLarge},
-			kvtest.Answered(2, 3, 4, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
+			kvtest.Completed(2, 3, 4, kvtest.Get("x"), kvtest.Found(2, "x", "1", 2, 1)),
 		},
 		result: linearize.Violation, conflict: []int{1},
 	},
 	{
 		name: "read at an explicit revision",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "1", 2, 1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "1", 2, 1)),
 		},
 		result: linearize.Linearizable, order: []int{0, 1, 2},
 	},
 	{
 		name: "read at an explicit revision, of another one",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "2", 2, 2)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "2", 2, 2)),
 		},
 		result: linearize.Violation, conflict: []int{2}, reason: "get x --rev=2",
 	},
 	{
 		name: "a stale read that asked for one",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, kvtest.NotFound(1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, kvtest.NotFound(1)),
 		},
 		result: linearize.Linearizable, order: []int{0},
 	},
 	{
 		name: "wrong version",
 		history: linearize.History{
-			kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Answered(1, 3, 4, kvtest.Put("x", "1"), kvtest.PutOK(3)),
-			kvtest.Answered(2, 5, 6, kvtest.Get("x"), kvtest.Found(3, "x", "1", 3, 1)),
+			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+			kvtest.Completed(1, 3, 4, kvtest.Put("x", "1"), kvtest.PutOK(3)),
+			kvtest.Completed(2, 5, 6, kvtest.Get("x"), kvtest.Found(3, "x", "1", 3, 1)),
 		},
 		result: linearize.Violation, conflict: []int{2},
 		reason: "differ in x=1 (created at 2, modified at 3, version 2), not x=1 (created at 3, modified at 3, version 1)",
@@ -205,9 +205,9 @@ var histories = []struct {
 		name: "revisions at the end of their type",
 		history: linearize.History{
 			kvtest.Unknown(1, 1, kvtest.Put("x", "1")),
-			kvtest.Answered(2, 2, 3, kvtest.Get("x"), kvtest.NotFound(1<<63-1)),
-			kvtest.Answered(2, 4, 5, kvtest.Put("x", "1"), kvtest.PutOK(1<<63-1)),
-			kvtest.Answered(2, 6, 7, kvtest.Get("x"), kvtest.NotFound(-1<<63)),
+			kvtest.Completed(2, 2, 3, kvtest.Get("x"), kvtest.NotFound(1<<63-1)),
+			kvtest.Completed(2, 4, 5, kvtest.Put("x", "1"), kvtest.PutOK(1<<63-1)),
+			kvtest.Completed(2, 6, 7, kvtest.Get("x"), kvtest.NotFound(-1<<63)),
 		},
 		result: linearize.Violation, conflict: []int{3},
 	},
@@ -244,10 +244,10 @@ func TestCheck(t *testing.T) {
 
 func TestVerdictCounts(t *testing.T) {
 	v := Check(linearize.History{
-		kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+		kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 		kvtest.Unknown(2, 3, kvtest.Get("x")),
 		{Client: 3, Call: 4, Return: 5, Request: kvtest.Put("", ""), Outcome: linearize.Refused, Err: kv.ErrEmptyKey},
-		kvtest.Answered(4, 6, 7, kv.TxnRequest{
+		kvtest.Completed(4, 6, 7, kv.TxnRequest{
 			Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}},
 		},
 			kv.TxnResponse{Header: kvtest.Header(1), Succeeded: true, Responses: []kv.Response{kvtest.NotFound(1)}}),
@@ -302,7 +302,7 @@ func TestReadsNarrowTheSearch(t *testing.T) {
 	}
 	for i := range writes {
 		now := int64(writes + 2*i)
-		h = append(h, kvtest.Answered(2, now, now+1, kvtest.Get(key(i)), kvtest.Found(writes+1, key(i), "1", kv.Revision(writes+1-i), 1)))
+		h = append(h, kvtest.Completed(2, now, now+1, kvtest.Get(key(i)), kvtest.Found(writes+1, key(i), "1", kv.Revision(writes+1-i), 1)))
 	}
 	v := Check(h, linearize.Options{Steps: 4 * writes * writes})
 	if v.Result != linearize.Linearizable || v.Order[0] != writes-1 {
@@ -319,11 +319,11 @@ func wantFromPorcupine(t kvtest.TB, newChecker func(linearize.History) *crossche
 
 // The applied log can't make a history pass that is not linearizable without it.
 func TestLogIsOnlyAHint(t *testing.T) {
-	write, read := kvtest.Put("a", "1"), kvtest.Answered(2, 5, 6, kvtest.Get("b"), kvtest.NotFound(3))
+	write, read := kvtest.Put("a", "1"), kvtest.Completed(2, 5, 6, kvtest.Get("b"), kvtest.NotFound(3))
 	refused := linearize.Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: linearize.Refused, Err: kv.ErrNoLeader}
 	noEffect := kvtest.Unknown(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
 	log := []linearize.AppliedEntry{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
-	for _, first := range []linearize.Operation{kvtest.Answered(1, 1, 2, write, kvtest.PutOK(3)), kvtest.Unknown(1, 1, write), refused} {
+	for _, first := range []linearize.Operation{kvtest.Completed(1, 1, 2, write, kvtest.PutOK(3)), kvtest.Unknown(1, 1, write), refused} {
 		h := linearize.History{first, noEffect, kvtest.Unknown(4, 1, noEffect.Request), read}
 		wantFromPorcupine(t, crosscheck.ForStore, h, linearize.Violation)
 		if v := Check(h, linearize.Options{Applied: log}); v.Result != linearize.Violation {

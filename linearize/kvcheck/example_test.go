@@ -14,11 +14,11 @@ func ExampleCheck() {
 	history := linearize.History{
 		{
 			Client: 1, Call: 1, Return: 2, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
+			Outcome: linearize.Completed, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
 		},
 		{
 			Client: 2, Call: 3, Return: 4, Request: get,
-			Outcome: linearize.Answered, Response: kv.RangeResponse{Header: kv.Header{Revision: 1}},
+			Outcome: linearize.Completed, Response: kv.RangeResponse{Header: kv.Header{Revision: 1}},
 		},
 	}
 	verdict := kvcheck.Check(history, linearize.Options{})
@@ -35,7 +35,7 @@ func ExampleStream() {
 	for i := range int64(100_000) {
 		op := linearize.Operation{
 			Client: 1, Call: 2 * i, Return: 2*i + 1, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: kv.Revision(i + 2)}},
+			Outcome: linearize.Completed, Response: kv.PutResponse{Header: kv.Header{Revision: kv.Revision(i + 2)}},
 		}
 		if more, err := stream.Add(op); err != nil || !more {
 			break

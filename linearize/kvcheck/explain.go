@@ -82,7 +82,7 @@ type coreMinimizer struct {
 func (k *coreMinimizer) minimize(v linearize.Verdict) {
 	for i := range k.history {
 		op := &k.history[i]
-		if op.Outcome == linearize.Answered && !spec.IsSerializable(op.Request) {
+		if op.Outcome == linearize.Completed && !spec.IsSerializable(op.Request) {
 			k.kept = append(k.kept, i)
 		}
 	}

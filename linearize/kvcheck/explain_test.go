@@ -62,11 +62,11 @@ func TestCores(t *testing.T) {
 
 func TestExplanation(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-		kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-		kvtest.Answered(2, 5, 6, kvtest.Put("y", "9"), kvtest.PutOK(4)),
-		kvtest.Answered(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
-		kvtest.Answered(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
+		kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+		kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+		kvtest.Completed(2, 5, 6, kvtest.Put("y", "9"), kvtest.PutOK(4)),
+		kvtest.Completed(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
+		kvtest.Completed(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
 	}
 	v := Check(h, linearize.Options{})
 	e := Explain(h, v, linearize.Options{})

@@ -73,7 +73,7 @@ func (f *logFiller) fill(pos int) bool {
 	if a.Op >= 0 {
 		f.used[a.Op] = true
 		f.linearized = append(f.linearized, int32(a.Op))
-		if f.history[a.Op].Outcome == linearize.Answered {
+		if f.history[a.Op].Outcome == linearize.Completed {
 			f.earlyRevokes[int32(a.Op)] = true // mayFill allows a response only for a lease revoke
 		}
 	}

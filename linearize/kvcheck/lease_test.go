@@ -16,7 +16,7 @@ import (
 func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
-		if !done[i] && op.Outcome == linearize.Answered {
+		if !done[i] && op.Outcome == linearize.Completed {
 			pending, soonest = true, min(soonest, op.Return)
 		}
 	}
@@ -84,12 +84,12 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 func TestListBeforeGrant(t *testing.T) {
 	h := linearize.History{
 		kvtest.Unknown(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.Answered(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{
+		kvtest.Completed(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{
 			Header: kvtest.Header(1), ID: 2, TTL: 5,
 		}),
-		kvtest.Answered(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
-		kvtest.Answered(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
-		kvtest.Answered(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
+		kvtest.Completed(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
+		kvtest.Completed(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
+		kvtest.Completed(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
 	}
 	log := []linearize.AppliedEntry{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
 	for _, opts := range []linearize.Options{{}, {Applied: log}} {
@@ -102,11 +102,11 @@ func TestListBeforeGrant(t *testing.T) {
 // A grant with an unknown outcome can't explain a response that preceded its call, even through a concurrent request.
 func TestGrantTooLate(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+		kvtest.Completed(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
 			Header: kvtest.Header(1), ID: 1, TTL: 5,
 		}),
 		kvtest.Unknown(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.Answered(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{
+		kvtest.Completed(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{
 			Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5,
 		}),
 	}
@@ -118,18 +118,18 @@ func TestGrantTooLate(t *testing.T) {
 // An expired lease may be granted again with another TTL, by a grant with an unknown outcome.
 func TestRegrantWithUnknownOutcome(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{
+		kvtest.Completed(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{
 			Header: kvtest.Header(1), ID: 1, TTL: 5,
 		}),
 		kvtest.Unknown(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
-		kvtest.Answered(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+		kvtest.Completed(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
 			Header: kvtest.Header(1), ID: 1, TTL: 7,
 		}),
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Error(v)
 	}
-	h[1] = kvtest.Answered(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
+	h[1] = kvtest.Completed(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}
@@ -160,9 +160,9 @@ func TestValidLeaseHistories(t *testing.T) {
 
 func TestLeaseExpiry(t *testing.T) {
 	grant := kvtest.Granted(1, 1, 2, 1, 5)
-	attach := kvtest.Answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
-	gone := kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
-	renew := kvtest.Answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+	attach := kvtest.Completed(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
+	gone := kvtest.Completed(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
+	renew := kvtest.Completed(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
 		Header: kvtest.Header(3), ID: 1, TTL: 5,
 	})
 	for _, test := range []struct {
@@ -173,19 +173,19 @@ func TestLeaseExpiry(t *testing.T) {
 		{"deletes keys", linearize.History{grant, attach, gone}, linearize.Linearizable, linearize.Linearizable},
 		{
 			"creates a revision",
-			linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))},
+			linearize.History{grant, attach, kvtest.Completed(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))},
 			linearize.Violation,
 			linearize.Linearizable,
 		},
 		{
 			"makes only one",
-			linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))},
+			linearize.History{grant, attach, kvtest.Completed(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))},
 			linearize.Violation,
 			linearize.Linearizable,
 		},
 		{
 			"spares other keys",
-			linearize.History{grant, kvtest.Answered(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone},
+			linearize.History{grant, kvtest.Completed(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone},
 			linearize.Violation,
 			linearize.Violation,
 		},
@@ -203,7 +203,7 @@ func TestLeaseExpiry(t *testing.T) {
 			linearize.Violation,
 		},
 		{"TTL is state", linearize.History{
-			kvtest.Granted(2, 0, 2, 1, 5), kvtest.Granted(1, 1, 2, 1, 9), attach, kvtest.Answered(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
+			kvtest.Granted(2, 0, 2, 1, 5), kvtest.Granted(1, 1, 2, 1, 9), attach, kvtest.Completed(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
 		}, linearize.Linearizable, linearize.Linearizable},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -219,9 +219,9 @@ func TestLeaseExpiry(t *testing.T) {
 func TestRevokeRespectsRealTime(t *testing.T) {
 	for call, want := range map[int64]linearize.Result{5: linearize.Linearizable, 7: linearize.Violation} {
 		h := linearize.History{
-			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
-			kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3)),
-			kvtest.Answered(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(3)}),
+			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Completed(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
+			kvtest.Completed(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3)),
+			kvtest.Completed(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(3)}),
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
 		if v := Check(h, linearize.Options{}); v.Result != want {
@@ -232,8 +232,8 @@ func TestRevokeRespectsRealTime(t *testing.T) {
 
 // Lease requests with only one possible order must not turn a violation into an undecided result.
 func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
-	revoke := kvtest.Answered(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
-	h := linearize.History{kvtest.Granted(1, 1, 2, 1, 5), revoke, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}
+	revoke := kvtest.Completed(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
+	h := linearize.History{kvtest.Granted(1, 1, 2, 1, 5), revoke, kvtest.Completed(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}

@@ -175,7 +175,7 @@ func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int
 				Call:    op.Call,
 				Return:  op.Return,
 				Input:   int(p.order[k]),
-				Outcome: linearize.Answered,
+				Outcome: linearize.Completed,
 			}
 			if narrow {
 				e.Call = max(e.Call, last)

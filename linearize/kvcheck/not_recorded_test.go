@@ -36,7 +36,7 @@ func TestNotRecordedMatchesAll(t *testing.T) {
 			continue // undecided: many ways to fill the gaps
 		}
 		for i := range h {
-			if h[i].Outcome == linearize.Answered {
+			if h[i].Outcome == linearize.Completed {
 				eraseNumbers(choose, h[i].Response)
 			}
 		}
@@ -68,9 +68,9 @@ func TestNotRecordedHidesNothingElse(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			h := linearize.History{
-				kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-				kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-				kvtest.Answered(1, 5, 6, kvtest.Get("x"), test.get),
+				kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+				kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+				kvtest.Completed(1, 5, 6, kvtest.Get("x"), test.get),
 			}
 			if v := Check(h, linearize.Options{}); v.Result != test.want {
 				t.Error(v)

@@ -75,8 +75,8 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 		case c.serializable:
 			v.Serializable++
 			continue
-		case op.Outcome == linearize.Answered:
-			v.Answered++
+		case op.Outcome == linearize.Completed:
+			v.Completed++
 			p.order = append(p.order, int32(i))
 			p.readsPast = p.readsPast || c.readsPast
 			p.hasRevisionless = p.hasRevisionless || c.revisionless

@@ -20,7 +20,7 @@ func linearizableByBruteForce(h linearize.History) bool {
 func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool {
 	pending, soonest := false, int64(0)
 	for i, op := range h {
-		if !done[i] && op.Outcome == linearize.Answered && (!pending || op.Return < soonest) {
+		if !done[i] && op.Outcome == linearize.Completed && (!pending || op.Return < soonest) {
 			pending, soonest = true, op.Return
 		}
 	}
@@ -33,7 +33,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 		}
 		next := store.Clone()
 		resp := next.Apply(op.Request)
-		if op.Outcome == linearize.Answered && (resp == nil || !reflect.DeepEqual(resp, op.Response)) {
+		if op.Outcome == linearize.Completed && (resp == nil || !reflect.DeepEqual(resp, op.Response)) {
 			continue
 		}
 		done[i] = true
@@ -82,18 +82,18 @@ func findOrderError(h linearize.History, order []int) string {
 	placed := make(map[int]bool)
 	for i, at := range order {
 		for _, later := range order[i:] {
-			if h[later].Outcome == linearize.Answered && h[later].Return < h[at].Call {
+			if h[later].Outcome == linearize.Completed && h[later].Return < h[at].Call {
 				return "against real time"
 			}
 		}
 		resp := store.Apply(h[at].Request)
-		if h[at].Outcome == linearize.Answered && (resp == nil || !reflect.DeepEqual(resp, h[at].Response)) {
+		if h[at].Outcome == linearize.Completed && (resp == nil || !reflect.DeepEqual(resp, h[at].Response)) {
 			return "another response"
 		}
 		placed[at] = true
 	}
 	for i, op := range h {
-		if op.Outcome == linearize.Answered && !placed[i] && !spec.IsSerializable(op.Request) {
+		if op.Outcome == linearize.Completed && !placed[i] && !spec.IsSerializable(op.Request) {
 			return "a response without a place"
 		}
 	}

@@ -122,11 +122,11 @@ func (s *Stream) enqueue(op linearize.Operation) {
 		return
 	case spec.IsSerializable(op.Request):
 		s.verdict.Serializable++
-		s.clients[op.Client] = clientState{op.Return, 0, op.Outcome == linearize.Answered}
+		s.clients[op.Client] = clientState{op.Return, 0, op.Outcome == linearize.Completed}
 		return
-	case op.Outcome == linearize.Answered:
+	case op.Outcome == linearize.Completed:
 		s.clients[op.Client] = clientState{op.Return, slotOf(&op), true}
-		s.verdict.Answered++
+		s.verdict.Completed++
 	default:
 		delete(s.clients, op.Client)
 		addIfUnknownGrant(s.store, &op)

@@ -69,16 +69,16 @@ func TestStreamRefuses(t *testing.T) {
 		{
 			"not by call",
 			linearize.History{
-				kvtest.Answered(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)),
-				kvtest.Answered(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1)),
 			},
 			linearize.ErrNotInCallOrder,
 		},
 		{
 			"two at a time",
 			linearize.History{
-				kvtest.Answered(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)),
-				kvtest.Answered(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Completed(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1)),
 			},
 			nil,
 		},
@@ -135,7 +135,7 @@ func FuzzStream(f *testing.F) {
 }
 
 func TestStreamWithHugeRevision(t *testing.T) {
-	h := linearize.History{kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(1<<50))}
+	h := linearize.History{kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(1<<50))}
 	if v, err := checkAsStream(h, 10); err != nil || v.Result != linearize.Undecided {
 		t.Errorf("got %v, %v; want undecided", v, err)
 	}
@@ -146,13 +146,13 @@ func TestStreamIgnoresReadsOfUnreadWrites(t *testing.T) {
 	get := kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}
 	h := linearize.History{
 		kvtest.Unknown(0, 10, kvtest.Put("a", "0")),
-		kvtest.Answered(0, 30, 30, kvtest.Put("a", "0"), kvtest.PutOK(3)),
-		kvtest.Answered(0, 40, 40, get, kvtest.Found(3, "a", "0", 2, 2)),
+		kvtest.Completed(0, 30, 30, kvtest.Put("a", "0"), kvtest.PutOK(3)),
+		kvtest.Completed(0, 40, 40, get, kvtest.Found(3, "a", "0", 2, 2)),
 		kvtest.Unknown(0, 50, kvtest.Put("a", "3")),
-		kvtest.Answered(0, 60, 60, kvtest.Put("a", "0"), kvtest.PutOK(5)),
-		kvtest.Answered(1, 70, 70, kvtest.Put("a", "0"), kvtest.PutOK(6)),
+		kvtest.Completed(0, 60, 60, kvtest.Put("a", "0"), kvtest.PutOK(5)),
+		kvtest.Completed(1, 70, 70, kvtest.Put("a", "0"), kvtest.PutOK(6)),
 		kvtest.Unknown(0, 80, kvtest.Put("a", "0")),
-		kvtest.Answered(1, 89, 100, get, kvtest.Found(8, "a", "3", 2, 7)),
+		kvtest.Completed(1, 89, 100, get, kvtest.Found(8, "a", "3", 2, 7)),
 		kvtest.Unknown(0, 90, kvtest.Put("a", "3")),
 	}
 	for threshold := 1; threshold <= len(h); threshold++ {

@@ -52,7 +52,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bool {
 	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
-		if !done[i] && op.Outcome == linearize.Answered {
+		if !done[i] && op.Outcome == linearize.Completed {
 			pending, soonest = true, min(soonest, op.Return)
 		}
 	}
@@ -65,7 +65,7 @@ func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bo
 		}
 		next := s.Clone()
 		resp := next.Apply(op.Request)
-		if op.Outcome == linearize.Answered && !reflect.DeepEqual(stripRevisions(resp), stripRevisions(op.Response)) {
+		if op.Outcome == linearize.Completed && !reflect.DeepEqual(stripRevisions(resp), stripRevisions(op.Response)) {
 			continue
 		}
 		done[i] = true

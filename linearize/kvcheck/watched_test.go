@@ -26,7 +26,7 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 		}
 		watched = append(watched, s.EventsSince(0)...)
 	}
-	h = append(h, kvtest.Answered(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
+	h = append(h, kvtest.Completed(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
 	v := Check(h, linearize.Options{WatchEvents: watched, Steps: 200})
 	if v.Result != linearize.Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
 		t.Error(v, v.Order)

@@ -73,7 +73,7 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 		case "put":
 			return nil
 		case "get":
-			if op.Outcome == linearize.Answered && len(op.Output) > len(longest) {
+			if op.Outcome == linearize.Completed && len(op.Output) > len(longest) {
 				longest = op.Output
 			}
 		}

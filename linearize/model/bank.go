@@ -114,7 +114,7 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 		in.from, in.to, in.amount = history.Text(m["from"]), history.Text(m["to"]), amount
 		return in, out, expectAck(e)
 	}
-	if e.Outcome != linearize.Answered {
+	if e.Outcome != linearize.Completed {
 		return in, out, nil
 	}
 	if _, err := readResult(e); err != nil {

@@ -287,7 +287,7 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 	for i := range 2 + r.IntN(6) {
 		moment := int64(10 * (i + 3))
 		e := history.Entry{Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)]}
-		e.Client, e.Call, e.Return, e.Outcome = i, moment-int64(r.IntN(16)), moment+int64(r.IntN(16)), linearize.Answered
+		e.Client, e.Call, e.Return, e.Outcome = i, moment-int64(r.IntN(16)), moment+int64(r.IntN(16)), linearize.Completed
 		e.F, e.Value = p.random(r)
 		next, response, ok := p.apply(state, &e)
 		responses[e.F] = append(responses[e.F], response)
@@ -304,7 +304,7 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 		default:
 			e.Result, state = response, next
 		}
-		if e.Outcome == linearize.Answered && r.IntN(6) == 0 && e.F != "txn" {
+		if e.Outcome == linearize.Completed && r.IntN(6) == 0 && e.F != "txn" {
 			e.Result = responses[e.F][r.IntN(len(responses[e.F]))]
 		}
 		h = append(h, e)
@@ -321,7 +321,7 @@ func (p *naiveModel) isLinearizable(h []history.Entry) bool {
 func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
 	pending, soonest := false, int64(0)
 	for i := range h {
-		if !done[i] && h[i].Outcome == linearize.Answered && (!pending || h[i].Return < soonest) {
+		if !done[i] && h[i].Outcome == linearize.Completed && (!pending || h[i].Return < soonest) {
 			pending, soonest = true, h[i].Return
 		}
 	}
@@ -334,7 +334,7 @@ func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
 			continue
 		}
 		next, response, ok := p.apply(state, e)
-		if !ok || e.Outcome == linearize.Answered && history.Text(response) != history.Text(e.Result) {
+		if !ok || e.Outcome == linearize.Completed && history.Text(response) != history.Text(e.Result) {
 			continue
 		}
 		done[i] = true
@@ -378,7 +378,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				core := prepared.Core(v, linearize.Options{})
 				relaxed := slices.Clone(h)
 				for i := range relaxed {
-					if relaxed[i].Outcome == linearize.Answered && !slices.Contains(core.Operations, i) {
+					if relaxed[i].Outcome == linearize.Completed && !slices.Contains(core.Operations, i) {
 						relaxed[i].Outcome = linearize.Unknown
 					}
 				}

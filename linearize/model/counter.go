@@ -98,7 +98,7 @@ func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 		}
 	}
 	out, ok := toScalar(result).(int64)
-	if !ok && e.Outcome == linearize.Answered {
+	if !ok && e.Outcome == linearize.Completed {
 		err = fmt.Errorf("the result of %s must be a whole number, found %s", e.F, history.Text(result))
 	}
 	return in, out, err

@@ -11,7 +11,7 @@ import (
 // The same history is wrong for a lock with an owner, but right for a mutex that any client may release.
 func ExampleFind() {
 	op := func(client int, call int64) linearize.Operation {
-		return linearize.Operation{Client: client, Call: call, Return: call + 1, Outcome: linearize.Answered}
+		return linearize.Operation{Client: client, Call: call, Return: call + 1, Outcome: linearize.Completed}
 	}
 	entries := []history.Entry{
 		{Name: "alice", F: "acquire", Operation: op(0, 1)},

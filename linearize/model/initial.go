@@ -167,7 +167,7 @@ func firstObserverFunc[I, O any](
 ) func(call int64, key string) bool {
 	settled := map[string]int64{}
 	for i := range ops {
-		if op := &ops[i]; op.Outcome == linearize.Answered {
+		if op := &ops[i]; op.Outcome == linearize.Completed {
 			for _, key := range touched(op) {
 				if at, ok := settled[key]; !ok || op.Return < at {
 					settled[key] = op.Return

@@ -161,7 +161,7 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 		return parseSingleOp(e)
 	}
 	requested, err := parseMicroOps(e.Value)
-	if err != nil || e.Outcome != linearize.Answered {
+	if err != nil || e.Outcome != linearize.Completed {
 		return requested, nil, err
 	}
 	returned := requested

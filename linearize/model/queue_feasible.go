@@ -60,14 +60,14 @@ func dequeueIntervals(
 	}
 	for _, op := range ops {
 		switch {
-		case op.Input.put && op.Outcome == linearize.Answered:
+		case op.Input.put && op.Outcome == linearize.Completed:
 			enter(op.Input.value, dequeueInterval{0, math.MaxInt64})
 		case op.Input.put:
 			enter(op.Input.value, dequeueInterval{-1, -1})
 		}
 	}
 	for _, op := range ops {
-		if !op.Input.put && op.Outcome == linearize.Answered && op.Output != nil {
+		if !op.Input.put && op.Outcome == linearize.Completed && op.Output != nil {
 			intervals[op.Output] = dequeueInterval{op.Call, op.Return}
 		}
 	}
@@ -85,7 +85,7 @@ func boundUnobservedDequeues(
 	var unobserved []int
 	for i, op := range ops {
 		switch {
-		case !op.Input.put && op.Outcome != linearize.Answered:
+		case !op.Input.put && op.Outcome != linearize.Completed:
 			unknownDequeues = append(unknownDequeues, op.Call)
 		case op.Input.put && !duplicated[op.Input.value] && intervals[op.Input.value].ret == math.MaxInt64:
 			entered = append(entered, op.Return)

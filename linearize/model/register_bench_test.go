@@ -13,7 +13,7 @@ type registerEvent = linearize.Event[*registerInput, registerOutput]
 func sequentialHistory(n int) []registerEvent {
 	h := make([]registerEvent, n)
 	for i := range h {
-		h[i] = registerEvent{Call: int64(2 * i), Return: int64(2*i + 1), Outcome: linearize.Answered}
+		h[i] = registerEvent{Call: int64(2 * i), Return: int64(2*i + 1), Outcome: linearize.Completed}
 		if value := int64(i / 2 % 5); i%2 == 0 {
 			h[i].Input = &registerInput{f: write, value: value}
 		} else {
@@ -33,7 +33,7 @@ func uniqueValues(n, clients int) []registerEvent {
 	for i := range n {
 		moment := int64(100 * i)
 		client := i % clients
-		e := registerEvent{Client: client, Call: max(free[client]+1, moment-r.Int64N(int64(100*clients))), Return: moment + r.Int64N(int64(100*clients)), Outcome: linearize.Answered}
+		e := registerEvent{Client: client, Call: max(free[client]+1, moment-r.Int64N(int64(100*clients))), Return: moment + r.Int64N(int64(100*clients)), Outcome: linearize.Completed}
 		e.Call = min(e.Call, moment)
 		switch r.IntN(3) {
 		case 0:
@@ -65,7 +65,7 @@ func repeatedValues(n, clients int) (h []registerEvent) {
 		client := r.IntN(clients)
 		e := pending[client]
 		if e == nil {
-			pending[client] = &registerEvent{Client: client, Call: now, Outcome: linearize.Answered}
+			pending[client] = &registerEvent{Client: client, Call: now, Outcome: linearize.Completed}
 			continue
 		}
 		if r.IntN(2) == 0 {
@@ -92,11 +92,11 @@ func TestLongConcurrentHistory(t *testing.T) {
 func concurrentWrites(n int) []registerEvent {
 	var h []registerEvent
 	for i := range n {
-		h = append(h, registerEvent{Client: i, Call: int64(i), Return: int64(n + i), Outcome: linearize.Answered, Input: &registerInput{f: write, value: int64(i)}})
+		h = append(h, registerEvent{Client: i, Call: int64(i), Return: int64(n + i), Outcome: linearize.Completed, Input: &registerInput{f: write, value: int64(i)}})
 	}
 	for i, value := range []int64{1, 2, 1} {
 		at := int64(2*n + 2*i)
-		h = append(h, registerEvent{Client: 0, Call: at, Return: at + 1, Outcome: linearize.Answered, Input: &registerInput{}, Output: registerOutput{value: value}})
+		h = append(h, registerEvent{Client: 0, Call: at, Return: at + 1, Outcome: linearize.Completed, Input: &registerInput{}, Output: registerOutput{value: value}})
 	}
 	return h
 }

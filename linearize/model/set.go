@@ -191,7 +191,7 @@ func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool
 		switch {
 		case op.Input.f == "remove":
 			return nil
-		case op.Input.f == "read" && op.Outcome == linearize.Answered && op.Output.all.size > largest.size:
+		case op.Input.f == "read" && op.Outcome == linearize.Completed && op.Output.all.size > largest.size:
 			largest = op.Output.all
 		}
 	}
@@ -227,7 +227,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 		in = setInput{f: e.F, key: e.Key, names: names}
 		if e.F == "read" {
 			result, err := readResult(e)
-			if err != nil || e.Outcome != linearize.Answered {
+			if err != nil || e.Outcome != linearize.Completed {
 				return in, out, err
 			}
 			list, ok := result.([]any)
@@ -246,7 +246,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			return in, out, expectAck(e)
 		}
 		has, ok := e.Result.(bool)
-		if !ok && e.Outcome == linearize.Answered {
+		if !ok && e.Outcome == linearize.Completed {
 			err = fmt.Errorf("contains must return true or false, found %s", history.Text(e.Result))
 		}
 		return in, setOutput{has: has}, err

@@ -54,7 +54,7 @@ func formatElement(v any) string {
 // readResult returns the result of the read e. It fails if e has an argument, unless the argument just repeats the
 // result, as in the histories of the Knossos checker.
 func readResult(e *history.Entry) (any, error) {
-	if e.Outcome != linearize.Answered || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
+	if e.Outcome != linearize.Completed || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
 		return e.Result, nil
 	}
 	if e.Result == nil {
@@ -68,7 +68,7 @@ func readResult(e *history.Entry) (any, error) {
 
 // expectAck returns an error unless e's result is a plain acknowledgment: missing, true, "ok", or e's own argument.
 func expectAck(e *history.Entry) error {
-	if e.Outcome != linearize.Answered {
+	if e.Outcome != linearize.Completed {
 		return nil
 	}
 	result := toScalar(e.Result)

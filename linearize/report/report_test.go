@@ -19,7 +19,7 @@ func long(n int) *report.Picture {
 	p := &report.Picture{Bands: []history.Band{{From: 10, To: 40, Label: "partition S1 | S2"}}}
 	for i := range n {
 		b := report.Bar{
-			Op: i, Client: fmt.Sprint(i % 7), Call: int64(3 * i), Return: int64(3*i + 8), Outcome: linearize.Answered,
+			Op: i, Client: fmt.Sprint(i % 7), Call: int64(3 * i), Return: int64(3*i + 8), Outcome: linearize.Completed,
 			Description: fmt.Sprintf("put x %d", i),
 		}
 		if i%10 == 9 {
@@ -132,8 +132,8 @@ func TestModel(t *testing.T) {
 		Step: func(n, add int, out *int) (int, bool) { return n + add, out == nil || *out == n+add },
 	}
 	history := []linearize.Event[int, int]{
-		{Client: 4, Call: 1, Return: 2, Input: 5, Outcome: linearize.Answered, Output: 5},
-		{Client: 7, Call: 3, Return: 4, Input: 1, Outcome: linearize.Answered, Output: 1},
+		{Client: 4, Call: 1, Return: 2, Input: 5, Outcome: linearize.Completed, Output: 5},
+		{Client: 7, Call: 3, Return: 4, Input: 1, Outcome: linearize.Completed, Output: 1},
 	}
 	var out bytes.Buffer
 	if err := report.Model(&out, "a counter", counter, history,
@@ -166,7 +166,7 @@ func BenchmarkSVG(b *testing.B) {
 
 func ExamplePicture_SVG() {
 	p := report.Picture{
-		Bars:  []report.Bar{{Client: "alice", Call: 1, Return: 2, Outcome: linearize.Answered, Description: "put x 1"}},
+		Bars:  []report.Bar{{Client: "alice", Call: 1, Return: 2, Outcome: linearize.Completed, Description: "put x 1"}},
 		Order: []int{0},
 	}
 	var svg strings.Builder

@@ -155,7 +155,7 @@ func (l *layout) drawBar(w *markup.Writer, d *positionedBar, first, last, labelE
 		class = "open"
 	case linearize.Refused:
 		class = "refused"
-	case linearize.Answered:
+	case linearize.Completed:
 	}
 	if d.core {
 		class += " core"

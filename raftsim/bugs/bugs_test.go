@@ -23,7 +23,7 @@ func loadScenario(t *testing.T, name string) fuzz.Case {
 		t.Fatal(err)
 	}
 	if c.Bug != name {
-		t.Fatalf("it plants the bug %q", c.Bug)
+		t.Fatalf("it injects the bug %q", c.Bug)
 	}
 	return c
 }

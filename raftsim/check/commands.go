@@ -61,11 +61,11 @@ func (c *commandChecker) collect(w *raftsim.World) {
 		case op.Outcome == linearize.Refused:
 			c.verdict.Refused++
 			continue
-		case r.Query && op.Outcome == linearize.Answered:
+		case r.Query && op.Outcome == linearize.Completed:
 			c.queries = append(c.queries, boundedQuery{op: i})
 		case !r.Query && op.Effect.Applied && !op.Effect.Lost:
 			c.commands = append(c.commands, i)
-		case !r.Query && op.Outcome == linearize.Answered:
+		case !r.Query && op.Outcome == linearize.Completed:
 			c.reportViolation([]int{i}, "%q was acknowledged, but a new cluster does not have it", c.command(i))
 		}
 		c.verdict.Operations++
@@ -80,7 +80,7 @@ func (c *commandChecker) boundQueries() {
 	for k, i := range c.commands {
 		op := &c.history[i]
 		called = append(called, timedPosition{op.Call, k})
-		if op.Outcome == linearize.Answered {
+		if op.Outcome == linearize.Completed {
 			ended = append(ended, timedPosition{op.Return, k + 1})
 		}
 	}
@@ -131,7 +131,7 @@ func (c *commandChecker) replay() {
 	for k := 0; ok && k < len(c.commands); k++ {
 		i := c.commands[k]
 		op := &c.history[i]
-		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < c.history[latest].Call {
+		if latest >= 0 && op.Outcome == linearize.Completed && op.Return < c.history[latest].Call {
 			c.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called",
 				c.command(latest), c.command(i))
 			return
@@ -140,7 +140,7 @@ func (c *commandChecker) replay() {
 			latest = i
 		}
 		c.verdict.Order = append(c.verdict.Order, i)
-		if result := m.Apply(c.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != result {
+		if result := m.Apply(c.command(i)); op.Outcome == linearize.Completed && commandResult(op.Response) != result {
 			c.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q",
 				c.command(i), commandResult(op.Response), result)
 			return

@@ -46,7 +46,7 @@ func generateCommands(t *rapid.T) *commandChecker {
 	times := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "times")
 	j := &commandChecker{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
 	for i := range n {
-		op := linearize.Operation{Client: i, Call: min(times[2*i], times[2*i+1]), Return: max(times[2*i], times[2*i+1]), Outcome: linearize.Answered}
+		op := linearize.Operation{Client: i, Call: min(times[2*i], times[2*i+1]), Return: max(times[2*i], times[2*i+1]), Outcome: linearize.Completed}
 		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
 		j.history = append(j.history, op)
 	}

@@ -97,7 +97,7 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 		t.Errorf("%d records are too few, or the watch missed the old ones: %v", w.Record().NumApplied(), w.Record().Deliveries().Slice()[:2])
 	}
 	for i := range w.NumOps() {
-		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Answered {
+		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Completed {
 			t.Errorf("%v has the outcome %v", op.Request, op.Outcome)
 		}
 	}
@@ -114,7 +114,7 @@ func corrupt(w *raftsim.World, rng simtestutil.Rand) {
 	i, j := rng("operation", w.NumOps()), rng("operation", w.NumOps())
 	op, other := w.Op(i), w.Op(j)
 	switch how := rng("how", 4); {
-	case how == 0 && op.Outcome == linearize.Answered:
+	case how == 0 && op.Outcome == linearize.Completed:
 		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrKeyNotFound
 	case how == 1 && op.Outcome == linearize.Refused:
 		op.Outcome, op.Err = linearize.Unknown, nil

@@ -158,7 +158,7 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 // processReturn checks the invariants against op, a finished read or keep-alive at history index opIndex. It skips
 // operations that went through the Raft log, because processApplied has checked those.
 func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, opIndex int, op *record.Op) {
-	if op.Outcome != linearize.Answered || op.Effect.Applied {
+	if op.Outcome != linearize.Completed || op.Effect.Applied {
 		return
 	}
 	v.observe(logicalTime, opIndex, op, op.Response)

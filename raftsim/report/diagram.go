@@ -98,7 +98,7 @@ func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 		o.To = time.Duration(op.Returned)
 	}
 	switch {
-	case op.Outcome == linearize.Answered:
+	case op.Outcome == linearize.Completed:
 		o.Class, o.Outcome = "succeeded", fmt.Sprintf("%v (revision %d)", op.Response, op.Response.At())
 		if txn, ok := op.Response.(kv.TxnResponse); ok && !txn.Succeeded {
 			o.Class = "failed"

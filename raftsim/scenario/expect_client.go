@@ -186,7 +186,7 @@ func (e expectResponse) check(r *Result) (actual string, met bool) {
 // formatOutcome formats the outcome of an operation as it appears in the trace.
 func formatOutcome(op *record.Op) string {
 	switch op.Outcome {
-	case linearize.Answered:
+	case linearize.Completed:
 		return op.Response.String()
 	case linearize.Refused:
 		return op.Err.Error()

@@ -129,7 +129,7 @@ func (r *Result) counter(key string) Counter {
 			continue
 		}
 		switch op.Outcome {
-		case linearize.Answered:
+		case linearize.Completed:
 			if txnSucceeded(op.Response) {
 				c.Acknowledged++
 			} else {

@@ -116,7 +116,7 @@ func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var planted ast.Expr
+	var injected ast.Expr
 	for _, function := range p.functions {
 		ast.Inspect(function, func(n ast.Node) bool {
 			literal, ok := n.(*ast.CompositeLit)
@@ -125,17 +125,17 @@ func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 			}
 			ast.Inspect(p.field(literal, "apply"), func(n ast.Node) bool {
 				if a, ok := n.(*ast.AssignStmt); ok && p.format(a.Lhs[0]) == "c.Rules."+rule {
-					planted = a.Rhs[0]
+					injected = a.Rhs[0]
 				}
 				return true
 			})
 			return false
 		})
 	}
-	if planted == nil {
+	if injected == nil {
 		return "", fmt.Errorf("the bug %s does not replace %s", bug, rule)
 	}
-	return p.returnedExpr(planted)
+	return p.returnedExpr(injected)
 }
 
 // field returns the expression that the struct literal value assigns to the field name, or nil if there is none.

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// faultyStore is our store with a planted bug, which alters a request or an outcome.
+// faultyStore is our store with an injected bug, which alters a request or an outcome.
 type faultyStore struct {
 	*Castaway
 	do  func(Step) Step
@@ -23,7 +23,7 @@ func (w faultyStore) Do(step Step) (Outcome, error) {
 	return o, err
 }
 
-// TestMistakesAreFound checks that the comparison detects planted bugs.
+// TestMistakesAreFound checks that the comparison detects injected bugs.
 func TestMistakesAreFound(t *testing.T) {
 	program, err := Parse(`
 		grant ID:1 TTL:60

@@ -26,7 +26,7 @@ soak-crash: ## Inject 1,000 power failures and disk errors into a server under l
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
 	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)
 
-soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every planted mistake.
+soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
 
 soak-compat: ## Run 10,000 random programs on etcd and on our store.

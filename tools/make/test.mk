@@ -31,7 +31,7 @@ test-install: ## make install, into bin/installed.
 # The skipped tests are slow and use only one goroutine.
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|PlantedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/... ./server ./server/api ./server/apiv2 ./linearize/model
 	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
 

@@ -316,7 +316,7 @@ test("the verdict lists all checks, and Show me seeks to the violation", async (
   await expect(page.locator(".op .halo")).toHaveCount(0);
 });
 
-test("a bug is planted, its example is watched, and it is removed again", async ({ page, p }) => {
+test("a bug is injected, its example is watched, and it is removed again", async ({ page, p }) => {
   await p.open("lab.html");
   await page.locator("#bug-pill").click();
   const dialog = page.getByRole("dialog", { name: "Known bugs" });

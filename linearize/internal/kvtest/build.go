@@ -46,10 +46,10 @@ func Found(r kv.Revision, key, value string, created kv.Revision, version int64)
 	}}}
 }
 
-// Answered returns an operation in which client sent r at time call and received resp at time ret.
-func Answered(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
+// Completed returns an operation in which client sent r at time call and received resp at time ret.
+func Completed(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
 	return linearize.Operation{
-		Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp,
+		Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Completed, Response: resp,
 	}
 }
 
@@ -63,7 +63,7 @@ func Unknown(client int, call int64, r kv.Request) linearize.Operation {
 
 // Granted returns an operation, from time call to ret, in which client was granted lease id at revision 1.
 func Granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
-	return Answered(client, call, ret,
+	return Completed(client, call, ret,
 		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
 }
 

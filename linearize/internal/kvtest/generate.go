@@ -97,7 +97,7 @@ func Generate(choose Chooser, r Params) linearize.History {
 			continue
 		}
 		before := store.Clone()
-		op.Outcome, op.Response = linearize.Answered, store.Apply(op.Request)
+		op.Outcome, op.Response = linearize.Completed, store.Apply(op.Request)
 		if i == at {
 			store = injectFault(r.Fault, &op, older, before, store)
 			free[op.Client] = op.Return

@@ -96,7 +96,7 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 			Return:   moment + int64(choose(30)),
 			Request:  r,
 			Response: resp,
-			Outcome:  linearize.Answered,
+			Outcome:  linearize.Completed,
 		}
 		switch {
 		case resp == nil:

@@ -86,7 +86,7 @@ func toEvents(ops []*Operation) []linearize.Event[*Operation, Response] {
 			Client: o.Client, Call: int64(o.Call), Return: int64(o.Return), Input: o, Outcome: linearize.Unknown,
 		}
 		if o.Outcome == Completed {
-			events[i].Outcome, events[i].Output = linearize.Answered, o.Response
+			events[i].Outcome, events[i].Output = linearize.Completed, o.Response
 		}
 	}
 	return events

@@ -139,7 +139,7 @@ func abbreviateKey(key string) string {
 func OpResult(op *record.Op) (protocol.OpOutcome, string) {
 	e := trace.Event{Kind: trace.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
 	switch op.Outcome {
-	case linearize.Answered:
+	case linearize.Completed:
 		e.Kind = trace.OpCompleted
 	case linearize.Refused:
 		e.Kind = trace.OpRefused

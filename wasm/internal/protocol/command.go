@@ -4,7 +4,7 @@ package protocol
 type Command struct {
 	Kind CommandKind `json:"kind"`
 	// Text depends on Kind. It is a scenario (open, edit), a share link (openLink), an action such as "crash S2"
-	// (act), a partly typed console command (complete), a bug name (plant, searchBug), Frame.Saved (restore), or a
+	// (act), a partly typed console command (complete), a bug name (inject, searchBug), Frame.Saved (restore), or a
 	// scenario with a running cluster's latest inputs (follow, extend).
 	Text string `json:"text,omitempty"`
 	// Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
@@ -56,8 +56,8 @@ const (
 	// CmdEdit replaces the scenario with Text, and keeps the playhead's time. If only actions after the playhead
 	// differ, the run continues or forks from there. Otherwise it is replayed from the start.
 	CmdEdit CommandKind = "edit"
-	// CmdPlantBug restarts the run with the bug named in Text, or without a bug if Text is empty.
-	CmdPlantBug CommandKind = "plant"
+	// CmdInjectBug restarts the run with the bug named in Text, or without a bug if Text is empty.
+	CmdInjectBug CommandKind = "inject"
 	// CmdAdvance moves the playhead forward by Time, simulating as needed. To keep the UI responsive, it stops early
 	// after a limited number of events. Frame.Time is the time actually reached.
 	CmdAdvance CommandKind = "advance"

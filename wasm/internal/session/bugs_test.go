@@ -24,7 +24,7 @@ func TestBugsAreDetected(t *testing.T) {
 			}
 			s, f := mustOpen(t, text)
 			if f.Bug == "" {
-				t.Fatal("no bug is planted")
+				t.Fatal("no bug is injected")
 			}
 			f = seekToOrEnd(t, s, int64(parsed.Length()))
 			if reason := undetectedBugs[name]; reason != "" {

@@ -264,16 +264,16 @@ func TestEdit(t *testing.T) {
 	}
 }
 
-func TestPlant(t *testing.T) {
+func TestInject(t *testing.T) {
 	s, _ := mustOpen(t, busyScenario)
-	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-old-term"})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdInjectBug, Text: "commit-old-term"})
 	if f.Bug != "commit-old-term" || !strings.Contains(f.Scenario, "bug commit-old-term\n") || f.Time != 0 {
 		t.Errorf("%q at %d", f.Scenario, f.Time)
 	}
-	if f = s.Do(protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-olt"}); f.Problem == nil {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdInjectBug, Text: "commit-olt"}); f.Problem == nil {
 		t.Error("an unknown bug was accepted")
 	}
-	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdPlantBug}); f.Bug != "" || f.Scenario != busyScenario {
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdInjectBug}); f.Bug != "" || f.Scenario != busyScenario {
 		t.Errorf("without: %q", f.Scenario)
 	}
 }
@@ -404,7 +404,7 @@ func TestSearch(t *testing.T) {
 	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.ShrinkAttempts, h.Lines, h.Scenario)
 	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdOpen, Text: h.Scenario})
 	if f.Bug != bug {
-		t.Errorf("%q is planted", f.Bug)
+		t.Errorf("%q is injected", f.Bug)
 	}
 	f = seekTo(t, s, 600*second)
 	if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil || f.Verdict.Cause.Property != h.Property {

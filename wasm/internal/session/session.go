@@ -246,7 +246,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 		return s.redo()
 	case protocol.CmdEdit:
 		return s.edit(c.Text)
-	case protocol.CmdPlantBug:
+	case protocol.CmdInjectBug:
 		return s.injectBug(c.Text)
 	case protocol.CmdSwitchBranch:
 		return s.switchBranch(timeline.BranchID(c.Branch))

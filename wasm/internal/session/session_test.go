@@ -312,9 +312,9 @@ func TestPanic(t *testing.T) {
 	s := New()
 	s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 5s\n"})
 	s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S2"})
-	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("planted") })
+	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("injected") })
 	f := s.DoAndRecover(protocol.Command{Kind: protocol.CmdAdvance, Time: int64(unit.Second)})
-	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: planted)") {
+	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: injected)") {
 		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)
 	}
 	if f = s.Do(protocol.Command{Kind: protocol.CmdOpenLink, Text: f.Link}); f.Problem != nil {

@@ -23,7 +23,7 @@ type coverage struct {
 
 // add records the completed operation op and the guarantees that it exercises. Call it in order of completion.
 func (c *coverage) add(op *record.Op) {
-	stale, succeeded := describe.IsSerializable(op.Request), op.Outcome == linearize.Answered
+	stale, succeeded := describe.IsSerializable(op.Request), op.Outcome == linearize.Completed
 	if op.Outcome != linearize.Refused && !stale {
 		c.returnTimes = append(c.returnTimes, uint32(op.Return))
 	}

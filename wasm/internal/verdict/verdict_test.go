@@ -24,8 +24,8 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 	}
 	var counted coverage
 	for i, op := range []linearize.Operation{
-		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Answered, Response: kv.PutResponse{}},
-		{Request: kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true, Revision: 2}, Outcome: linearize.Answered, Response: kv.RangeResponse{}},
+		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Completed, Response: kv.PutResponse{}},
+		{Request: kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true, Revision: 2}, Outcome: linearize.Completed, Response: kv.RangeResponse{}},
 		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Refused, Err: kv.ErrTimeout},
 	} {
 		op.Return = int64(i + 1)

@@ -126,7 +126,7 @@ function RuleComparison({ narrative }: { narrative: Narrative }) {
   }
   return (
     <div>
-      <h2>The wrong rule, as planted here</h2>
+      <h2>The wrong rule, as injected here</h2>
       <p class="source">{narrative.summary}</p>
       <dl class="rule-diff">
         <dt class="wrong">Wrong</dt>

@@ -10,7 +10,7 @@ export interface Command {
   /**
    * Text is a scenario (open, edit), a link (openLink), an action as written after "at 1s" in
    * a scenario, such as "crash S2" or "client you@S1 put x 1" (act), the beginning of a
-   * client's command (complete), the name of a bug (plant, searchBug), Frame.Saved (restore), or a
+   * client's command (complete), the name of a bug (inject, searchBug), Frame.Saved (restore), or a
    * part of a live run (follow, extend).
    */
   text?: string;
@@ -69,7 +69,7 @@ export interface Frame {
   rules: string;
   /** Seed is a string in JSON, because JavaScript's numbers are exact only up to 2^53. */
   seed: string;
-  /** Bug is the planted bug, "" for none. */
+  /** Bug is the injected bug, "" for none. */
   bug: string;
   /**
    * Start and End bound the interesting part of the run, which begins shortly before the scenario's first action.
@@ -183,8 +183,8 @@ export type CommandKind =
    * differ, it starts a branch. Otherwise the run starts again and continues to the playhead.
    */
   | "edit"
-  /** CmdPlantBug restarts the run with the bug named in Text, or without a bug if Text is empty. */
-  | "plant"
+  /** CmdInjectBug restarts the run with the bug named in Text, or without a bug if Text is empty. */
+  | "inject"
   /**
    * CmdAdvance moves the playhead forward by Time and simulates what is new. It may stop early,
    * after a limited number of events, so that a call never takes long. Frame.Time is the time
@@ -228,7 +228,7 @@ export type CommandKind =
   /** CmdExport returns the history so far in Frame.History, as JSON lines for castaway check. */
   | "export"
   /**
-   * CmdSearchBug searches for a run that violates a property with a planted bug, and makes at most
+   * CmdSearchBug searches for a run that violates a property with an injected bug, and makes at most
    * Events runs. A new Text starts a new search. Frame.Search shows the progress. It needs no
    * open scenario.
    */

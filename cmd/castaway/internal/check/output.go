@@ -35,7 +35,7 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 			bars:        func() []report.Bar { return nil },
 		}
 	}
-	if v.Result == linearize.Linearizable && v.Answered == 0 {
+	if v.Result == linearize.Linearizable && v.Completed == 0 {
 		v.Result = linearize.Undecided
 		e.Result, e.Reason = v.Result.String(), "no operation had a response that can be checked"
 	}

@@ -54,7 +54,7 @@ func (c *fileChecker) checkStreaming() error {
 					Client:      op.Client,
 					Call:        op.Call,
 					Return:      op.Return,
-					Outcome:     linearize.Answered,
+					Outcome:     linearize.Completed,
 					Description: op.Description,
 				}
 				if op.Return == 0 {

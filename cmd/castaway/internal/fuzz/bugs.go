@@ -19,7 +19,7 @@ func newBugsCommand() *cobra.Command {
 		Use:   "bugs",
 		Short: "List known bugs of Raft and etcd",
 		Long: `List bugs that real implementations of Raft and etcd have had, with the property that
-each one violates. The line "bug NAME" in a scenario plants one.`,
+each one violates. The line "bug NAME" in a scenario injects one.`,
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)

@@ -45,11 +45,11 @@ func newFuzzCommand() *cobra.Command {
 		Long: `Generate and check random runs, each with a random subset of all faults and clients.
 A run that violates a property is shrunk to a short scenario.
 
-With --bug, plant a known bug and stop when it is found. With --out, save the state
+With --bug, inject a known bug and stop when it is found. With --out, save the state
 of the search, so that repeating the command resumes it. With the same number of
 jobs, a resumed search generates exactly the same runs as an uninterrupted one.
 
-Exit status: 0 if no property was violated, or the planted bug was found; 1 if a
+Exit status: 0 if no property was violated, or the injected bug was found; 1 if a
 property was violated, the bug was not found, or the results can't be written; 2 for
 invalid input.`,
 		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
@@ -59,7 +59,7 @@ invalid input.`,
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
 		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
-	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to plant")
+	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to inject")
 	f.DurationVar(&flags.duration, "for", 0, "stop after this `time`, such as 10m (default: when interrupted)")
 	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")

@@ -114,7 +114,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	campaigns[0].Core = &fuzz.Core{
 		Restore: func(c raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
 			if n > 1 {
-				panic("planted\nat a restart")
+				panic("injected\nat a restart")
 			}
 			return raft.Restore(c, base, tail, n)
 		},
@@ -130,7 +130,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	}
 	found := s.reported[0]
 	saved, err := cli.ReadScenario(found.File, nil)
-	if err != nil || found.Lines > 5 || !strings.Contains(saved.String(), "panic: planted at a restart") {
+	if err != nil || found.Lines > 5 || !strings.Contains(saved.String(), "panic: injected at a restart") {
 		t.Errorf("%v: %+v", err, found)
 	}
 }

@@ -32,7 +32,7 @@ func newFuzzScoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score",
 		Short: "Measure how fast each known bug is found",
-		Long: `Plant each known bug and search for it with the profile "everything", on one core
+		Long: `Inject each known bug and search for it with the profile "everything", on one core
 and without hints. Print a table with the number of successful searches, the most
 frequently violated property, and the median number of runs, CPU seconds and lines
 of the shrunk scenario. A bug counts as found when a run violates a property but

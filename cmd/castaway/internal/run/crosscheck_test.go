@@ -35,7 +35,7 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 
 // checkerBugs are changes to the main checker, each active if $PLANTED is its name. storeBug makes
 // the histories that a false pass needs; without one, the change causes false alarms.
-var checkerBugs = []struct{ name, file, old, planted, storeBug string }{
+var checkerBugs = []struct{ name, file, old, injected, storeBug string }{
 	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !PLANTED", "local-leader-read"},
 	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !PLANTED", "retry-without-session"},
 	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !PLANTED", ""},
@@ -44,7 +44,7 @@ var checkerBugs = []struct{ name, file, old, planted, storeBug string }{
 
 // buildWithCheckerBugs returns the path of a castaway that contains all checkerBugs.
 func buildWithCheckerBugs(t *testing.T) string {
-	sources := map[string]string{"planted.go": `package kvcheck; import "os"; var planted = os.Getenv("PLANTED")`}
+	sources := map[string]string{"injected.go": `package kvcheck; import "os"; var injected = os.Getenv("PLANTED")`}
 	for _, b := range checkerBugs {
 		if sources[b.file] == "" {
 			source, err := os.ReadFile("../../../../linearize/kvcheck/" + b.file)
@@ -56,8 +56,8 @@ func buildWithCheckerBugs(t *testing.T) string {
 		if strings.Count(sources[b.file], b.old) != 1 {
 			t.Fatalf("%s: %s must contain %q once", b.name, b.file, b.old)
 		}
-		planted := strings.ReplaceAll(b.planted, "PLANTED", `(planted == "`+b.name+`")`)
-		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+planted, 1)
+		injected := strings.ReplaceAll(b.injected, "PLANTED", `(injected == "`+b.name+`")`)
+		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+injected, 1)
 	}
 	dir, replace := t.TempDir(), map[string]string{}
 	for name := range sources {
@@ -82,7 +82,7 @@ func buildWithCheckerBugs(t *testing.T) string {
 }
 
 // The cross-check catches both false passes and false alarms of the main checker.
-func TestPlantedCheckerBugs(t *testing.T) {
+func TestInjectedCheckerBugs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles castaway again")
 	}
@@ -106,7 +106,7 @@ func TestPlantedCheckerBugs(t *testing.T) {
 				t.Errorf("castaway run: %v\n%s", err, out)
 			}
 			if _, r := runScenario(t, found); r.CrossCheck.Agreement() != crosscheck.Agreed {
-				t.Errorf("without the planted bug: %v", r.CrossCheck)
+				t.Errorf("without the injected bug: %v", r.CrossCheck)
 			}
 		})
 	}

@@ -68,7 +68,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 			t.Fatalf("wrote\n%s\nread\n%s", want, got)
 		}
 	}
-	if want == cli.StatusOK && r.Verdict.Answered == 0 {
+	if want == cli.StatusOK && r.Verdict.Completed == 0 {
 		want = cli.StatusUndecided // nor does one without a response
 	}
 	inFile := guarantee.Check(&guarantee.Record{History: r.History, Applied: r.World.Record().AppliedLog()})

@@ -128,7 +128,7 @@ function BugDetail({ bug, frame, player }: BugDetailProps) {
         <Sources of={bug.sources} />
       </p>
       <div class="button-row">
-        <button type="button" onClick={() => void plantAndPlay(player, bug.name)}>
+        <button type="button" onClick={() => void injectAndPlay(player, bug.name)}>
           Break it yourself
         </button>
         {example && (
@@ -151,7 +151,7 @@ function BugDetail({ bug, frame, player }: BugDetailProps) {
           Search for a failing run
         </button>
         {frame.bug !== "" && (
-          <button type="button" onClick={() => void plantAndPlay(player, "")}>
+          <button type="button" onClick={() => void injectAndPlay(player, "")}>
             Remove {frame.bug}
           </button>
         )}
@@ -242,8 +242,8 @@ function describePhase(state: SearchState, running: boolean, problem: string): s
 }
 
 /** Restarts and plays the run with the bug `name` injected, or without a bug if `name` is "". */
-async function plantAndPlay(player: Player, name: string): Promise<void> {
-  if (await player.plantBug(name)) return;
+async function injectAndPlay(player: Player, name: string): Promise<void> {
+  if (await player.injectBug(name)) return;
   closeOverlay();
   player.play();
 }

@@ -101,15 +101,15 @@ function NarrativeSteps({ narrative, player }: { narrative: Narrative; player: P
 
 /** The checker's explanation of a violation, for runs that have no hand-written explanation. */
 function CheckerExplanation({ cause, bug }: { cause: Cause; bug: string }) {
-  const planted = bugs.find((b) => b.name === bug);
+  const injected = bugs.find((b) => b.name === bug);
   return (
     <ul>
       {cause.text.map((sentence) => (
         <li key={sentence}>{sentence}</li>
       ))}
-      {planted && (
+      {injected && (
         <li>
-          This cluster has a planted bug: {planted.summary}{" "}
+          This cluster has an injected bug: {injected.summary}{" "}
           <a href={pageUrl("bugs", bug)}>How it breaks a cluster, in three steps</a>
         </li>
       )}

@@ -227,8 +227,8 @@ export class Player {
   }
 
   /** Restarts the run with the named bug injected, or without a bug if `bug` is "". */
-  plantBug(bug: string): Promise<Problem | undefined> {
-    return this.#send({ kind: "plant", text: bug });
+  injectBug(bug: string): Promise<Problem | undefined> {
+    return this.#send({ kind: "inject", text: bug });
   }
 
   /**
