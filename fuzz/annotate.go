@@ -82,17 +82,18 @@ func (c *Case) annotate() (s annotations) {
 	return s
 }
 
-// observe adds a note for e, if e is noteworthy. last is the index in schedule of the most recently executed action.
-func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, last int) {
+// observe adds a note if e is a violation, the result of a scheduled request, or an event that eventNote describes.
+// lastAction is the index in schedule of the most recently executed action.
+func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, lastAction int) {
 	switch e.Kind {
 	case trace.PropertyViolated:
 		s.atEnd = append(s.atEnd, e.Err.Error())
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
-		if k := invokingAction(schedule[:last+1], e); k >= 0 {
+		if k := invokingAction(schedule[:lastAction+1], e); k >= 0 {
 			s.add(k, describeOutcome(e))
 		}
 	default:
-		s.add(last, eventNote(e))
+		s.add(lastAction, eventNote(e))
 	}
 }
 
@@ -133,13 +134,13 @@ func (s *annotations) add(actionIndex int, sentences ...string) {
 	}
 }
 
-// describeTarget returns a note on what a will affect in w: which member is the leader, or what the targeted message
-// contains. It returns "" if neither is relevant, and must be called before a executes.
-func describeTarget(w *raftsim.World, a action.Action) string {
-	switch a := a.(type) {
+// describeTarget returns a note on what act will affect in w: which member is the leader, or what the targeted message
+// contains. It returns "" if neither is relevant, and must be called before act executes.
+func describeTarget(w *raftsim.World, act action.Action) string {
+	switch act := act.(type) {
 	case action.MessageFault:
 		for _, f := range w.InFlight() {
-			if f.Name == a.Message {
+			if f.Name == act.Message {
 				return describeMessage(f.Message)
 			}
 		}
@@ -148,7 +149,7 @@ func describeTarget(w *raftsim.World, a action.Action) string {
 		return "" // the response names the member
 	}
 	leader := w.Leader()
-	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(a)), action.Leader.String()) {
+	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(act)), action.Leader.String()) {
 		return "the leader is " + raft.Name(leader)
 	}
 	return ""
@@ -187,7 +188,8 @@ var annotatedKinds = []trace.Kind{
 	trace.MembersChanged, trace.MemberRemoved, trace.Settled, trace.BeyondModel, trace.FaultSkipped, trace.QuorumLost,
 }
 
-// eventNote returns the scenario comment that describes e, or "" if e is not noteworthy.
+// eventNote describes e for a comment in a scenario, such as "S1 leads term 2". It returns "" unless e is a leader
+// change, a skipped action, or listed in annotatedKinds.
 func eventNote(e *trace.Event) string {
 	switch e.Kind {
 	case trace.RoleChanged:

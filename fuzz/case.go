@@ -133,5 +133,5 @@ func (k *Core) Apply(x *Case) {
 	})
 }
 
-// Allows reports whether a is within the fault model of this Raft implementation. A nil Core allows every action.
-func (k *Core) Allows(a action.Action) bool { return k == nil || k.Tolerates(a) }
+// Allows reports whether this Raft implementation is designed to tolerate act. A nil Core allows every action.
+func (k *Core) Allows(act action.Action) bool { return k == nil || k.Tolerates(act) }

@@ -53,9 +53,11 @@ type Outcome struct {
 // IsCastawayBug reports whether the run panicked or the two checkers disagreed. An injected bug explains neither.
 func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
 
-// Run simulates a case and checks its properties. If cover is not nil, the run's coverage is added to it. Run
-// returns an error only if the configuration is invalid.
-func Run(c *Case, cover *Coverage) (Outcome, error) { return RunWith(c, Options{Coverage: cover}) }
+// Run simulates c and checks Raft's invariants and the client history. It records the run's events in coverage, which
+// may be nil. A violation is reported in the Outcome; an error means that the configuration is invalid.
+func Run(c *Case, coverage *Coverage) (Outcome, error) {
+	return RunWith(c, Options{Coverage: coverage})
+}
 
 // Observer receives each event of a run, and may react by scheduling further actions in the simulation.
 type Observer interface {
@@ -165,7 +167,8 @@ func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 	return w
 }
 
-// maxStableElections is the number of elections above which a run violates Stability.
+// maxStableElections is the most elections that may be won in a run that checks Stability, the property that healthy
+// leaders are not deposed repeatedly.
 const maxStableElections = 2
 
 // checkProperties checks the finished run w and records the first violated property in o. It returns the verdict on

@@ -24,8 +24,8 @@ type Finding struct {
 	Run int
 }
 
-// IsCausedBy reports whether the injected bug b caused the violation: the case passes without b, and the run has a
-// fault outside the fault model if and only if b needs one.
+// IsCausedBy reports whether the injected bug b explains the violation. The case must pass without b. In addition, the
+// run must contain a fault that the cluster is not designed to tolerate if and only if b needs such a fault.
 func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
 	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && fuzz.PassesWithoutBug(&f.Case)
 }
@@ -203,9 +203,9 @@ type CrossChecks struct {
 	NotCompared int `json:"not_compared"`
 }
 
-// count increments the counter that corresponds to a.
-func (c *CrossChecks) count(a crosscheck.Agreement) {
-	switch a {
+// count tallies one run according to whether porcupine and the main checker agreed on it.
+func (c *CrossChecks) count(agreement crosscheck.Agreement) {
+	switch agreement {
 	case crosscheck.Agreed:
 		c.Agreed++
 	case crosscheck.Disagreed:

@@ -85,16 +85,16 @@ func (s *State) Validate() error {
 	return new(fuzz.Coverage).DecodeBitmap(s.Coverage)
 }
 
-// Restore continues the campaign from a saved state. It calls read to load each run of the
-// corpus by its digest; read may return nil to leave a run out.
-func (c *Campaign) Restore(s *State, read func(digest string) (*fuzz.Case, error)) error {
+// Restore continues the campaign from the saved state s. It calls readCase to load each corpus entry by its digest. If
+// readCase returns nil, that entry is skipped.
+func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, error)) error {
 	var seen fuzz.Coverage
 	if err := seen.DecodeBitmap(s.Coverage); err != nil {
 		return err
 	}
 	corpus := make([]CorpusEntry, 0, len(s.Corpus))
 	for _, run := range s.Corpus {
-		x, err := read(run.Digest)
+		x, err := readCase(run.Digest)
 		if err != nil {
 			return err
 		}

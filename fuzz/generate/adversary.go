@@ -45,18 +45,19 @@ const maxFaults = 150
 // expiryCheckInterval is how often, in simulated time, the adversary restarts fault sequences that have timed out.
 const expiryCheckInterval = 20 * ms
 
-// Adversary returns an observer that injects faults at critical moments of one run, or nil with probability 1/6. It
-// chooses attacks that suit p, and skips the faults that core does not tolerate.
+// Adversary returns an observer that injects faults at critical moments of one run, such as just after a vote. It
+// chooses fault patterns (attacks) that p allows and that the Raft implementation core tolerates. With probability 1/6
+// it returns nil instead.
 //
-// If fresh is not nil, it must be a result of Case. Adversary may then remove the faults of fresh and change its
+// If newCase is not nil, it must be a result of Case. Adversary may then remove the faults of newCase and change its
 // cluster to suit the attack. The observer keeps using rng during the run.
-func Adversary(p *Profile, core *fuzz.Core, rng Source, fresh *fuzz.Case) fuzz.Observer {
+func Adversary(p *Profile, core *fuzz.Core, rng Source, newCase *fuzz.Case) fuzz.Observer {
 	if rng("adversary", 6) == 0 {
 		return nil
 	}
 	var setup *fuzz.Case
-	if fresh != nil && rng("alone", 4) > 0 {
-		setup = fresh
+	if newCase != nil && rng("alone", 4) > 0 {
+		setup = newCase
 		setup.Config.Schedule = setup.Config.Schedule[len(setup.Config.Schedule)-1:]
 	}
 	return &adversary{rng: rng, core: core, sequences: attackSequences(p, rng, setup)}
@@ -81,7 +82,8 @@ func (a *adversary) Attach(w *raftsim.World) {
 	}
 }
 
-// addWaiters adds delta to a.waiters for each event kind that the next step of s is waiting for.
+// addWaiters updates a.waiters, the number of fault steps that are waiting for each event kind. It adds delta for each
+// kind that the next step of s awaits.
 func (a *adversary) addWaiters(s *sequence, delta int) {
 	if s.next == len(s.steps) {
 		return
@@ -171,11 +173,11 @@ func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 	}
 }
 
-// schedule adds act to the run's schedule at time at. It does nothing if the fault phase is over by then, the schedule
+// schedule adds act to the run's schedule at time t. It does nothing if the fault phase is over by then, the schedule
 // is full, or the Raft implementation does not tolerate act.
-func (a *adversary) schedule(at unit.Time, act action.Action) {
-	if at < a.faultsEnd && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
-		_ = a.w.Schedule(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are skipped
+func (a *adversary) schedule(t unit.Time, act action.Action) {
+	if t < a.faultsEnd && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
+		_ = a.w.Schedule(action.Scheduled{At: max(t, a.w.Now()+1), Action: act}) // invalid actions are skipped
 	}
 }
 

@@ -48,16 +48,16 @@ var attacks = []attack{
 	{failedSyncs, noPreVote, lostWrites},
 }
 
-// attackSequences returns the fault sequences for one run: up to two attacks that p allows, and sometimes random
-// sequences. If setup is not nil, the first attack may modify that case to improve its odds.
-func attackSequences(p *Profile, rng Source, setup *fuzz.Case) (list []sequence) {
+// attackSequences returns the fault sequences for one run: up to two hand-written patterns (attacks) that p allows,
+// and sometimes random sequences. The first attack may reconfigure newCase, if not nil, to expose bugs more often.
+func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequence) {
 	for i := range 1 + rng("attacks", 2) {
 		m := &attacks[rng("attack", len(attacks))]
 		if !slices.Contains(p.features, m.requires) {
 			continue
 		}
-		if i == 0 && setup != nil && m.setup != nil && rng("setup", 8) > 0 {
-			m.setup(rng, setup)
+		if i == 0 && newCase != nil && m.setup != nil && rng("setup", 8) > 0 {
+			m.setup(rng, newCase)
 		}
 		list = append(list, m.sequences(rng)...)
 	}
@@ -67,4 +67,5 @@ func attackSequences(p *Profile, rng Source, setup *fuzz.Case) (list []sequence)
 	return list
 }
 
+// oneSequence returns a slice that contains only s.
 func oneSequence(s sequence) []sequence { return []sequence{s} }

@@ -114,9 +114,9 @@ var timings = []raftsim.Timing{
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
-// addRandomClients adds workload clients, watchers and the adversary's clients to c. If s enables client faults, it
-// also schedules them, up to the time length.
-func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.Time) {
+// addRandomClients adds clients to c: one to five with random workloads, the clients that send injected requests, and
+// watchers if s enables them. If s enables client faults, it schedules some before faultsEnd.
+func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit.Time) {
 	kinds := enabledWorkloads(s)
 	for i := range 1 + rng("clients", 5) {
 		x := raftsim.Client{
@@ -132,7 +132,7 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.
 		c.Clients = append(c.Clients, x)
 	}
 	if s[clientPauses] {
-		for at := unit.Time(0); at < length; at += rng.millis("interval", 1, 1500) {
+		for at := unit.Time(0); at < faultsEnd; at += rng.millis("interval", 1, 1500) {
 			a := randomClientFault(rng, c.Clients[rng("client", len(c.Clients))].Name)
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}

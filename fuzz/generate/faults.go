@@ -26,13 +26,13 @@ type scheduleBuilder struct {
 	at       unit.Time
 }
 
-// randomSchedule returns c.Schedule merged with random faults of the types that s enables, all before the time until.
-func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Time) []action.Scheduled {
+// randomSchedule returns c.Schedule merged with random faults of the types that s enables, all before faultsEnd.
+func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit.Time) []action.Scheduled {
 	x := scheduleBuilder{rng: rng, config: c, newestID: c.Members, actions: c.Schedule}
 	possible := slices.DeleteFunc(slices.Clone(faults), func(f faultGenerator) bool { return !s[f.feature] })
 	pause := 50 << rng("pace", 5)
 	for len(possible) > 0 {
-		if x.at += rng.millis("pause", 1, pause); x.at >= until {
+		if x.at += rng.millis("pause", 1, pause); x.at >= faultsEnd {
 			break
 		}
 		f := &possible[rng("fault", len(possible))]
@@ -41,7 +41,7 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 		// A sync that the disk only pretended to do has no effect until a power failure, so add a crash half the
 		// time.
 		if lost, ok := a.(action.LoseSync); ok && rng.coinFlip("power") {
-			x.at = min(x.at+rng.millis("soon", 1, 40), until-1)
+			x.at = min(x.at+rng.millis("soon", 1, 40), faultsEnd-1)
 			x.actions = append(x.actions, action.Scheduled{At: x.at, Action: action.Crash{Member: lost.Member}})
 		}
 	}
@@ -49,12 +49,12 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 	return x.actions
 }
 
-// Faults returns a fault schedule for c that uses a random subset of all fault types. At time until, the faults end
-// and the cluster must recover.
-func Faults(c *raftsim.Config, until unit.Time, rng Source) []action.Scheduled {
+// Faults returns a fault schedule for c that uses a random subset of all fault types. The faults stop at faultsEnd,
+// and the cluster must then recover.
+func Faults(c *raftsim.Config, faultsEnd unit.Time, rng Source) []action.Scheduled {
 	s := Profiles[len(Profiles)-1].randomSubset(rng)
-	settle := action.Scheduled{At: until, Action: action.Settle{Within: settleLimit}}
-	return append(randomSchedule(rng, &s, c, until), settle)
+	settle := action.Scheduled{At: faultsEnd, Action: action.Settle{Within: settleLimit}}
+	return append(randomSchedule(rng, &s, c, faultsEnd), settle)
 }
 
 // randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random initial member.
@@ -166,8 +166,8 @@ func randomLinkFault(s *scheduleBuilder) action.Action {
 	return action.SetLink{A: a, B: b, OneWay: oneWay, Link: &slow}
 }
 
-// randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's name is guessed,
-// so the action often has no effect.
+// randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's endpoints, kind
+// and term are picked at random before the run, so often no such message is ever sent.
 func randomMessageFault(s *scheduleBuilder) action.Action {
 	kinds := raft.MessageKinds()
 	from := 1 + s.rng("from", s.config.Members)

@@ -9,15 +9,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// injection is a function that schedules faults or client requests at time at. b holds the members and messages of the
-// events that its fault sequence has matched so far.
+// injection is a function that schedules faults or client requests at the given time. b holds the members and messages
+// of the events that triggered the injection, so that it can target them.
 type injection func(a *adversary, b *bindings, at unit.Time)
 
-// onMember returns an injection that calls do with the member that x selects, if there is such a member.
-func onMember(x memberSelector, do func(a *adversary, id action.Target, at unit.Time)) injection {
+// onMember returns an injection that calls fn with the member that x selects, if there is such a member.
+func onMember(x memberSelector, fn func(a *adversary, id action.Target, at unit.Time)) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if id := x.resolve(a, b); id != 0 {
-			do(a, action.Target(id), at)
+			fn(a, action.Target(id), at)
 		}
 	}
 }
@@ -74,32 +74,31 @@ func transferTo(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) { a.schedule(at, action.Transfer{To: id}) })
 }
 
-// after returns an injection that schedules the faults of do later, by the given delay.
-func after(delay unit.Time, do injection) injection {
-	return func(a *adversary, b *bindings, at unit.Time) { do(a, b, at+delay) }
+// after wraps inj so that its faults occur after the given delay.
+func after(delay unit.Time, inj injection) injection {
+	return func(a *adversary, b *bindings, at unit.Time) { inj(a, b, at+delay) }
 }
 
-// afterUpTo returns an injection that delays the faults of do by a random duration of up to limit.
-func afterUpTo(limit unit.Time, do injection) injection {
+// afterUpTo wraps inj so that its faults occur after a random delay of up to maxDelay.
+func afterUpTo(maxDelay unit.Time, inj injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		do(a, b, at+unit.Time(a.rng("later", int(limit/unit.Microsecond)))*unit.Microsecond)
+		inj(a, b, at+unit.Time(a.rng("later", int(maxDelay/unit.Microsecond)))*unit.Microsecond)
 	}
 }
 
-// afterElectionTimeout returns an injection that delays the faults of do by 0.5 to 1.5 times the minimum election
-// timeout.
-func afterElectionTimeout(do injection) injection {
+// afterElectionTimeout wraps inj so that its faults are delayed by 0.5 to 1.5 times the minimum election timeout.
+func afterElectionTimeout(inj injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		shortest := a.w.Config().Timing.Election.Min
-		do(a, b, at+shortest/2+unit.Time(a.rng("around", int(shortest/unit.Microsecond)))*unit.Microsecond)
+		inj(a, b, at+shortest/2+unit.Time(a.rng("around", int(shortest/unit.Microsecond)))*unit.Microsecond)
 	}
 }
 
-// maybe returns an injection that schedules the faults of do with probability 1/2.
-func maybe(do injection) injection {
+// maybe wraps inj so that its faults occur only with probability 1/2.
+func maybe(inj injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if a.rng.coinFlip("maybe") {
-			do(a, b, at)
+			inj(a, b, at)
 		}
 	}
 }
@@ -122,23 +121,23 @@ func failSync(x memberSelector, limit unit.Time) injection {
 }
 
 // loseSync returns an injection that makes the disk of member x acknowledge an fsync without persisting the data. To
-// expose the loss, x crashes and restarts within about limit.
-func loseSync(x memberSelector, limit unit.Time) injection {
+// expose the loss, x crashes and restarts within roughly maxDelay.
+func loseSync(x memberSelector, maxDelay unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.schedule(at, action.LoseSync{Member: id})
-		a.schedule(at+ms+a.randomDuration(limit), action.Crash{Member: id})
-		a.schedule(at+2*ms+a.randomDuration(limit), action.Restart{Member: id})
+		a.schedule(at+ms+a.randomDuration(maxDelay), action.Crash{Member: id})
+		a.schedule(at+2*ms+a.randomDuration(maxDelay), action.Restart{Member: id})
 	})
 }
 
-// damageDisk returns an injection that flips a bit on the disk of member x. x then crashes and restarts within about
-// limit, so that it reads the damaged data.
-func damageDisk(x memberSelector, limit unit.Time) injection {
+// damageDisk returns an injection that flips a bit on the disk of member x. The member then crashes and restarts
+// within roughly maxDelay, so that it reads the damaged data.
+func damageDisk(x memberSelector, maxDelay unit.Time) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		part, place := action.DiskPart(a.rng("part", 2)), int64(a.rng("bit", 2)*(1+a.rng("byte", 800)))-1
 		a.schedule(at, action.FlipBit{Member: id, Part: part, FromEnd: place})
-		a.schedule(at+a.randomDuration(limit), action.Crash{Member: id})
-		a.schedule(at+ms+a.randomDuration(limit), action.Restart{Member: id})
+		a.schedule(at+a.randomDuration(maxDelay), action.Crash{Member: id})
+		a.schedule(at+ms+a.randomDuration(maxDelay), action.Restart{Member: id})
 	})
 }
 
@@ -157,8 +156,10 @@ func skewClock(x memberSelector) injection {
 	}
 }
 
+// slowClock returns an injection that makes the clock of member x run slow.
 func slowClock(x memberSelector) injection { return setClockRate(x, -1) }
 
+// fastClock returns an injection that makes the clock of member x run fast.
 func fastClock(x memberSelector) injection { return setClockRate(x, 1) }
 
 // setClockRate returns an injection that makes the clock of member x run slow (sign -1) or fast (sign 1), by half the
@@ -197,9 +198,9 @@ func writeAt(x memberSelector) injection {
 	})
 }
 
-// invoke schedules request r to member id at time at, from a random client in manualClients.
-func (a *adversary) invoke(id action.Target, at unit.Time, r kv.Request) {
-	a.schedule(at, action.Invoke{Client: manualClients[a.rng("client", len(manualClients))], Member: id, Request: r})
+// invoke schedules request r to be sent to member id at time t. The sender is a random client that has no workload.
+func (a *adversary) invoke(id action.Target, t unit.Time, r kv.Request) {
+	a.schedule(t, action.Invoke{Client: manualClients[a.rng("client", len(manualClients))], Member: id, Request: r})
 }
 
 // pauseClient returns an injection that pauses the client of the triggering event for up to limit. If the event had no

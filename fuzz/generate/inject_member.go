@@ -37,8 +37,8 @@ func addUnreachable(a *adversary, _ *bindings, at unit.Time) {
 	a.schedule(at+a.w.Config().Timing.Heartbeat+a.randomDuration(200*ms), action.Heal{A: added})
 }
 
-// removeMember returns an injection that removes member x from the cluster, provided that leader stickiness is
-// enabled.
+// removeMember returns an injection that removes member x from the cluster. The injection does nothing without leader
+// stickiness, because x could then disrupt the cluster with elections forever (Raft paper, §6).
 func removeMember(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		if a.canRemove {

@@ -48,11 +48,12 @@ func releaseTo(x memberSelector) injection {
 	}
 }
 
-// release heals the links of the messages in list, delivers the messages at time at, and clears b.held.
-func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName) {
-	for _, name := range list {
-		a.schedule(at, action.Heal{A: targets(name.From), B: targets(name.To)})
-		a.schedule(at, action.MessageFault{Fault: action.Deliver, Message: name})
+// release delivers previously delayed messages at time t, after unblocking their network links. It clears b.held, the
+// list of delayed messages.
+func (a *adversary) release(b *bindings, t unit.Time, messages []action.MessageName) {
+	for _, name := range messages {
+		a.schedule(t, action.Heal{A: targets(name.From), B: targets(name.To)})
+		a.schedule(t, action.MessageFault{Fault: action.Deliver, Message: name})
 	}
 	b.held = nil
 }

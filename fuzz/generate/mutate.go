@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Mutate returns a copy of c with one to four random mutations, which may copy settings or the schedule from other.
+// Mutate returns a copy of c with one to four random mutations, which may copy settings or the schedule from donor.
 // The result may fail Config.Validate.
-func Mutate(c, other *fuzz.Case, rng Source) fuzz.Case {
+func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
 	for range 1 + rng("changes", 4) {
-		mutations[rng("mutation", len(mutations))](&x, other, rng)
+		mutations[rng("mutation", len(mutations))](&x, donor, rng)
 	}
 	fuzz.SortByTime(x.Config.Schedule)
 	truncateAfterSettle(&x)
@@ -34,7 +34,7 @@ func truncateAfterSettle(c *fuzz.Case) {
 	}
 }
 
-// mutations lists the mutation operators. Each modifies c, and may copy from other.
+// mutations lists the fuzzer's mutation operators. Each modifies the first case, and may copy parts of the second.
 var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, _ *fuzz.Case, rng Source) { c.Config.Seed = uint64(rng("seed", 1<<30)) },
 	func(c, _ *fuzz.Case, rng Source) { // remove a fault

@@ -90,10 +90,12 @@ var Profiles = []Profile{
 	},
 }
 
+// commonFeaturesAnd returns the fault types, options and workloads that all fuzzing profiles share, followed by list.
 func commonFeaturesAnd(list ...feature) []feature {
 	return append(append([]feature(nil), commonFeatures...), list...)
 }
 
+// allFeatures returns every fault type, option and workload that a generated run can enable.
 func allFeatures() (all []feature) {
 	for f := range numFeatures {
 		all = append(all, f)
@@ -114,7 +116,7 @@ func FindProfile(name string) (Profile, bool) {
 // featureSet records which fault types, options and workloads are enabled in one run.
 type featureSet [numFeatures]bool
 
-// randomSubset enables each feature of the profile with probability 1/2.
+// randomSubset enables each fault type, option and workload of p with probability 1/2.
 func (p *Profile) randomSubset(rng Source) (s featureSet) {
 	for _, f := range p.features {
 		s[f] = rng.coinFlip("feature")

@@ -26,8 +26,8 @@ type sequence struct {
 	bindings      bindings
 }
 
-// step is one stage of a fault sequence. It waits for an event that matches when and member, and then schedules the
-// faults in do.
+// step is one stage of a fault sequence. It waits for a matching simulator event, such as a granted vote, and then
+// schedules its faults.
 type step struct {
 	when   trigger
 	member memberFilter
@@ -43,8 +43,7 @@ type step struct {
 }
 
 // bindings records the members and messages of the events that a fault sequence has matched, so that later steps can
-// target them. member and peer come from the latest event, previous from the event before, and first and firstPeer
-// from the first event.
+// target them. It remembers the members of the first event and of the latest two events.
 type bindings struct {
 	member, peer, previous, first, firstPeer raft.ID
 	// client and term come from the event that fired the latest step. client is "" if no client was involved.
@@ -56,14 +55,14 @@ type bindings struct {
 	held []action.MessageName
 }
 
-// bindFirst is an injection that schedules no fault. It makes the selectors first and firstPeer refer to the members
-// of the current event.
+// bindFirst makes later steps of a fault sequence treat the current event as the sequence's first event when they
+// select the members to target. It schedules no fault.
 func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
 
-// bind records the member and peer of the event that has just fired a step. first is set for the sequence's first
-// step.
-func (b *bindings) bind(member, peer raft.ID, first bool) {
-	if first {
+// bind records the member and peer of the event that has just fired a step of a fault sequence. If isFirstStep is set,
+// they are also kept for the rest of the sequence.
+func (b *bindings) bind(member, peer raft.ID, isFirstStep bool) {
+	if isFirstStep {
 		b.first, b.firstPeer = member, peer
 	}
 	if b.member == 0 {

@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Source is a random source: it returns a number from 0 to n-1. The label names the choice. The
-// numbers come from a seed or from a fuzzer's input. 0 should be the simplest choice, because
-// fuzzers minimize their input.
+// Source returns a random number in [0, n), drawn from a seeded generator or from a fuzzer's input. label names what
+// is being chosen, such as "clients". Callers should map 0 to the simplest option, because fuzzers minimize their
+// input.
 type Source func(label string, n int) int
 
 // NewSource returns a source that depends only on the seed.
@@ -64,8 +64,8 @@ func bytesSource(data []byte) Source {
 	}
 }
 
-// decodeChoices simulates c, deciding each random choice with the next byte of data until data is exhausted. It
-// returns these choices in order.
+// decodeChoices simulates c and uses one byte of data for each random choice, such as a message's latency, until data
+// is exhausted. It returns these choices in order.
 func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 	var list []random.Choice
 	known := map[random.Key]uint64{}

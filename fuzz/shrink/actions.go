@@ -83,50 +83,52 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	return rounderNumbers(a)
 }
 
-// simplerPartitions returns candidate replacements for a that block both directions, or isolate one side completely.
-func simplerPartitions(a action.Partition) []action.Action {
+// simplerPartitions returns simpler variants of the original partition for the shrinker to try. They block both
+// directions, or isolate one side completely.
+func simplerPartitions(original action.Partition) []action.Action {
 	switch {
-	case a.OneWay:
-		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}}
-	case a.B != nil:
-		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.B}}
+	case original.OneWay:
+		return []action.Action{action.Partition{A: original.A}, action.Partition{A: original.A, B: original.B}}
+	case original.B != nil:
+		return []action.Action{action.Partition{A: original.A}, action.Partition{A: original.B}}
 	}
 	return nil
 }
 
-// simplerLinks returns candidate replacements for the degraded link a: plain partitions, then a zero or rounded drop
-// rate.
-func simplerLinks(a action.SetLink) []action.Action {
-	if a.Link == nil || len(a.A) == 0 {
+// simplerLinks returns simpler variants of a slow or lossy link for the shrinker to try: plain partitions, then a zero
+// or rounded drop rate.
+func simplerLinks(original action.SetLink) []action.Action {
+	if original.Link == nil || len(original.A) == 0 {
 		return nil
 	}
 	list := []action.Action{
-		action.Partition{A: a.A},
-		action.Partition{A: a.A, B: a.B},
-		action.Partition{A: a.A, B: a.B, OneWay: a.OneWay},
+		action.Partition{A: original.A},
+		action.Partition{A: original.A, B: original.B},
+		action.Partition{A: original.A, B: original.B, OneWay: original.OneWay},
 	}
-	if a.Link.Drop > 0 {
-		lossless := *a.Link
+	if original.Link.Drop > 0 {
+		lossless := *original.Link
 		lossless.Drop = 0
-		list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &lossless})
-		round := *a.Link
-		if round.Drop = roundProbability(round.Drop); round.Drop != a.Link.Drop {
-			list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &round})
+		list = append(list, action.SetLink{A: original.A, B: original.B, OneWay: original.OneWay, Link: &lossless})
+		round := *original.Link
+		if round.Drop = roundProbability(round.Drop); round.Drop != original.Link.Drop {
+			list = append(list, action.SetLink{A: original.A, B: original.B, OneWay: original.OneWay, Link: &round})
 		}
 	}
 	return list
 }
 
-// simplerMessageFaults returns candidate replacements for a, simplest first: dropping the message, then rounder delays.
-func simplerMessageFaults(a action.MessageFault) (list []action.Action) {
-	if a.Fault != action.Drop {
-		list = append(list, action.MessageFault{Fault: action.Drop, Message: a.Message})
+// simplerMessageFaults returns variants of the original fault for the shrinker to try, simplest first: dropping the
+// message, then rounder delays.
+func simplerMessageFaults(original action.MessageFault) (list []action.Action) {
+	if original.Fault != action.Drop {
+		list = append(list, action.MessageFault{Fault: action.Drop, Message: original.Message})
 	}
-	if a.Fault == action.Duplicate && a.By != 0 {
-		list = append(list, action.MessageFault{Fault: action.Duplicate, Message: a.Message})
+	if original.Fault == action.Duplicate && original.By != 0 {
+		list = append(list, action.MessageFault{Fault: action.Duplicate, Message: original.Message})
 	}
-	for _, by := range rounderDurations(a.By) {
-		list = append(list, action.MessageFault{Fault: a.Fault, Message: a.Message, By: by})
+	for _, by := range rounderDurations(original.By) {
+		list = append(list, action.MessageFault{Fault: original.Fault, Message: original.Message, By: by})
 	}
 	return list
 }
@@ -148,7 +150,7 @@ func rounderDurations(t unit.Time) (list []unit.Time) {
 	return list
 }
 
-// rounderNumbers returns candidate replacements for a whose duration, size, offset or factor is rounded or reset.
+// rounderNumbers returns variants of an action in which a duration, size, offset or factor is rounded or reset.
 func rounderNumbers(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.SlowDisk:
@@ -238,11 +240,11 @@ func (s *Shrinker) useLeaderTargets() {
 	}
 }
 
-// tryCosmetic applies change to s.Best, and keeps the result only if the run's outcome is identical apart from its
-// hash.
-func (s *Shrinker) tryCosmetic(change func(*fuzz.Case)) {
+// tryCosmetic applies editFn, a readability edit, to the smallest failing case so far. It keeps the result only if the
+// run's outcome is identical apart from the trace hash.
+func (s *Shrinker) tryCosmetic(editFn func(*fuzz.Case)) {
 	kept, before := s.Best, s.Outcome
-	if !s.trySameSeed(change) {
+	if !s.trySameSeed(editFn) {
 		return
 	}
 	after := s.Outcome

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Cause explains how an injected bug led to a violation: when the buggy function (rule) made the decisive wrong
-// decision, which action was the last one needed, and when the property was violated.
+// Cause explains how an injected bug led to a violation. It records when the buggy function returned the wrong result
+// that made the run fail, the last scheduled action that the failure needs, and the time of the violation.
 type Cause struct {
 	// Property names the violated property, and Detail describes the violation.
 	Property, Detail string
@@ -31,8 +31,8 @@ type Cause struct {
 // the configuration's Rules.
 var ErrNoRule = errors.New("fuzz: the bug replaces no rule")
 
-// Explain finds the cause of the violation in a case with an injected bug. It reruns the case many times,
-// bisecting the calls of the buggy rule and omitting single actions.
+// Explain finds the cause of the violation in a case with an injected bug. It reruns the case many times, to bisect
+// the calls of the buggy function and to test which actions the failure needs.
 func Explain(c *fuzz.Case) (Cause, error) {
 	whole, err := fuzz.Run(c, nil)
 	if err != nil {
@@ -78,19 +78,19 @@ func bisect[N int | unit.Time](high N, ok func(N) bool) N {
 	return low
 }
 
-// violationTime returns the length of the shortest prefix of c that violates the same property as whole, the outcome
-// of the full run. It may have to bisect, because the history is checked only at the end of a run.
-func violationTime(c *fuzz.Case, whole *fuzz.Outcome) unit.Time {
+// violationTime returns the duration of the shortest prefix of c that violates fullOutcome.Property. It may have to
+// bisect, because the history is checked only at the end of a run.
+func violationTime(c *fuzz.Case, fullOutcome *fuzz.Outcome) unit.Time {
 	fails := func(length unit.Time) bool {
 		short := *c
 		short.Length = length
 		o, err := fuzz.Run(&short, nil)
-		return err == nil && o.Property == whole.Property
+		return err == nil && o.Property == fullOutcome.Property
 	}
-	if !fails(whole.At - 1) {
-		return whole.At
+	if !fails(fullOutcome.At - 1) {
+		return fullOutcome.At
 	}
-	return bisect(whole.At, fails)
+	return bisect(fullOutcome.At, fails)
 }
 
 // lastRequiredAction returns the index of the last action without which the case passes, or -1.
@@ -122,11 +122,11 @@ func (t *ruleExperiment) interceptRule(c *fuzz.Case) bool {
 	return t.wrapDifferingRule(reflect.ValueOf(&t.c.Config.Rules).Elem(), reflect.ValueOf(raftsim.StandardRules()))
 }
 
-// wrapDifferingRule finds the function field in which the structs buggy and correct differ, and wraps it in buggy so
-// that at most t.maxWrongResults wrong results take effect. It reports whether it found such a field.
-func (t *ruleExperiment) wrapDifferingRule(buggy, correct reflect.Value) bool {
-	for i := range buggy.NumField() {
-		p, r := buggy.Field(i), correct.Field(i)
+// wrapDifferingRule finds the function field in which the structs buggyRules and correctRules differ, and reports
+// whether there is one. It wraps the buggy function so that at most t.maxWrongResults wrong results take effect.
+func (t *ruleExperiment) wrapDifferingRule(buggyRules, correctRules reflect.Value) bool {
+	for i := range buggyRules.NumField() {
+		p, r := buggyRules.Field(i), correctRules.Field(i)
 		switch {
 		case p.Kind() == reflect.Struct:
 			if t.wrapDifferingRule(p, r) {
@@ -150,7 +150,8 @@ func (t *ruleExperiment) wrapDifferingRule(buggy, correct reflect.Value) bool {
 	return false
 }
 
-// run simulates the case once with the current limit on wrong results, and counts the divergences afresh.
+// run simulates the case once, letting the buggy function return at most t.maxWrongResults wrong results. It first
+// resets t.divergences, the count of wrong results.
 func (t *ruleExperiment) run() (fuzz.Outcome, error) {
 	t.divergences = 0
 	return fuzz.Run(&t.c, nil)

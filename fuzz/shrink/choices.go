@@ -15,8 +15,8 @@ const (
 	maxChoices = 20_000
 )
 
-// removeRandomness tries to make the case independent of its seed: all random choices take benign defaults, except for
-// the few that the violation requires, which are listed in Config.Choices.
+// removeRandomness tries to make the case independent of its seed. Every random choice gets its default outcome
+// (shortest delay, no loss), except for the few that the violation requires, which are listed in Config.Choices.
 func (s *Shrinker) removeRandomness() {
 	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
 		return // without randomized election timeouts, even a correct cluster may never elect a leader
@@ -41,14 +41,16 @@ func (s *Shrinker) removeRandomness() {
 	}
 }
 
-// removePins removes the explicitly listed random choices (pins) that the violation does not need.
+// removePins removes the entries of Config.Choices (pins) that the violation does not need. A pin fixes the result of
+// one random choice, such as a message's latency.
 func (s *Shrinker) removePins() {
 	minimize.List(s.Best.Config.Choices, func(list []random.Choice) bool {
 		return s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }
 
-// roundPins tries to round each explicitly listed random choice (pin) to as few significant digits as possible.
+// roundPins tries to round each value in Config.Choices (pin) to as few significant digits as possible. A pin fixes
+// the result of one random choice, such as a message's latency.
 func (s *Shrinker) roundPins() {
 	for i := range s.Best.Config.Choices {
 		value := s.Best.Config.Choices[i].Value
@@ -71,7 +73,8 @@ func floorPowerOfTen(n uint64) uint64 {
 	return granularity
 }
 
-// recordChoices simulates c and returns the distinct random choices that the run made, omitting benign defaults.
+// recordChoices simulates c and returns the distinct random choices that the run made, such as message latencies. It
+// omits choices that had their default outcome (shortest delay, no loss).
 func recordChoices(c *fuzz.Case) []random.Choice {
 	x := c.Clone()
 	seen := map[random.Key]bool{}

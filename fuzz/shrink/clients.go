@@ -131,11 +131,11 @@ func (s *Shrinker) shortenClientNames() {
 	})
 }
 
-// renameClient changes the client from old to name in the PauseClient actions of c.
-func renameClient(c *fuzz.Case, old, name string) {
+// renameClient replaces oldName with newName in the PauseClient actions of c.
+func renameClient(c *fuzz.Case, oldName, newName string) {
 	for i := range c.Config.Schedule {
-		if pause, ok := c.Config.Schedule[i].Action.(action.PauseClient); ok && pause.Client == old {
-			c.Config.Schedule[i].Action = action.PauseClient{Client: name, For: pause.For}
+		if pause, ok := c.Config.Schedule[i].Action.(action.PauseClient); ok && pause.Client == oldName {
+			c.Config.Schedule[i].Action = action.PauseClient{Client: newName, For: pause.For}
 		}
 	}
 }

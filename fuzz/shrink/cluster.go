@@ -195,10 +195,11 @@ func (s *Shrinker) tryText(lines []string) bool {
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 
-// makesShorter reports whether change would shorten the scenario text of s.Best. It does not run the case.
-func (s *Shrinker) makesShorter(change func(*fuzz.Case)) bool {
+// makesShorter reports whether editFn would shorten the text of the smallest failing case so far. It does not run the
+// case.
+func (s *Shrinker) makesShorter(editFn func(*fuzz.Case)) bool {
 	changed := s.Best.Clone()
-	change(&changed)
+	editFn(&changed)
 	return len(changed.String()) < len(s.Best.String())
 }
 

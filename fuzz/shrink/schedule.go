@@ -113,14 +113,15 @@ func (s *Shrinker) roundTimes() {
 	}
 }
 
-// moveTo tries to move action i to time at, first alone and then shifting all later actions too. It reports whether
-// the case still fails, and so the move was kept.
-func (s *Shrinker) moveTo(i int, at unit.Time) bool {
+// moveTo tries to move action i to newTime, first alone and then shifting all later actions too. It keeps the move and
+// returns true if the case still fails.
+func (s *Shrinker) moveTo(i int, newTime unit.Time) bool {
 	list := s.Best.Config.Schedule
-	ordered := (i == 0 || list[i-1].At <= at) && (i == len(list)-1 || at <= list[i+1].At) && at <= s.Best.Length
-	if ordered && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = at }) {
+	ordered := (i == 0 || list[i-1].At <= newTime) && (i == len(list)-1 || newTime <= list[i+1].At) &&
+		newTime <= s.Best.Length
+	if ordered && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = newTime }) {
 		return true
 	}
-	by := list[i].At - at
-	return (i == 0 || list[i-1].At <= at) && s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, by) })
+	by := list[i].At - newTime
+	return (i == 0 || list[i-1].At <= newTime) && s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, by) })
 }

@@ -58,7 +58,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 func (s *Shrinker) Lines() int { return strings.Count(s.Best.String(), "\n") - 1 }
 
 // Run shrinks s.Best until no simplification succeeds, MaxEvents is reached or Stop returns true. It first keeps the
-// seed, then tries other seeds, and finally replaces most random choices with benign defaults.
+// seed, then tries other seeds, and finally gives most random choices their default outcome (shortest delay, no loss).
 func (s *Shrinker) Run() {
 	s.shortenSettle()
 	s.runPasses()
@@ -102,10 +102,10 @@ func (s *Shrinker) runPasses() {
 	}
 }
 
-// tryWithSeeds applies change to a copy of s.Best, and keeps the copy if it violates the same property with the
-// current seed or one of s.extraSeeds others. It reports whether the copy was kept.
-func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
-	if s.trySameSeed(change) {
+// tryWithSeeds applies editFn to a copy of s.Best, the smallest failing case so far. It keeps the copy and returns
+// true if the copy violates the same property, with the current seed or with one of s.extraSeeds other seeds.
+func (s *Shrinker) tryWithSeeds(editFn func(*fuzz.Case)) bool {
+	if s.trySameSeed(editFn) {
 		return true
 	}
 	if s.Best.Config.Benign {
@@ -113,7 +113,7 @@ func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
 	}
 	for seed := range uint64(s.extraSeeds) {
 		if s.trySameSeed(func(c *fuzz.Case) {
-			change(c)
+			editFn(c)
 			c.Config.Seed = seed + 1
 		}) {
 			return true
@@ -122,14 +122,14 @@ func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
 	return false
 }
 
-// trySameSeed applies change to a copy of s.Best, runs the copy once, and keeps it if it violates the same property.
-// It reports whether the copy was kept.
-func (s *Shrinker) trySameSeed(change func(*fuzz.Case)) bool {
+// trySameSeed applies editFn to a copy of s.Best, the smallest failing case so far, and runs the copy once. It keeps
+// the copy and returns true if the copy violates the same property.
+func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 	if s.isDone() {
 		return false
 	}
 	c := s.Best.Clone()
-	change(&c)
+	editFn(&c)
 	digest := c.Digest()
 	if s.tried[digest] {
 		return false

@@ -9,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Shrink simulates config for up to length, and then removes faults, clients, members and requests as long as fails
-// still returns an error. Print the resulting case with its String or Annotated method. Shrink returns an error if
-// config is invalid or the original run does not fail.
-func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
-	c := fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (property, detail string) {
-		if err := fails(w); err != nil {
-			return funcName(fails), err.Error()
+// Shrink simulates config for up to maxDuration, and then removes faults, clients, members and requests as long as
+// checkFn still returns an error. Print the resulting case with its String or Annotated method. Shrink returns an
+// error if config is invalid or the original run does not fail.
+func Shrink(config raftsim.Config, maxDuration unit.Time, checkFn func(*raftsim.World) error) (*fuzz.Case, error) {
+	c := fuzz.Case{Config: config, Length: maxDuration, Check: func(w *raftsim.World) (property, detail string) {
+		if err := checkFn(w); err != nil {
+			return funcName(checkFn), err.Error()
 		}
 		return "", ""
 	}}

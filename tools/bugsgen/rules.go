@@ -15,8 +15,8 @@ import (
 
 const module = "github.com/castaway-kv/castaway/"
 
-// ruleReader extracts the Go source of rules, the replaceable decision functions in Config.Rules, so that the
-// playground can show buggy and correct code side by side.
+// ruleReader extracts the Go source of rules: the functions in Config.Rules, such as Raft.SendAfter, that an injected
+// bug can replace. The playground shows the buggy and the correct source side by side.
 type ruleReader struct {
 	root     fs.FS
 	packages map[string]*sourcePackage
@@ -138,20 +138,20 @@ func (s *ruleReader) buggyExpr(bug, rule string) (string, error) {
 	return p.returnedExpr(injected)
 }
 
-// field returns the expression that the struct literal value assigns to the field name, or nil if there is none.
-func (p *sourcePackage) field(value ast.Expr, name string) ast.Expr {
-	literal, ok := value.(*ast.CompositeLit)
+// field returns the expression that structLit assigns to fieldName, or nil if there is none.
+func (p *sourcePackage) field(structLit ast.Expr, fieldName string) ast.Expr {
+	literal, ok := structLit.(*ast.CompositeLit)
 	if !ok {
 		return nil
 	}
 	fields := p.structs[p.format(literal.Type)]
 	for i, element := range literal.Elts {
 		if pair, ok := element.(*ast.KeyValueExpr); ok {
-			if p.format(pair.Key) == name {
+			if p.format(pair.Key) == fieldName {
 				return pair.Value
 			}
 		} else if fields != nil && len(fields.Fields.List[i].Names) == 1 &&
-			fields.Fields.List[i].Names[0].Name == name {
+			fields.Fields.List[i].Names[0].Name == fieldName {
 			return element
 		}
 	}

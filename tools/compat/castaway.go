@@ -43,8 +43,8 @@ func (c *Castaway) Revision() int64 { return int64(c.machine.Store().Revision())
 // Compacted returns the revision of the last compaction, or a value below 1 if there was none.
 func (c *Castaway) Compacted() int64 { return int64(c.machine.Store().Compacted()) }
 
-// Do advances time by a millisecond, executes a step and returns its outcome. It returns an error if the store
-// violates one of its own invariants: a failed request changed the state, or a clone changed.
+// Do advances time by a millisecond, executes the request in step and returns its outcome. It returns an error if a
+// failed request modified the store, or if a request modified an earlier clone of the store.
 func (c *Castaway) Do(step Step) (Outcome, error) {
 	c.now += stepInterval
 	before := c.machine.Clone()

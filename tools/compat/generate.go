@@ -96,7 +96,7 @@ func uniformBelow(t *rapid.T, n int) int {
 // pick returns a random one of the values.
 func pick[T any](t *rapid.T, values ...T) T { return values[uniformBelow(t, len(values))] }
 
-// weightedStep is a generator of steps and its relative frequency.
+// weightedStep is a generator of one kind of random etcd request, with its relative frequency.
 type weightedStep struct {
 	weight   int
 	generate func(*rapid.T) Step
@@ -114,6 +114,7 @@ var weightedSteps = []weightedStep{
 	{1, func(t *rapid.T) Step { return Step{Request: generateAlarm(t)} }},
 }
 
+// generateStep returns a random etcd request for a test program, according to the frequencies in weightedSteps.
 func generateStep(t *rapid.T) Step {
 	total := 0
 	for _, c := range weightedSteps {

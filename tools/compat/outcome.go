@@ -35,14 +35,14 @@ func (o *Outcome) deliver(stream int, response *pb.WatchResponse) {
 	o.Deliveries = append(o.Deliveries, Delivery{stream, response.WatchId, formatProto(canonical(response))})
 }
 
-// sort orders the deliveries by watcher, because etcd's order across watchers is nondeterministic.
+// sort orders the watch responses by watcher, because etcd's order across watchers is nondeterministic.
 func (o *Outcome) sort() {
 	slices.SortStableFunc(o.Deliveries, func(a, b Delivery) int {
 		return cmp.Or(cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.WatchID, b.WatchID))
 	})
 }
 
-// String formats the response and the deliveries, one per line.
+// String formats the request's response and the watch responses that it caused, one per line.
 func (o Outcome) String() string {
 	var lines []string
 	if o.Response != "" {
@@ -97,6 +97,7 @@ func canonical(response proto.Message) proto.Message {
 	return response
 }
 
+// unwrapResponse returns the range, put, delete or transaction response inside op.
 func unwrapResponse(op *pb.ResponseOp) proto.Message {
 	switch r := op.Response.(type) {
 	case *pb.ResponseOp_ResponseRange:

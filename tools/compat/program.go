@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// Program is a sequence of steps to run on an empty store. Its text form has one line per step; empty lines and lines
-// that begin with "#" are ignored.
+// Program is a sequence of etcd requests and waits (steps) to run on an empty store. Its text form has one line per
+// step; empty lines and lines that begin with "#" are ignored.
 type Program []Step
 
 // Step is one etcd request in a test program, or a wait. Its text form is a verb followed by the request in protobuf
@@ -117,6 +117,7 @@ func Parse(text string) (Program, error) {
 	return p, nil
 }
 
+// parseStep parses one line of a test program, such as `put key:"a" value:"1"`.
 func parseStep(line string) (Step, error) {
 	word, fields, _ := strings.Cut(line, " ")
 	for _, v := range verbs {

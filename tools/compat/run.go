@@ -34,10 +34,10 @@ func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n",
 // scheduling, so our deterministic results need to match only one attempt.
 const etcdAttempts = 3
 
-// stepInterval is the virtual time between two steps of a program.
+// stepInterval is the virtual time between two requests of a test program.
 const stepInterval = time.Millisecond
 
-// executor is a store that executes the steps of a program.
+// executor is a store under test, which executes the etcd requests of a Program one at a time.
 type executor interface {
 	Do(Step) (Outcome, error)
 	// Revision returns the current revision. Compacted returns the compaction revision, or less than 1 if there is
@@ -68,22 +68,23 @@ type recording struct {
 	outcomes []Outcome
 }
 
-// record runs p and then finalSteps on the store ours, checks that store's invariants, and returns the outcomes.
-func record(p Program, ours executor) (*recording, error) {
+// record runs p on ourStore, followed by requests that dump the final state. It checks the store's invariants and
+// returns the outcomes of all requests.
+func record(p Program, ourStore executor) (*recording, error) {
 	r := &recording{program: p}
-	if err := r.add(p, ours); err != nil {
+	if err := r.add(p, ourStore); err != nil {
 		return nil, err
 	}
-	if err := r.add(finalSteps(p, ours), ours); err != nil {
+	if err := r.add(finalSteps(p, ourStore), ourStore); err != nil {
 		return nil, err
 	}
-	return r, ours.Check()
+	return r, ourStore.Check()
 }
 
-// add executes steps on the store ours, and appends the steps and their outcomes to r.
-func (r *recording) add(steps Program, ours executor) error {
+// add executes the requests in steps on ourStore, and appends them and their outcomes to r.
+func (r *recording) add(steps Program, ourStore executor) error {
 	for _, step := range steps {
-		outcome, err := ours.Do(step)
+		outcome, err := ourStore.Do(step)
 		if err != nil {
 			return err
 		}
@@ -140,9 +141,9 @@ func programBytes(p Program) (bytes int) {
 	return bytes
 }
 
-// finalSteps returns requests that dump the state of a store after p has run on ours: all retained events, all leases,
-// and all keys at each revision. They also cause a last event on each watch stream, to expose stray responses.
-func finalSteps(p Program, ours executor) Program {
+// finalSteps returns requests that dump the state of ourStore after p has run: all retained events, all leases, and
+// all keys at each revision. They also cause a last event on each watch stream, to expose stray responses.
+func finalSteps(p Program, ourStore executor) Program {
 	var steps Program
 	create := func(stream int, r *pb.WatchCreateRequest) {
 		union := &pb.WatchRequest_CreateRequest{CreateRequest: r}
@@ -156,14 +157,14 @@ func finalSteps(p Program, ours executor) Program {
 	all := []byte{0}
 	if programBytes(p) < maxSingleResponseBytes {
 		create(n, &pb.WatchCreateRequest{
-			Key: all, RangeEnd: all, StartRevision: max(1, ours.Compacted()), PrevKv: true,
+			Key: all, RangeEnd: all, StartRevision: max(1, ourStore.Compacted()), PrevKv: true,
 		})
 	}
 	steps = append(steps, Step{Request: &pb.PutRequest{Key: []byte(last)}}, Step{Request: &pb.LeaseLeasesRequest{}})
 	for _, id := range someLeases {
 		steps = append(steps, Step{Request: &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}})
 	}
-	for r := int64(1); r <= ours.Revision()+1; r++ {
+	for r := int64(1); r <= ourStore.Revision()+1; r++ {
 		steps = append(steps, Step{Request: &pb.RangeRequest{Key: all, RangeEnd: all, Revision: r, Serializable: true}})
 	}
 	return steps

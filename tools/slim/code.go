@@ -151,9 +151,9 @@ func (f *function) add(i instruction) {
 	f.code = append(f.code, i)
 }
 
-// readJumpTable records the target blocks of the br_table instruction table, if it is the dispatch table that Go emits
-// at the start of the function.
-func (f *function) readJumpTable(table instruction) {
+// readJumpTable records the target blocks of brTable, if that instruction is the dispatch table that Go emits at the
+// start of the function.
+func (f *function) readJumpTable(brTable instruction) {
 	before := len(f.code) - 1
 	if f.resumeBlocks != nil || before < 0 || !f.code[before].is(opLocalGet, localResumePoint) {
 		return
@@ -166,7 +166,7 @@ func (f *function) readJumpTable(table instruction) {
 		return
 	}
 	f.loopDepth, f.openDepth = f.depth-blocks, f.depth
-	for _, label := range table.labels {
+	for _, label := range brTable.labels {
 		f.resumeBlocks = append(f.resumeBlocks, f.depth-label)
 	}
 }

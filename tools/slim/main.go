@@ -25,10 +25,10 @@ func main() {
 	}
 }
 
-// run reads the WebAssembly file in and writes a smaller equivalent to the file out. If the layout is not recognized,
-// it copies the file unchanged and writes a warning to log.
-func run(in, out string, log io.Writer) error {
-	module, err := os.ReadFile(in)
+// run reads the WebAssembly module at inPath and writes a smaller equivalent to outPath. If the module's layout is not
+// recognized, it copies the file unchanged and logs a warning.
+func run(inPath, outPath string, log io.Writer) error {
+	module, err := os.ReadFile(inPath)
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func run(in, out string, log io.Writer) error {
 			"(see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
 			float64(gzipSize(module))/1e6, err)
 	}
-	return os.WriteFile(out, slim, 0o644)
+	return os.WriteFile(outPath, slim, 0o644)
 }
 
 // gzipSize returns the size of module in bytes after gzip compression.

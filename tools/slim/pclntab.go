@@ -151,9 +151,9 @@ func (t *funcTable) stripFunc(i int, used []bool) error {
 // (runtime.stkframe.argMapInternal).
 var keptNames = []string{"reflect.makeFuncStub", "reflect.methodValueCall"}
 
-// stripName zeroes offset, the nameOff field of a runtime._func, unless the runtime looks the function up by name.
-func (t *funcTable) stripName(offset *[4]byte) {
-	begin := t.names + int(binary.LittleEndian.Uint32(offset[:]))
+// stripName zeroes the nameOff field of a runtime._func, unless the runtime looks the function up by name.
+func (t *funcTable) stripName(nameOff *[4]byte) {
+	begin := t.names + int(binary.LittleEndian.Uint32(nameOff[:]))
 	if begin >= t.units {
 		return
 	}
@@ -161,7 +161,7 @@ func (t *funcTable) stripName(offset *[4]byte) {
 	if slices.Contains(keptNames, string(name)) {
 		t.kept = append(t.kept, funcName{begin, string(name)})
 	} else {
-		*offset = [4]byte{}
+		*nameOff = [4]byte{}
 	}
 }
 

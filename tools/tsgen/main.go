@@ -21,9 +21,9 @@ func main() {
 	}
 }
 
-// run writes TypeScript types for the Go package in the directory in to the file out, or to stdout if out is "".
-func run(in, out string) error {
-	pkg, err := load(in)
+// run writes TypeScript types for the Go package in pkgDir to outPath, or to stdout if outPath is "".
+func run(pkgDir, outPath string) error {
+	pkg, err := load(pkgDir)
 	if err != nil {
 		return err
 	}
@@ -31,9 +31,9 @@ func run(in, out string) error {
 	if err := pkg.write(&text, "Command", "Frame"); err != nil {
 		return err
 	}
-	if out == "" {
+	if outPath == "" {
 		_, err := os.Stdout.Write(text.Bytes())
 		return err
 	}
-	return os.WriteFile(out, text.Bytes(), 0o644)
+	return os.WriteFile(outPath, text.Bytes(), 0o644)
 }

@@ -64,23 +64,22 @@ type leadership struct {
 	leader raft.ID
 }
 
-// storageResponse is a response to MsgStorageAppend that must not reach RawNode until the disk write numbered after is
-// durable.
+// storageResponse is a response to MsgStorageAppend that is withheld from RawNode until its disk write is durable.
 type storageResponse struct {
 	after   uint64
 	message *pb.Message
 }
 
-// Step implements replica.Core. It passes in and any due tick to RawNode, and returns the resulting writes, messages
-// and committed entries.
-func (c *Core) Step(now time.Duration, in raft.Input) *raft.Output {
+// Step implements replica.Core. It passes input and any due tick to RawNode, and returns the resulting writes,
+// messages and committed entries.
+func (c *Core) Step(now time.Duration, input raft.Input) *raft.Output {
 	defer c.activateJitter()()
 	c.out = raft.Output{Wake: raft.Never, Violation: c.panicked}
 	if c.panicked != nil {
 		return &c.out
 	}
 	defer c.recoverPanic()
-	c.handleInput(in)
+	c.handleInput(input)
 	for range c.ticker.ticks(now) {
 		c.node.Tick()
 		c.retrySnapshots()
@@ -102,34 +101,34 @@ func (c *Core) recoverPanic() {
 	}
 }
 
-// handleInput translates in to the corresponding calls on RawNode.
-func (c *Core) handleInput(in raft.Input) {
-	switch in := in.(type) {
+// handleInput translates input, such as a message or a proposal, to the corresponding calls on RawNode.
+func (c *Core) handleInput(input raft.Input) {
+	switch input := input.(type) {
 	case raft.Wake:
 	case raft.Campaign:
 		_ = c.node.Campaign() // leaders and learners ignore it
 	case raft.Receive:
-		if c.options.runsCastaway(in.From) {
-			c.receiveFromCastaway(in.From, in.Message)
+		if c.options.runsCastaway(input.From) {
+			c.receiveFromCastaway(input.From, input.Message)
 		} else {
-			c.receive(in.From, in.Message)
+			c.receive(input.From, input.Message)
 		}
 	case raft.Propose:
-		c.propose(in)
+		c.propose(input)
 	case raft.Read:
-		c.read(in.Request)
+		c.read(input.Request)
 	case raft.Change:
-		c.changeMembership(in)
+		c.changeMembership(input)
 	case raft.Transfer:
-		c.transfer(in.To)
+		c.transfer(input.To)
 	case raft.Written:
-		c.markDurable(in.Number)
+		c.markDurable(input.Number)
 	case raft.SnapshotTaken:
-		c.snapshotTaken(in)
+		c.snapshotTaken(input)
 	case raft.SnapshotReceived:
-		c.snapshotReceived(in)
+		c.snapshotReceived(input)
 	default:
-		panic(fmt.Sprintf("unknown input %T", in))
+		panic(fmt.Sprintf("unknown input %T", input))
 	}
 }
 
@@ -167,9 +166,9 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	}
 }
 
-// refuse adds a rejection of request to the output, with the reason why and the current leader as a hint.
-func (c *Core) refuse(request raft.RequestID, why raft.RefusalReason) {
-	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: why, Leader: c.Leader()})
+// refuse adds a rejection of the request to the output. The rejection includes the reason and the current leader's ID.
+func (c *Core) refuse(request raft.RequestID, reason raft.RefusalReason) {
+	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: reason, Leader: c.Leader()})
 }
 
 // read requests a read index. A follower forwards the request if Options.Forward is set.
@@ -209,16 +208,16 @@ func (c *Core) submitDeferredReads() {
 	c.deferredReads = nil
 }
 
-// transfer starts a leadership transfer. If to is 0, it picks the most up-to-date voter.
-func (c *Core) transfer(to raft.ID) {
+// transfer starts a leadership transfer to targetID, or to the most up-to-date voter if targetID is 0.
+func (c *Core) transfer(targetID raft.ID) {
 	if c.Role() != raft.Leader {
 		return
 	}
-	if to == 0 {
-		to = c.mostUpToDate(slices.Concat(c.Members().Voters, c.Members().Outgoing))
+	if targetID == 0 {
+		targetID = c.mostUpToDate(slices.Concat(c.Members().Voters, c.Members().Outgoing))
 	}
-	if to != 0 {
-		c.node.TransferLeader(uint64(to))
+	if targetID != 0 {
+		c.node.TransferLeader(uint64(targetID))
 	}
 }
 
@@ -233,21 +232,21 @@ func (c *Core) mostUpToDate(voters []raft.ID) (id raft.ID) {
 	return id
 }
 
-// receive converts m, a message from the member from, to etcd's format and passes it to RawNode.
-func (c *Core) receive(from raft.ID, m raft.Message) {
+// receive converts m, a message from senderID, to etcd's format and passes it to RawNode.
+func (c *Core) receive(senderID raft.ID, m raft.Message) {
 	switch m := m.(type) {
 	case *raft.InstallSnapshot:
-		c.installSnapshot(from, m)
+		c.installSnapshot(senderID, m)
 		return
 	case *raft.AppendEntriesReply:
-		c.recordFollowerApplied(from, m)
+		c.recordFollowerApplied(senderID, m)
 	case *raft.ReadIndex:
 		if c.mustDeferReads() {
 			c.out.Ignored = raft.Stale
 			return
 		}
 	}
-	c.stepNode(toEtcd(from, c.config.ID, m))
+	c.stepNode(toEtcd(senderID, c.config.ID, m))
 }
 
 // stepNode passes a message to RawNode, and marks it as ignored if RawNode rejects it.

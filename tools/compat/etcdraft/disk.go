@@ -13,30 +13,30 @@ type durabilityTracker struct {
 	pending []pendingWrite
 }
 
-// pendingWrite is a disk write, identified by its sequence number, that will make the indexes up to last durable once
-// it is synced.
+// pendingWrite is a disk write that is not synced yet. It holds the write's sequence number and the last log index
+// that the write covers.
 type pendingWrite struct {
 	number uint64
 	last   raft.Index
 }
 
-// addWrite records that the pending disk write with the given sequence number covers the indexes up to last.
-func (t *durabilityTracker) addWrite(number uint64, last raft.Index) {
-	t.pending = append(t.pending, pendingWrite{number, last})
+// addWrite records that the pending disk write with sequence number writeSeq covers the log up to lastIndex.
+func (t *durabilityTracker) addWrite(writeSeq uint64, lastIndex raft.Index) {
+	t.pending = append(t.pending, pendingWrite{writeSeq, lastIndex})
 }
 
-// truncate records that the entries after last will be overwritten.
-func (t *durabilityTracker) truncate(last raft.Index) {
-	t.durable = min(t.durable, last)
+// truncate records that the log entries after lastIndex will be overwritten.
+func (t *durabilityTracker) truncate(lastIndex raft.Index) {
+	t.durable = min(t.durable, lastIndex)
 	for i := range t.pending {
-		t.pending[i].last = min(t.pending[i].last, last)
+		t.pending[i].last = min(t.pending[i].last, lastIndex)
 	}
 }
 
-// markDurable advances t.durable now that all disk writes with sequence numbers up to number are synced.
-func (t *durabilityTracker) markDurable(number uint64) {
+// markDurable advances the durable log index, given that all disk writes up to sequence number writeSeq are synced.
+func (t *durabilityTracker) markDurable(writeSeq uint64) {
 	k := 0
-	for ; k < len(t.pending) && t.pending[k].number <= number; k++ {
+	for ; k < len(t.pending) && t.pending[k].number <= writeSeq; k++ {
 		t.durable = max(t.durable, t.pending[k].last)
 	}
 	t.pending = t.pending[k:]
@@ -115,11 +115,11 @@ func (c *Core) storeEntries(list []*pb.Entry) {
 	c.log.addWrite(c.lastWrite, entries[len(entries)-1].Index)
 }
 
-// markDurable records that all disk writes with sequence numbers up to number are synced, and notifies RawNode.
-func (c *Core) markDurable(number uint64) {
-	c.durableWrite = max(c.durableWrite, number)
-	c.log.markDurable(number)
-	c.commits.markDurable(number)
+// markDurable records that all disk writes up to sequence number writeSeq are synced, and notifies RawNode.
+func (c *Core) markDurable(writeSeq uint64) {
+	c.durableWrite = max(c.durableWrite, writeSeq)
+	c.log.markDurable(writeSeq)
+	c.commits.markDurable(writeSeq)
 	c.deliverStorageResponses()
 }
 

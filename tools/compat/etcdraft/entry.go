@@ -32,6 +32,7 @@ func decodeCommand(b []byte) (r raft.RequestID, data string) {
 	}, string(b)
 }
 
+// toEntries converts log entries from etcd's format to that of package raft.
 func toEntries(list []*pb.Entry) []raft.Entry {
 	out := make([]raft.Entry, len(list))
 	for i, e := range list {
@@ -40,6 +41,7 @@ func toEntries(list []*pb.Entry) []raft.Entry {
 	return out
 }
 
+// toEntry converts a log entry from etcd's format to that of package raft.
 func toEntry(e *pb.Entry) raft.Entry {
 	x := raft.Entry{Term: raft.Term(e.GetTerm()), Index: raft.Index(e.GetIndex())}
 	switch {
@@ -56,6 +58,7 @@ func toEntry(e *pb.Entry) raft.Entry {
 	return x
 }
 
+// fromEntries converts log entries from the format of package raft to etcd's.
 func fromEntries(list []raft.Entry) []*pb.Entry {
 	var out []*pb.Entry
 	for i := range list {

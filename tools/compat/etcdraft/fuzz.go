@@ -21,10 +21,10 @@ func (o Options) restrict(c *raftsim.Config) {
 	c.Options.Stickiness = c.Options.CheckQuorum
 }
 
-// tolerates reports whether a is within the fault model of etcd's Raft. Loss of synced data is not, nor are membership
-// changes in a mixed cluster.
-func (o Options) tolerates(a action.Action) bool {
-	switch a.(type) {
+// tolerates reports whether etcd's Raft is expected to survive act. It returns false for the loss of synced data, and
+// for membership changes in a cluster that mixes etcd's Raft with ours.
+func (o Options) tolerates(act action.Action) bool {
+	switch act.(type) {
 	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe:
 		return false
 	case action.Reconfigure:

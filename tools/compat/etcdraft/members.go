@@ -134,11 +134,11 @@ func (c *Core) recordFollowerApplied(from raft.ID, m *raft.AppendEntriesReply) {
 // durableApplied returns the applied index that this member will reach again after a crash.
 func (c *Core) durableApplied() raft.Index { return min(c.applied, c.commits.durable) }
 
-// proposeConfiguration proposes, on behalf of request, a ConfChangeV2 from the current configuration to the
-// configuration to.
-func (c *Core) proposeConfiguration(request raft.RequestID, to raft.Configuration) {
-	change := confChangeBetween(c.currentConfiguration().Configuration, to)
-	change.Context = encodeCommand(request, to.Encode())
+// proposeConfiguration proposes a ConfChangeV2 from the current configuration to newConfig, tagged with the request's
+// ID.
+func (c *Core) proposeConfiguration(request raft.RequestID, newConfig raft.Configuration) {
+	change := confChangeBetween(c.currentConfiguration().Configuration, newConfig)
+	change.Context = encodeCommand(request, newConfig.Encode())
 	data, err := proto.Marshal(change)
 	must(err)
 	c.append(request, &pb.Entry{Type: pb.EntryConfChangeV2.Enum(), Data: data})
@@ -165,21 +165,21 @@ func confChangeBetween(from, to raft.Configuration) *pb.ConfChangeV2 {
 	return change
 }
 
-// nextConfiguration returns to if it differs from the configuration from in at most one member, and otherwise the
-// joint configuration of the two.
-func nextConfiguration(from, to raft.Configuration) raft.Configuration {
-	if len(diffConfigurations(from, to).Changes) <= 1 {
-		return to
+// nextConfiguration returns newConfig if it differs from oldConfig in at most one member, and otherwise the joint
+// configuration of the two.
+func nextConfiguration(oldConfig, newConfig raft.Configuration) raft.Configuration {
+	if len(diffConfigurations(oldConfig, newConfig).Changes) <= 1 {
+		return newConfig
 	}
-	joint := raft.Configuration{Voters: to.Voters, Outgoing: from.Voters}
-	for _, id := range to.Learners {
-		if slices.Contains(from.Voters, id) {
+	joint := raft.Configuration{Voters: newConfig.Voters, Outgoing: oldConfig.Voters}
+	for _, id := range newConfig.Learners {
+		if slices.Contains(oldConfig.Voters, id) {
 			joint.Demoting = append(joint.Demoting, id)
 		} else {
 			joint.Learners = append(joint.Learners, id)
 		}
 	}
-	joint.Promoting = without(to.Promoting, joint.Demoting)
+	joint.Promoting = without(newConfig.Promoting, joint.Demoting)
 	return joint
 }
 
@@ -197,8 +197,9 @@ func promoteLearners(c raft.Configuration) raft.Configuration {
 	return raft.Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
 }
 
-func without(list, remove []raft.ID) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return slices.Contains(remove, id) })
+// without returns a copy of ids that omits excludedIDs.
+func without(ids, excludedIDs []raft.ID) []raft.ID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id raft.ID) bool { return slices.Contains(excludedIDs, id) })
 }
 
 // followers returns the leader's progress for each other member, sorted by ID.

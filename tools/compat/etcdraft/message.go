@@ -102,8 +102,9 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	return x
 }
 
-func setTypeAndPosition(x *pb.Message, kind pb.MessageType, at raft.Position) {
-	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(at.Term)), new(uint64(at.Index))
+// setTypeAndPosition sets x.Type to kind, and x.LogTerm and x.Index to the log position pos.
+func setTypeAndPosition(x *pb.Message, kind pb.MessageType, pos raft.Position) {
+	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(pos.Term)), new(uint64(pos.Index))
 }
 
 // fillAppend sets the fields of x to the MsgApp or MsgHeartbeat that m represents.

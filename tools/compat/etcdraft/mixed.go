@@ -16,43 +16,43 @@ import (
 // runsCastaway reports whether member id runs package raft rather than etcd's Raft.
 func (o Options) runsCastaway(id raft.ID) bool { return slices.Contains(o.Castaway, id) }
 
-// receiveFromCastaway handles m in a mixed cluster, where the sender from runs package raft, and compensates for
-// protocol differences.
-func (c *Core) receiveFromCastaway(from raft.ID, m raft.Message) {
+// receiveFromCastaway handles m from a member that runs package raft instead of etcd's Raft. It compensates for the
+// differences between the two protocols.
+func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
-		c.receive(from, m)
-		c.stepHeartbeat(from, m.Term, m.Round, m.Sent)
+		c.receive(senderID, m)
+		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.InstallSnapshot:
-		c.receive(from, m)
-		c.stepHeartbeat(from, m.Term, m.Round, m.Sent)
+		c.receive(senderID, m)
+		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.AppendEntriesReply:
 		// In a rejection, package raft hints at the first conflicting index, but etcd expects the last index that may
 		// match.
 		reply := *m
 		reply.Conflict = raft.Position{Index: max(m.Conflict.Index, 1) - 1}
-		c.receive(from, &reply)
+		c.receive(senderID, &reply)
 	case *raft.InstallSnapshotReply:
 		if m.Match > 0 {
-			c.receive(from, &raft.AppendEntriesReply{Term: m.Term, Success: true, Match: m.Match})
+			c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, Match: m.Match})
 		}
 	case *raft.ForwardProposal:
 		// The follower relies on the proposal being appended at most once, and only in this term.
 		if m.Term == c.Term() && c.Role() == raft.Leader && !c.forwarded[m.Request] {
 			c.forwarded[m.Request] = true
 			entries := []*pb.Entry{{Data: encodeCommand(m.Request, m.Data)}}
-			c.stepNode(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(from)), Entries: entries})
+			c.stepNode(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(senderID)), Entries: entries})
 		}
 	default:
-		c.receive(from, m)
+		c.receive(senderID, m)
 	}
 }
 
-// stepHeartbeat passes RawNode a synthetic MsgHeartbeat with round and sent as its context. A leader that runs package
-// raft needs both values echoed, and etcd echoes a context only in MsgHeartbeatResp.
-func (c *Core) stepHeartbeat(from raft.ID, term raft.Term, round uint64, sent time.Duration) {
+// stepHeartbeat passes RawNode a synthetic MsgHeartbeat whose context holds the leader's heartbeat round and sentAt. A
+// leader that runs package raft needs both values echoed, and etcd echoes a context only in MsgHeartbeatResp.
+func (c *Core) stepHeartbeat(from raft.ID, term raft.Term, round uint64, sentAt time.Duration) {
 	m := toEtcd(from, c.config.ID, &raft.AppendEntries{Term: term, Sent: heartbeatMark})
-	m.Context = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, round), uint64(sent))
+	m.Context = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, round), uint64(sentAt))
 	c.stepNode(m)
 }
 

@@ -62,16 +62,17 @@ func (c *Core) deferResponses(list []*pb.Message) {
 	}
 }
 
-// send adds m to the output, to be sent once the disk write numbered after is durable, or immediately if after is 0.
-func (c *Core) send(m *pb.Message, after uint64) {
-	if after <= c.durableWrite {
-		after = 0
+// send adds m to the output. The message is sent once the disk write with sequence number writeSeq is durable, or
+// immediately if writeSeq is 0.
+func (c *Core) send(m *pb.Message, writeSeq uint64) {
+	if writeSeq <= c.durableWrite {
+		writeSeq = 0
 	}
 	to, convert := raft.ID(m.GetTo()), c.toCastaway
 	if c.options.runsCastaway(to) {
 		convert = c.toCastawayMember
 	}
-	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: after, Message: convert(m)})
+	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: writeSeq, Message: convert(m)})
 }
 
 // apply adds the committed entries of the MsgStorageApply m to the output, applies configuration changes, and
@@ -90,9 +91,9 @@ func (c *Core) apply(m *pb.Message) {
 	}
 }
 
-// releaseReads moves the pending reads that list confirms to the output, each with its read index.
-func (c *Core) releaseReads(list []etcd.ReadState) {
-	for _, r := range list {
+// releaseReads moves the pending reads that readStates confirms to the output, each with its read index.
+func (c *Core) releaseReads(readStates []etcd.ReadState) {
+	for _, r := range readStates {
 		request := decodeRequest(r.RequestCtx)
 		if i := slices.Index(c.reads, request); i >= 0 {
 			c.reads = slices.Delete(c.reads, i, i+1)

@@ -36,8 +36,8 @@ type Options struct {
 // errDataLoss is returned for a disk that has lost synced data, which etcd's Raft does not tolerate.
 var errDataLoss = errors.New("etcdraft: the disk has lost synced data")
 
-// Restore is a replica.RestoreFunc that starts a member's Raft from its WAL: the checkpoint base and the later records
-// in tail.
+// Restore is a replica.RestoreFunc that starts a member's Raft from its WAL, which consists of a checkpoint (base) and
+// the records written since (tail).
 func (o Options) Restore(
 	config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation,
 ) (replica.Core, error) {
@@ -96,8 +96,8 @@ func (c *Core) etcdConfig() *etcd.Config {
 	return config
 }
 
-// replay rebuilds the MemoryStorage and HardState from the WAL checkpoint base and the later records in tail. It
-// returns errDataLoss if synced data is missing.
+// replay rebuilds the MemoryStorage and HardState from a WAL checkpoint (base) and the records written since (tail).
+// It returns errDataLoss if synced data is missing.
 func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 	if base.Lost != (raft.Position{}) {
 		return errDataLoss
@@ -131,9 +131,9 @@ func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 	return nil
 }
 
-// truncate removes the entries after last. MemoryStorage can only overwrite entries, so it is rebuilt.
-func (c *Core) truncate(last raft.Index) {
-	kept := c.entries(c.First(), last)
+// truncate removes the entries after lastIndex. MemoryStorage can only overwrite entries, so it is rebuilt.
+func (c *Core) truncate(lastIndex raft.Index) {
+	kept := c.entries(c.First(), lastIndex)
 	c.storage = etcd.NewMemoryStorage()
 	must(c.storage.ApplySnapshot(toSnapshot(&c.snapshot)))
 	must(c.storage.Append(fromEntries(kept)))

@@ -20,6 +20,7 @@ var stateNames = map[tracker.StateType]string{
 // The Data of a pb.Snapshot holds only an encoded raft.Snapshot, which is metadata; package replica transfers the
 // file. Data includes the configuration, because ConfState has no field for learners that await promotion.
 
+// encodeSnapshot serializes a snapshot's metadata: its last log position, size, checksum and membership.
 func encodeSnapshot(s *raft.Snapshot) []byte {
 	var b []byte
 	for _, x := range []uint64{uint64(s.Last.Term), uint64(s.Last.Index), s.Size, s.Checksum} {
@@ -28,6 +29,7 @@ func encodeSnapshot(s *raft.Snapshot) []byte {
 	return append(b, s.Members.Encode()...)
 }
 
+// decodeSnapshot parses the snapshot metadata that encodeSnapshot has serialized.
 func decodeSnapshot(b []byte) (s raft.Snapshot) {
 	word := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 	s.Last = raft.Position{Term: raft.Term(word(0)), Index: raft.Index(word(1))}
@@ -38,6 +40,7 @@ func decodeSnapshot(b []byte) (s raft.Snapshot) {
 	return s
 }
 
+// toSnapshot converts s to etcd's format. The Data field holds only the encoded metadata, not the state machine.
 func toSnapshot(s *raft.Snapshot) *pb.Snapshot {
 	return &pb.Snapshot{Data: encodeSnapshot(s), Metadata: &pb.SnapshotMetadata{
 		Index: new(uint64(s.Last.Index)), Term: new(uint64(s.Last.Term)), ConfState: toConfState(s.Members),

@@ -103,7 +103,8 @@ func notStoreRequestError(e *history.Entry) error {
 }
 
 // loadAppliedLog reads the history file's optional list of applied Raft entries, which refer to operations in h. It
-// returns checker options that include the entries, and the input for guarantee.Check, which is nil without them.
+// returns checker options that include the entries, and the input for guarantee.Check. The latter is nil if the file
+// lists no entries.
 func (c *fileChecker) loadAppliedLog(h linearize.History) (linearize.Options, *guarantee.Record, error) {
 	options := c.options()
 	for _, a := range c.reader.Applied() {

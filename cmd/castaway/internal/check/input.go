@@ -78,14 +78,14 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 	return c.readAndCheck()
 }
 
-// rejectPartialReport returns an error if name is a single client's file from a report of etcd's robustness tests.
+// rejectPartialReport returns an error if filePath is a single client's file from a report of etcd's robustness tests.
 // Without the other clients' writes, that client's reads would look like violations.
-func rejectPartialReport(name string) error {
-	report := filepath.Dir(filepath.Dir(name))
+func rejectPartialReport(filePath string) error {
+	report := filepath.Dir(filepath.Dir(filePath))
 	parts, err := filepath.Glob(filepath.Join(report, "client-*", "operations.json"))
-	if err == nil && len(parts) > 1 && slices.Contains(parts, filepath.Clean(name)) {
+	if err == nil && len(parts) > 1 && slices.Contains(parts, filepath.Clean(filePath)) {
 		return fmt.Errorf("%s: this file contains only one of %d clients: "+
-			"use the directory %s, which contains the whole history", name, len(parts), report)
+			"use the directory %s, which contains the whole history", filePath, len(parts), report)
 	}
 	return nil
 }
@@ -128,10 +128,10 @@ func (c *fileChecker) readAndCheck() error {
 	return c.checkInMemory()
 }
 
-// reportTimeout reports an undecided verdict because --timeout has expired. when is a phrase for the message, such as
-// "before checking began".
-func (c *fileChecker) reportTimeout(when string) error {
-	reason := "the time limit was reached " + when + ": use a longer --timeout"
+// reportTimeout reports an undecided verdict because --timeout has expired. phaseText tells the user how far the check
+// got, such as "before checking began".
+func (c *fileChecker) reportTimeout(phaseText string) error {
+	reason := "the time limit was reached " + phaseText + ": use a longer --timeout"
 	return c.reportVerdict(linearize.Verdict{Reason: reason}, nil)
 }
 
@@ -159,14 +159,14 @@ func (c *fileChecker) modelName() (name, guessReason string, err error) {
 	return model.Guess(c.entries)
 }
 
-// historyError prefixes err, an error in the history file name, with the file name and, if known, the line number.
-func historyError(name string, err error) error {
+// historyError prefixes err, an error in a history file, with fileName and, if known, the line number.
+func historyError(fileName string, err error) error {
 	var problem *history.Error
 	if errors.As(err, &problem) {
 		if problem.File != "" {
-			name = filepath.Join(name, problem.File)
+			fileName = filepath.Join(fileName, problem.File)
 		}
 		err = &scenario.Error{Line: problem.Line, Text: problem.Text}
 	}
-	return cli.FileError(name, err)
+	return cli.FileError(fileName, err)
 }

@@ -83,12 +83,12 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 // operationRefPattern matches a reference to an operation and its client number in a checker's message.
 var operationRefPattern = regexp.MustCompile(`operation (\d+) \(client -?\d+:`)
 
-// insertClientNames replaces the client numbers in reason, a checker's message, with the names that client returns for
-// the operations.
-func insertClientNames(reason string, client func(op int) string) string {
+// insertClientNames replaces the client numbers in reason, a checker's message, with names. clientName(op) must return
+// the name of the client that sent operation op.
+func insertClientNames(reason string, clientName func(op int) string) string {
 	return operationRefPattern.ReplaceAllStringFunc(reason, func(match string) string {
 		number, _ := strconv.Atoi(operationRefPattern.FindStringSubmatch(match)[1])
-		if name := client(number); name != "" {
+		if name := clientName(number); name != "" {
 			return fmt.Sprintf("operation %d (client %s:", number, name)
 		}
 		return match

@@ -12,20 +12,21 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// ReadScenario parses the scenario file name, or stdin if name is "-". Syntax errors begin with FILE:LINE:COLUMN.
-func ReadScenario(name string, stdin io.Reader) (*scenario.Scenario, error) {
+// ReadScenario parses the scenario in fileName, or in stdin if fileName is "-". Syntax errors begin with
+// FILE:LINE:COLUMN.
+func ReadScenario(fileName string, stdin io.Reader) (*scenario.Scenario, error) {
 	in := stdin
-	if name != "-" {
-		file, err := os.Open(name)
+	if fileName != "-" {
+		file, err := os.Open(fileName)
 		if err != nil {
-			return nil, FileError(name, err)
+			return nil, FileError(fileName, err)
 		}
 		defer file.Close() //nolint:errcheck // read-only
 		in = file
 	}
 	s, err := scenario.Read(in)
 	if err != nil {
-		return nil, FileError(name, err)
+		return nil, FileError(fileName, err)
 	}
 	return s, nil
 }

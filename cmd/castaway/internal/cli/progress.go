@@ -23,22 +23,22 @@ type Progress struct {
 	phase string
 }
 
-// NewProgress returns a Progress that draws on out. It is disabled if quiet is set or out is not a terminal.
-func NewProgress(out io.Writer, quiet bool) *Progress {
-	file, ok := out.(*os.File)
+// NewProgress returns a Progress that draws on w. It is disabled if quiet is set or w is not a terminal.
+func NewProgress(w io.Writer, quiet bool) *Progress {
+	file, ok := w.(*os.File)
 	if quiet || !ok || !term.IsTerminal(int(file.Fd())) {
 		return &Progress{}
 	}
-	return &Progress{out: out, started: time.Now()}
+	return &Progress{out: w, started: time.Now()}
 }
 
-// Reader wraps in so that reading advances the progress bar. size is the total number of bytes, or negative if
+// Reader wraps src so that reading advances the progress bar. size is the total number of bytes, or negative if
 // unknown.
-func (p *Progress) Reader(in io.Reader, size int64) io.Reader {
+func (p *Progress) Reader(src io.Reader, size int64) io.Reader {
 	if p.out == nil {
-		return in
+		return src
 	}
-	return &countingReader{in: in, progress: p, size: size}
+	return &countingReader{in: src, progress: p, size: size}
 }
 
 // countingReader is an io.Reader that reports the number of bytes read to a progress bar.

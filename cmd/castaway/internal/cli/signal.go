@@ -28,9 +28,9 @@ var gracefulShutdown atomic.Bool
 // process, and returns the previous setting. A second signal always ends the process.
 func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabled) }
 
-// exitOnSignal installs a handler for SIGINT and SIGTERM that flushes the complete lines in out and exits. After
-// SetGracefulShutdown(true), the first signal only calls cancel.
-func exitOnSignal(cancel func(), out *Output) {
+// exitOnSignal installs a handler for SIGINT and SIGTERM that flushes the complete lines buffered in stdout and exits.
+// After SetGracefulShutdown(true), the first signal only calls cancel.
+func exitOnSignal(cancel func(), stdout *Output) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {
@@ -42,7 +42,7 @@ func exitOnSignal(cancel func(), out *Output) {
 		status := statusSignal + int(s.(syscall.Signal))
 		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
 		exitMu.Lock()
-		out.writeLines()
+		stdout.writeLines()
 		os.Exit(status)
 	}()
 }

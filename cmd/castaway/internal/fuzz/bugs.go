@@ -77,6 +77,7 @@ submissions. castaway bugs show reveals which bug a code stands for.`,
 	}
 }
 
+// findBug looks up an injectable bug by name. If there is none, the error tells the user how to list the bugs.
 func findBug(name string) (bugs.Bug, error) {
 	b, ok := bugs.Find(name)
 	if !ok {

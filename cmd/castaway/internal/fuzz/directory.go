@@ -103,9 +103,9 @@ func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	return saved, nil
 }
 
-// restore loads saved into shard c, together with the corpus files that saved refers to.
-func (d *campaignDir) restore(c *campaign.Campaign, saved *campaign.State) error {
-	err := c.Restore(saved, func(digest string) (*fuzz.Case, error) {
+// restore loads savedState, and the corpus files that it refers to, into the fuzzing shard c.
+func (d *campaignDir) restore(c *campaign.Campaign, savedState *campaign.State) error {
+	err := c.Restore(savedState, func(digest string) (*fuzz.Case, error) {
 		return d.readCase(filepath.Join(d.path, corpusDir, digest+".scenario"))
 	})
 	if err != nil && !cli.IsFailure(err) {
@@ -137,12 +137,12 @@ func (d *campaignDir) loadCorpus(c *campaign.Campaign) error {
 	return nil
 }
 
-// readCase parses the corpus file name. It returns nil if the file is missing or corrupt, and renames a corrupt file
-// to *.broken.
-func (d *campaignDir) readCase(name string) (*fuzz.Case, error) {
-	text, err := os.ReadFile(name)
+// readCase parses the corpus scenario in fileName. It returns nil if the file is missing or corrupt, and renames a
+// corrupt file to *.broken.
+func (d *campaignDir) readCase(fileName string) (*fuzz.Case, error) {
+	text, err := os.ReadFile(fileName)
 	if errors.Is(err, fs.ErrNotExist) {
-		d.warn("%s is missing: the campaign continues without it, so its runs will be different", name)
+		d.warn("%s is missing: the campaign continues without it, so its runs will be different", fileName)
 		return nil, nil
 	}
 	if err != nil {
@@ -150,15 +150,16 @@ func (d *campaignDir) readCase(name string) (*fuzz.Case, error) {
 	}
 	x, err := fuzz.Parse(string(text))
 	if err != nil {
-		return nil, d.quarantine(name, cli.FileError(name, err), "the campaign continues without it")
+		return nil, d.quarantine(fileName, cli.FileError(fileName, err), "the campaign continues without it")
 	}
 	return &x, nil
 }
 
-// quarantine renames the corrupt file name to name.broken, and prints a warning that includes cause and consequence.
-func (d *campaignDir) quarantine(name string, cause error, consequence string) error {
-	aside := name + ".broken"
-	if err := os.Rename(name, aside); err != nil {
+// quarantine adds the suffix .broken to a corrupt file and prints a warning. The warning says why fileName is unusable
+// (cause) and how that affects the fuzzing campaign (consequence).
+func (d *campaignDir) quarantine(fileName string, cause error, consequence string) error {
+	aside := fileName + ".broken"
+	if err := os.Rename(fileName, aside); err != nil {
 		return cli.Failure(fmt.Errorf("%w; it can't be renamed: %w: move it away", cause, err))
 	}
 	d.warn("%v: %s; it was renamed to %s: delete it if you don't need it", cause, consequence, aside)
@@ -172,18 +173,19 @@ func (d *campaignDir) warn(format string, args ...any) {
 // errDamaged indicates that a shard's state file can't be parsed or fails validation.
 var errDamaged = errors.New("the file is damaged")
 
-// readState reads and validates the shard state file name. If the contents are invalid, the error wraps errDamaged.
-func readState(name string) (*campaign.State, error) {
-	data, err := os.ReadFile(name)
+// readState reads a fuzzing shard's saved state from fileName. If the contents are invalid, the error wraps
+// errDamaged.
+func readState(fileName string) (*campaign.State, error) {
+	data, err := os.ReadFile(fileName)
 	if err != nil {
 		return nil, err
 	}
 	var saved campaign.State
 	if err := json.Unmarshal(data, &saved); err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
+		return nil, fmt.Errorf("%s: %w: %w", fileName, errDamaged, err)
 	}
 	if err := saved.Validate(); err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
+		return nil, fmt.Errorf("%s: %w: %w", fileName, errDamaged, err)
 	}
 	return &saved, nil
 }

@@ -76,6 +76,7 @@ invalid input.`,
 	return cmd
 }
 
+// profileNames returns the names of the fuzzing profiles, the predefined sets of fault types and workloads.
 func profileNames() (names []string) {
 	for _, p := range generate.Profiles {
 		names = append(names, p.Name)
@@ -254,6 +255,7 @@ func (s *search) printSummary(total *campaign.Total) error {
 	return err
 }
 
+// formatTotal formats the summary of a fuzzing campaign: its runs, coverage and violations, one statistic per line.
 func formatTotal(t *campaign.Total) string {
 	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n",
 		t.Runs, t.Simulated, t.Features, t.Undecided)

@@ -43,9 +43,9 @@ func newFuzzMergeCommand() *cobra.Command {
 	return cmd
 }
 
-// merge returns the combined statistics of all campaign shards saved in dirs. If into is not "", it also copies their
-// corpora and failing cases to that directory.
-func merge(dirs []string, into string) (*campaign.Total, error) {
+// merge returns the combined statistics of all campaign shards saved in dirs. If destDir is not "", it also copies
+// their corpora and failing cases there.
+func merge(dirs []string, destDir string) (*campaign.Total, error) {
 	var total campaign.Total
 	seen := map[string]string{}
 	for _, dir := range dirs {
@@ -62,17 +62,17 @@ func merge(dirs []string, into string) (*campaign.Total, error) {
 				return nil, err
 			}
 		}
-		if err := copyCampaignFiles(dir, into); err != nil {
+		if err := copyCampaignFiles(dir, destDir); err != nil {
 			return nil, cli.Failure(err)
 		}
 	}
 	return &total, nil
 }
 
-// mergeShard adds the shard state in the file name to total. seen maps the shards added so far to their files, so that
+// mergeShard adds the statistics in a shard's stateFile to total. fileByShard records the shards added so far, so that
 // duplicates are rejected.
-func mergeShard(total *campaign.Total, name string, seen map[string]string) error {
-	saved, err := readState(name)
+func mergeShard(total *campaign.Total, stateFile string, fileByShard map[string]string) error {
+	saved, err := readState(stateFile)
 	if errors.Is(err, errDamaged) {
 		return fmt.Errorf("%w: move it away to add up the others", err)
 	}
@@ -80,32 +80,32 @@ func mergeShard(total *campaign.Total, name string, seen map[string]string) erro
 		return cli.Failure(err)
 	}
 	part := fmt.Sprintf("%s %s %d %d/%d", saved.Profile, saved.Bug, saved.Seed, saved.Shard, saved.Shards)
-	if other, ok := seen[part]; ok {
-		return fmt.Errorf("%s: it is the same shard of the same campaign as %s: omit one of them", name, other)
+	if other, ok := fileByShard[part]; ok {
+		return fmt.Errorf("%s: it is the same shard of the same campaign as %s: omit one of them", stateFile, other)
 	}
-	seen[part] = name
+	fileByShard[part] = stateFile
 	return total.Add(saved)
 }
 
-// copyCampaignFiles copies the corpus and the failing cases from the campaign directory dir to the directory into. It
-// does nothing if into is "".
-func copyCampaignFiles(dir, into string) error {
-	if into == "" {
+// copyCampaignFiles copies a fuzzing campaign's corpus and failing cases from srcDir to destDir. It does nothing if
+// destDir is "".
+func copyCampaignFiles(srcDir, destDir string) error {
+	if destDir == "" {
 		return nil
 	}
-	if _, err := openDirectory(into, io.Discard); err != nil {
+	if _, err := openDirectory(destDir, io.Discard); err != nil {
 		return err
 	}
 	for _, files := range []string{corpusDir + "/*.scenario", foundDir + "/*.scenario", foundDir + "/*.html"} {
 		sub := filepath.Dir(files)
-		files, err := filepath.Glob(filepath.Join(dir, files))
+		files, err := filepath.Glob(filepath.Join(srcDir, files))
 		if err != nil {
 			return err
 		}
 		for _, name := range files {
 			data, err := os.ReadFile(name)
 			if err == nil {
-				err = cli.WriteFileAtomic(filepath.Join(into, sub, filepath.Base(name)), data)
+				err = cli.WriteFileAtomic(filepath.Join(destDir, sub, filepath.Base(name)), data)
 			}
 			if err != nil {
 				return err

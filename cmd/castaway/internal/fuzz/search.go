@@ -75,17 +75,17 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 	return errors.Join(errs...)
 }
 
-// splitRuns divides runs among the campaigns and returns each campaign's share, or -1 for each if runs is 0
-// (unlimited). Campaigns with fewer past runs are served first, so that resuming does not change the distribution.
-func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
+// splitRuns divides totalRuns among the campaigns and returns each campaign's share. If totalRuns is 0, each share is
+// -1 (unlimited). Campaigns with fewer past runs are served first, so that resuming does not change the distribution.
+func splitRuns(totalRuns int, campaigns []*campaign.Campaign) []int {
 	shares := make([]int, len(campaigns))
-	if runs == 0 {
+	if totalRuns == 0 {
 		for i := range shares {
 			shares[i] = -1
 		}
 		return shares
 	}
-	for range runs {
+	for range totalRuns {
 		fewestRuns := 0
 		for i := range campaigns {
 			if campaigns[i].Runs+shares[i] < campaigns[fewestRuns].Runs+shares[fewestRuns] {
@@ -97,14 +97,14 @@ func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 	return shares
 }
 
-// runJob executes share runs of c (unlimited if negative), reports violations, and saves c periodically and on return.
-// It calls cancel once the injected bug is found.
-func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
+// runJob executes up to maxRuns runs of c (unlimited if negative), reports violations, and saves c periodically and on
+// return. It calls cancel once the injected bug is found.
+func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, maxRuns int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
 	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
 	saved := time.Now()
-	for made := 0; made != share && ctx.Err() == nil; made++ {
+	for made := 0; made != maxRuns && ctx.Err() == nil; made++ {
 		before, kept := c.Simulated, len(c.Corpus)
 		found, err := c.Step()
 		if errors.Is(err, fuzz.ErrStopped) {
@@ -167,8 +167,9 @@ func (s *search) status() string {
 		s.runs, float64(s.runs)/seconds, time.Duration(s.simulated).Round(time.Second), s.features, s.found)
 }
 
-// acceptFinding counts the failing run f and reports whether it should be saved and shown. It rejects violations
-// unrelated to the injected bug, except bugs in Castaway, and all but the first maxSaved per property.
+// acceptFinding counts the failing run f and reports whether it should be saved and shown. Only the first maxSaved
+// failures per property are accepted. If a bug was injected, failures with another cause are ignored, unless the run
+// panicked or the checkers disagreed.
 func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
 	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.IsCausedBy(&b) {
 		return false
@@ -184,8 +185,8 @@ func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
 	return c.Reported[f.Outcome.Property] <= maxSaved
 }
 
-// reportFinding saves a finding, shrinks it and prints the result. It saves first, so that nothing is
-// lost if shrinking is interrupted.
+// reportFinding saves the failing run f, minimizes it and prints the result. It saves first, so that nothing is lost
+// if minimizing is interrupted.
 func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error {
 	if s.dir != nil {
 		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+"-whole"); err != nil {
@@ -238,9 +239,9 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 	return cli.Failure(err)
 }
 
-// printFinding records shrunk, the minimized form of f, for the summary, and prints it unless --json is set. runs is
-// the number of runs spent on shrinking.
-func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, runs int) error {
+// printFinding adds the minimized form (shrunk) of the failing run f to the summary, and prints it unless --json is
+// set. shrinkRuns is the number of runs spent on minimizing.
+func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, shrinkRuns int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reported = append(s.reported, *shrunk)
@@ -249,7 +250,7 @@ func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, runs
 	}
 	s.progress.Clear()
 	text := fmt.Sprintf("%s was violated in run %d of shard %d/%d; shrunk to %d lines in %d runs:\n\n%s\n",
-		shrunk.Property, f.Run, shrunk.Shard, shrunk.Shards, shrunk.Lines, runs, shrunk.Scenario)
+		shrunk.Property, f.Run, shrunk.Shard, shrunk.Shards, shrunk.Lines, shrinkRuns, shrunk.Scenario)
 	if shrunk.Property == fuzz.NoPanic {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
 	}
@@ -266,9 +267,9 @@ func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, runs
 	return nil
 }
 
-// printUnsaved prints the scenario of the failing run f, so that it is not lost after saving it failed with cause. It
-// returns an error that wraps cause.
-func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error) error {
+// printUnsaved prints the scenario of the failing run f, which would otherwise be lost because saving it failed. It
+// returns an error that wraps saveErr.
+func (s *search) printUnsaved(f *campaign.Finding, scenario string, saveErr error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.Clear()
@@ -278,5 +279,5 @@ func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error)
 		io.WriteString(s.stderr, text) //nolint:errcheck // nowhere to report it
 	}
 	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which violates %s; "+
-		"free some space and repeat the command to resume", cause, f.Outcome.Property))
+		"free some space and repeat the command to resume", saveErr, f.Outcome.Property))
 }

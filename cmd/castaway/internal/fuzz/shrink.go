@@ -49,6 +49,7 @@ shrinks to the same result.`,
 	return cmd
 }
 
+// runShrink implements castaway fuzz shrink: it minimizes the failing scenario in file and prints the result.
 func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	if flags.maxRuns < 1 {
 		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", flags.maxRuns)
@@ -114,21 +115,21 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 	return c, o, nil
 }
 
-// writeShrunk prints s.Best as an annotated scenario and, unless name is "", writes name.scenario and the report
-// name.html.
-func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
+// writeShrunk prints the smallest failing case that s has found. Unless basePath is "", it also writes the case to
+// basePath.scenario and a report to basePath.html.
+func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error {
 	text := s.Best.Annotated()
 	_, failed := io.WriteString(cmd.OutOrStdout(), text)
 	if failed != nil {
 		failed = fmt.Errorf("can't write the output: %w", failed)
 	}
-	if name == "" {
+	if basePath == "" {
 		return cli.Failure(failed)
 	}
-	if err := cli.WriteFileAtomic(name+".scenario", []byte(text)); err != nil {
+	if err := cli.WriteFileAtomic(basePath+".scenario", []byte(text)); err != nil {
 		return cli.Failure(errors.Join(failed, err))
 	}
-	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, name)))
+	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, basePath)))
 }
 
 // renderReport returns an HTML page with diagrams of a case that violates a property.
@@ -153,9 +154,9 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	return file.Bytes(), err
 }
 
-// saveReport renders the HTML report of the failing case c, and saves it as name.html using write. It does nothing if
-// the run panicked.
-func saveReport(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
+// saveReport renders the HTML report of the failing case c, and calls writeFile to save it as name+".html". It does
+// nothing if the run panicked.
+func saveReport(writeFile func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
 	if o.Property == fuzz.NoPanic {
 		return nil
 	}
@@ -163,5 +164,5 @@ func saveReport(write func(name string, data []byte) error, c *fuzz.Case, o *fuz
 	if err != nil {
 		return err
 	}
-	return write(name+".html", text)
+	return writeFile(name+".html", text)
 }

@@ -113,7 +113,8 @@ func (s *servedCluster) printf(format string, args ...any) {
 	fmt.Fprintf(s.out, format, args...) //nolint:errcheck // nowhere to report it
 }
 
-// printEvent prints a significant event. It omits responses to clients, which can be numerous.
+// printEvent prints e if it has a one-line description, as elections and crashes do. It omits watch activity and
+// responses to clients, which can be numerous.
 func (s *servedCluster) printEvent(e *trace.Event) {
 	switch e.Kind {
 	case trace.OpCompleted, trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed:
@@ -130,13 +131,13 @@ func (s *servedCluster) printEvent(e *trace.Event) {
 	}
 }
 
-// listen serves the members on consecutive localhost ports starting at port, or on free ports if port is 0, and
-// returns their URLs.
-func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string, err error) {
+// listen serves the members on consecutive localhost ports starting at firstPort, and returns their URLs. If firstPort
+// is 0, it uses any free ports.
+func (s *servedCluster) listen(ctx context.Context, firstPort uint16) (urls []string, err error) {
 	for i := range s.members {
 		address := "127.0.0.1:0"
-		if port != 0 {
-			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)+i))
+		if firstPort != 0 {
+			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(int(firstPort)+i))
 		}
 		p, err := s.cluster.Member(raft.ID(i+1)).Open(ctx, address, s.nextClientName)
 		if err != nil {

@@ -70,9 +70,9 @@ func (l *liveAPI) handler() http.Handler {
 	return mux
 }
 
-// authorize wraps handle to reject cross-site requests and requests without the bearer token. An error from handle
-// becomes a 400 response.
-func (l *liveAPI) authorize(handle func(http.ResponseWriter, *http.Request) error) http.Handler {
+// authorize wraps handlerFn to reject cross-site requests and requests without the bearer token. An error from
+// handlerFn becomes a 400 response.
+func (l *liveAPI) authorize(handlerFn func(http.ResponseWriter, *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range securityHeaders {
 			w.Header().Set(name, value)
@@ -85,7 +85,7 @@ func (l *liveAPI) authorize(handle func(http.ResponseWriter, *http.Request) erro
 				http.StatusForbidden)
 			return
 		}
-		if err := handle(w, r); err != nil {
+		if err := handlerFn(w, r); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 		}
 	})

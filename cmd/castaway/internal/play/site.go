@@ -70,8 +70,9 @@ type staticSite struct {
 	variants map[string][]encodedFile
 }
 
-// newSite returns a handler that serves the playground and, if run is not nil, that scenario.
-func newSite(assets fs.FS, run *scenario.Scenario) (http.Handler, error) {
+// newSite returns a handler that serves the browser UI in assets. It also serves initialScenario, if not nil, for the
+// UI to open.
+func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, error) {
 	s := &staticSite{map[string][]encodedFile{}}
 	err := fs.WalkDir(assets, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -79,29 +80,29 @@ func newSite(assets fs.FS, run *scenario.Scenario) (http.Handler, error) {
 		}
 		return s.add(assets, name)
 	})
-	if run != nil {
-		s.variants[runFile] = []encodedFile{newEncodedFile("", []byte(run.String()))}
+	if initialScenario != nil {
+		s.variants[runFile] = []encodedFile{newEncodedFile("", []byte(initialScenario.String()))}
 	}
 	return s, err
 }
 
-// add loads the file name from assets, together with its precompressed variants. If name is itself such a variant, add
-// does nothing.
-func (s *staticSite) add(assets fs.FS, name string) error {
+// add loads fileName from assets, together with its precompressed variants. It does nothing if fileName is itself such
+// a variant.
+func (s *staticSite) add(assets fs.FS, fileName string) error {
 	for _, e := range encodings {
-		if plain, ok := strings.CutSuffix(name, e.suffix); ok {
+		if plain, ok := strings.CutSuffix(fileName, e.suffix); ok {
 			if _, err := fs.Stat(assets, plain); err == nil {
 				return nil
 			}
 		}
 	}
 	for _, e := range encodings {
-		if body, err := fs.ReadFile(assets, name+e.suffix); err == nil {
-			s.variants[name] = append(s.variants[name], newEncodedFile(e.name, body))
+		if body, err := fs.ReadFile(assets, fileName+e.suffix); err == nil {
+			s.variants[fileName] = append(s.variants[fileName], newEncodedFile(e.name, body))
 		}
 	}
-	body, err := fs.ReadFile(assets, name)
-	s.variants[name] = append(s.variants[name], newEncodedFile("", body))
+	body, err := fs.ReadFile(assets, fileName)
+	s.variants[fileName] = append(s.variants[fileName], newEncodedFile("", body))
 	return err
 }
 
@@ -156,12 +157,12 @@ func cacheControl(name string) string {
 	return "no-cache"
 }
 
-// negotiateEncoding returns the first of variants that the Accept-Encoding header accept allows. It falls back to the
-// last variant, which is uncompressed.
-func negotiateEncoding(variants []encodedFile, accept string) encodedFile {
+// negotiateEncoding returns the first variant of a file that the request header acceptEncoding allows. It falls back
+// to the last variant, which is uncompressed.
+func negotiateEncoding(variants []encodedFile, acceptEncoding string) encodedFile {
 	last := len(variants) - 1
 	for _, v := range variants[:last] {
-		if acceptsEncoding(accept, v.encoding) {
+		if acceptsEncoding(acceptEncoding, v.encoding) {
 			return v
 		}
 	}

@@ -88,10 +88,10 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 	return cmd
 }
 
-// describeDifference simulates left and right up to the time until, and describes the first event in which they
-// differ, among the events that pass filter (all if nil). If they differ, it also returns cli.ErrCheckFailed.
-func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bool, until unit.Time) (string, error) {
-	d, differ, err := timeline.FirstDifference(left, right, filter, until, maxDiffEvents)
+// describeDifference runs both simulations up to endTime and describes the first event in which they differ. A non-nil
+// filter selects the events to compare. If the runs differ, the error is cli.ErrCheckFailed.
+func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time) (string, error) {
+	d, differ, err := timeline.FirstDifference(left, right, filter, endTime, maxDiffEvents)
 	switch {
 	case errors.Is(err, timeline.ErrBudget):
 		return "", cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: "+
@@ -99,7 +99,7 @@ func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bo
 	case err != nil:
 		return "", err
 	case !differ:
-		return fmt.Sprintf("the runs are the same up to %s", until.String()), nil
+		return fmt.Sprintf("the runs are the same up to %s", endTime.String()), nil
 	}
 	return fmt.Sprintf("the first %d events are the same; then\n%v", d.EqualEvents, d), cli.ErrCheckFailed
 }

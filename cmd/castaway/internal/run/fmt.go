@@ -43,39 +43,39 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 	return cmd
 }
 
-// format formats the scenario file name, or in if name is "-". Like gofmt, it prints the result to out unless -l or -w
-// is set.
-func (f *formatter) format(name string, in io.Reader, out io.Writer) error {
-	if f.write && name == "-" {
+// format formats the scenario in fileName, or in stdin if fileName is "-". Like gofmt, it prints the result to stdout
+// unless -l or -w is set.
+func (f *formatter) format(fileName string, stdin io.Reader, stdout io.Writer) error {
+	if f.write && fileName == "-" {
 		return fmt.Errorf("-w: the standard input can't be written: omit -w, or name a file")
 	}
-	s, err := cli.ReadScenario(name, in)
+	s, err := cli.ReadScenario(fileName, stdin)
 	if err != nil {
 		return err
 	}
 	if f.list && s.Format() != s.String() {
-		if _, err := fmt.Fprintln(out, name); err != nil {
+		if _, err := fmt.Fprintln(stdout, fileName); err != nil {
 			return cli.Failure(err)
 		}
 	}
 	switch {
 	case f.write:
-		return rewrite(name, s)
+		return rewrite(fileName, s)
 	case f.list:
 		return nil
 	}
-	_, err = fmt.Fprint(out, s.Format())
+	_, err = fmt.Fprint(stdout, s.Format())
 	return cli.Failure(err)
 }
 
-// rewrite overwrites the file name with the canonical form of s, unless the file is already canonical.
-func rewrite(name string, s *scenario.Scenario) error {
+// rewrite overwrites fileName with the canonical formatting of s, unless the file is already formatted that way.
+func rewrite(fileName string, s *scenario.Scenario) error {
 	if s.Format() == s.String() {
 		return nil
 	}
-	info, err := os.Stat(name)
+	info, err := os.Stat(fileName)
 	if err == nil {
-		err = cli.WriteFile(name, []byte(s.Format()), info.Mode().Perm())
+		err = cli.WriteFile(fileName, []byte(s.Format()), info.Mode().Perm())
 	}
 	if err != nil {
 		return cli.Failure(err)

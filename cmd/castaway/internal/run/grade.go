@@ -71,19 +71,19 @@ invalid input.`,
 	return cmd
 }
 
-// openLesson returns the scenario of the built-in lesson with the given name or number, or reads the file name if it
-// ends in .scenario.
-func openLesson(name string) (*scenario.Scenario, error) {
-	if !strings.HasSuffix(name, ".scenario") {
-		l, err := lessons.Find(name)
+// openLesson returns the scenario of a built-in lesson, given its name or number. If nameOrPath ends in .scenario, it
+// reads that file instead.
+func openLesson(nameOrPath string) (*scenario.Scenario, error) {
+	if !strings.HasSuffix(nameOrPath, ".scenario") {
+		l, err := lessons.Find(nameOrPath)
 		if err != nil {
 			return nil, fmt.Errorf("%w, or a file that ends in .scenario", err)
 		}
 		return l.Scenario, nil
 	}
-	s, err := cli.ReadScenario(name, nil)
+	s, err := cli.ReadScenario(nameOrPath, nil)
 	if err == nil && len(s.Goals()) == 0 {
-		err = fmt.Errorf("%s: there is nothing to grade: add a line that begins with goal", name)
+		err = fmt.Errorf("%s: there is nothing to grade: add a line that begins with goal", nameOrPath)
 	}
 	return s, err
 }
@@ -153,7 +153,7 @@ type gradeResult struct {
 	hash, reason string
 }
 
-// gradeSubmission replays a submitted run and counts the goals that it reaches.
+// gradeSubmission replays a student's submitted run and counts how many of the lesson's goals it reaches.
 func (g *grader) gradeSubmission(s *submission) gradeResult {
 	run, marks := s.run.Scenario, link.NewReplay(s.run)
 	if reason := lessons.Mismatch(g.assignedScenario(s.id), run); reason != "" {

@@ -54,19 +54,19 @@ func collectSubmissions(paths []string) ([]submission, error) {
 // linkPattern matches a playground URL whose fragment (#s=…) encodes a scenario.
 var linkPattern = regexp.MustCompile(`[^\s,;"']*#s=[^\s,;"'&]+`)
 
-// readSubmissions reads the scenario or links in file as submissions by student id. If the file has several links, the
-// text before each link on its line overrides id.
-func readSubmissions(file, id string) []submission {
+// readSubmissions reads a file that holds a scenario or playground links, and attributes them to studentID. If the
+// file has several links, the text before each link on its line names the student instead.
+func readSubmissions(file, studentID string) []submission {
 	text, err := readText(file)
 	if err != nil {
-		return []submission{{id: id, err: cli.FileError(filepath.Base(file), err)}}
+		return []submission{{id: studentID, err: cli.FileError(filepath.Base(file), err)}}
 	}
 	var list []submission
 	if !strings.HasPrefix(text, "castaway ") {
 		for line := range strings.Lines(text) {
 			if at := linkPattern.FindStringIndex(line); at != nil {
 				run, err := parseLink(line[at[0]:at[1]], nil)
-				list = append(list, submission{cmp.Or(lastCell(line[:at[0]]), id), run, err})
+				list = append(list, submission{cmp.Or(lastCell(line[:at[0]]), studentID), run, err})
 			}
 		}
 	}
@@ -76,9 +76,9 @@ func readSubmissions(file, id string) []submission {
 		if err != nil {
 			err = fmt.Errorf("expected a link or a scenario: %w", cli.FileError(filepath.Base(file), err))
 		}
-		return []submission{{id, &link.Link{Scenario: run}, err}}
+		return []submission{{studentID, &link.Link{Scenario: run}, err}}
 	case 1:
-		list[0].id = id // the text before a single link may be prose rather than an ID
+		list[0].id = studentID // the text before a single link may be prose rather than an ID
 	}
 	return list
 }

@@ -115,8 +115,8 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	return nil
 }
 
-// writeReport writes the HTML report of the finished run to r.reportPath. marks are the run's intermediate hashes, for
-// the report's replay link.
+// writeReport writes the HTML report of the finished run to r.reportPath. marks holds hashes of the trace at
+// intermediate times. The report's playground link includes them, so that a replay can detect divergence.
 func (r *runOutput) writeReport(
 	recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result,
 ) error {

@@ -10,7 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// textPrinter prints the important events of a run as sentences, and the scenario's captions.
+// textPrinter prints a run for human readers: a sentence for each event such as an election or a crash, interleaved
+// with the scenario's narration lines.
 type textPrinter struct {
 	out   io.Writer
 	lines repeatFolder
@@ -18,10 +19,10 @@ type textPrinter struct {
 	captions []scenario.Caption
 }
 
-// begin implements printer. It prints nothing, and only loads the captions of sc.
+// begin implements printer. It loads the narration lines of sc, which are printed later between the events.
 func (s *textPrinter) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
 
-// event implements printer. It prints e as a sentence, unless e is a routine event that has none.
+// event implements printer. It prints e.Sentence(), and skips events that have no such description.
 func (s *textPrinter) event(e *trace.Event) {
 	if text, ok := e.Sentence(); ok {
 		s.printCaptions(e.Time)
@@ -29,9 +30,9 @@ func (s *textPrinter) event(e *trace.Event) {
 	}
 }
 
-// printCaptions prints the scenario's pending narration lines (captions) whose time is at or before until.
-func (s *textPrinter) printCaptions(until unit.Time) {
-	for len(s.captions) > 0 && s.captions[0].At <= until {
+// printCaptions prints the scenario's narration lines (captions) that are due by the simulated time now.
+func (s *textPrinter) printCaptions(now unit.Time) {
+	for len(s.captions) > 0 && s.captions[0].At <= now {
 		c := s.captions[0]
 		s.captions = s.captions[1:]
 		s.lines.addLine(c.At, "— "+c.Text)
@@ -70,8 +71,8 @@ type traceLine struct {
 // line.
 const maxGroupLines = 20
 
-// addLine prints text with the timestamp at, or buffers it if it may be part of a repeating group of lines.
-func (f *repeatFolder) addLine(at unit.Time, text string) {
+// addLine prints text with its timestamp, or buffers the line if it may be part of a repeating group of lines.
+func (f *repeatFolder) addLine(timestamp unit.Time, text string) {
 	if f.period > 0 && !f.continuesRepeat(text) {
 		f.flush()
 	}
@@ -79,10 +80,10 @@ func (f *repeatFolder) addLine(at unit.Time, text string) {
 		f.period = 1 + slices.IndexFunc(f.printed, func(x traceLine) bool { return x.text == text })
 	}
 	if f.period == 0 {
-		f.print(traceLine{at, text})
+		f.print(traceLine{timestamp, text})
 		return
 	}
-	if f.partial = append(f.partial, traceLine{at, text}); len(f.partial) == f.period {
+	if f.partial = append(f.partial, traceLine{timestamp, text}); len(f.partial) == f.period {
 		f.repetitions, f.lastComplete, f.partial = f.repetitions+1, f.partial, nil
 	}
 }

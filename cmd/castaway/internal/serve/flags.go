@@ -127,38 +127,38 @@ func setFromEnvironment(f *pflag.FlagSet) (err error) {
 	return err
 }
 
-// setFromFile sets the flags in f from name, an etcd-style YAML configuration file whose keys are flag names.
-func setFromFile(f *pflag.FlagSet, name string) error {
-	data, err := os.ReadFile(name)
+// setFromFile sets the flags in f from configPath, an etcd-style YAML file whose keys are flag names.
+func setFromFile(f *pflag.FlagSet, configPath string) error {
+	data, err := os.ReadFile(configPath)
 	if err != nil {
 		return err
 	}
 	var values map[string]any
 	if err := yaml.Unmarshal(data, &values); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return fmt.Errorf("%s: %w", configPath, err)
 	}
 	for key, value := range values {
 		flag := f.Lookup(key)
 		if flag == nil {
-			return fmt.Errorf("%s: castaway has no setting %q", name, key)
+			return fmt.Errorf("%s: castaway has no setting %q", configPath, key)
 		}
 		if n, isInt := value.(int); isInt && flag.Value.Type() == "duration" {
 			value = time.Duration(n) // in etcd's configuration files, integer durations are nanoseconds
 		}
 		if err := f.Set(key, fmt.Sprint(value)); err != nil {
-			return fmt.Errorf("%s: %s: %w", name, key, err)
+			return fmt.Errorf("%s: %s: %w", configPath, key, err)
 		}
 	}
 	return nil
 }
 
-// parseURLs parses texts as http, https, unix or unixs URLs. flag is the flag's name, for error messages.
-func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
-	for _, text := range texts {
+// parseURLs parses rawURLs, whose scheme must be http, https, unix or unixs. flagName is used in error messages.
+func parseURLs(flagName string, rawURLs []string) (urls []*url.URL, err error) {
+	for _, text := range rawURLs {
 		u, err := url.Parse(text)
 		if err != nil || !slices.Contains([]string{"http", "https", "unix", "unixs"}, u.Scheme) || u.Host+u.Path == "" {
 			return nil, fmt.Errorf("--%s: %q is not a URL such as http://127.0.0.1:2379 or unix://castaway.sock",
-				flag, text)
+				flagName, text)
 		}
 		urls = append(urls, u)
 	}

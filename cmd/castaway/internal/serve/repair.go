@@ -38,41 +38,41 @@ Exit status: 0 if the directory is now intact, 1 if not.`,
 	return cmd
 }
 
-// repair rolls the damaged data directory dir back to its last intact state, and keeps a copy in backup (a default
-// path if ""). Unless yes is set, it first reads a confirmation from in.
-func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err error) {
+// repair rolls the damaged data directory dir back to its last intact state, and keeps a copy in backupDir (a default
+// path if ""). Unless skipPrompt is set, it first reads a confirmation from stdin.
+func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err error) {
 	r, err := server.PlanRepair(dir)
 	if err != nil {
 		return err
 	}
 	if r == nil {
-		_, err := fmt.Fprintf(out, "%s is intact: there is nothing to repair\n", dir)
+		_, err := fmt.Fprintf(stdout, "%s is intact: there is nothing to repair\n", dir)
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	r.Backup = cmp.Or(backup, r.Backup)
+	r.Backup = cmp.Or(backupDir, r.Backup)
 	lost := "Later writes are lost, if there were any."
 	if r.Last > 0 {
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
 			r.First, r.Last)
 	}
-	if _, err := fmt.Fprintf(out, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n"+
+	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n"+
 		"The directory as it is now will be kept in %s.\n",
 		dir, r.Damage.Detail, r.Revision, r.Keys, lost, r.Backup); err != nil {
 		return err
 	}
-	if !yes {
-		if _, err := fmt.Fprintln(out, `To repair it, type "yes":`); err != nil {
+	if !skipPrompt {
+		if _, err := fmt.Fprintln(stdout, `To repair it, type "yes":`); err != nil {
 			return err
 		}
-		if response, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(response) != "yes" {
+		if response, _ := bufio.NewReader(stdin).ReadString('\n'); strings.TrimSpace(response) != "yes" {
 			return errors.New("the repair was not confirmed, so nothing was changed")
 		}
 	}
 	if err := r.Apply(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "%s is repaired\nRevisions after %d will be used again: "+
+	_, err = fmt.Fprintf(stdout, "%s is repaired\nRevisions after %d will be used again: "+
 		"restart clients that watch, or that remember what they have read.\n", dir, r.Revision)
 	return err
 }
