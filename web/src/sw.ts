@@ -95,11 +95,11 @@ function isPrecached(url: URL): boolean {
 }
 
 /**
- * Gets the page from the network, so that a new version appears at once, or from the cache if there is no
- * network.
+ * Fetches `request` from the network, so that a new version of the site appears at once. On an error or
+ * timeout, it serves the cached copy of `pageFile`.
  */
-async function networkFirst(request: Request, name: string): Promise<Response> {
-  const cached = await caches.open(cacheName).then((cache) => cache.match(pageUrl(name)));
+async function networkFirst(request: Request, pageFile: string): Promise<Response> {
+  const cached = await caches.open(cacheName).then((cache) => cache.match(pageUrl(pageFile)));
   if (!cached) return fetch(request);
   try {
     return await fetch(request, { signal: AbortSignal.timeout(networkTimeoutMs) });

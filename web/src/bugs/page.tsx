@@ -20,7 +20,8 @@ interface BugFrames {
 }
 
 /**
- * Explains one bug: the violation and the three steps that lead to it. player is null during prerendering.
+ * The page that explains a known bug: the violated property and the three steps that lead to the violation.
+ * `player` is null when the page is prerendered at build time.
  */
 export function BugPage({ narrative, player }: { narrative: Narrative; player: Player | null }) {
   const last = narrative.steps.length - 1;
@@ -61,10 +62,10 @@ export function BugPage({ narrative, player }: { narrative: Narrative; player: P
             <h1>{narrative.title}</h1>
             <p class="symptom">{narrative.violation}</p>
             <p class="source">
-              {narrative.impact} <Sources of={narrative.sources} />
+              {narrative.impact} <Sources sources={narrative.sources} />
             </p>
           </div>
-          <StepFigure frame={frames?.selected ?? null} votes={narrative.violates === "ElectionSafety"} />
+          <StepFigure frame={frames?.selected ?? null} showVotes={narrative.violates === "ElectionSafety"} />
         </section>
         <section aria-label="Why it happened">
           {frames && <RunDiagram frame={frames.final} moments={moments} current={step} />}
@@ -80,7 +81,10 @@ export function BugPage({ narrative, player }: { narrative: Narrative; player: P
   );
 }
 
-/** Runs the bug's scenario to the violation, and returns that frame with all past messages. */
+/**
+ * Runs the bug's scenario until it violates a property. Returns the simulation state at that point,
+ * including all past messages.
+ */
 async function runToViolation(player: Player, narrative: Narrative): Promise<Frame | null> {
   const end = narrative.steps.at(-1)?.at ?? 0;
   if (await player.open(scenarioOf(narrative.name))) return null;
@@ -89,8 +93,8 @@ async function runToViolation(player: Player, narrative: Narrative): Promise<Fra
   return player.frame.value;
 }
 
-/** The members at the selected step. If votes is set, it also shows whom each has voted for. */
-function StepFigure({ frame, votes }: { frame: Frame | null; votes: boolean }) {
+/** Draws the members at one step of a bug's explanation. `showVotes` adds whom each member voted for. */
+function StepFigure({ frame, showVotes }: { frame: Frame | null; showVotes: boolean }) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 760, height: 236 });
   if (!frame) return <div class="figure step-figure" ref={box} />;
@@ -99,7 +103,7 @@ function StepFigure({ frame, votes }: { frame: Frame | null; votes: boolean }) {
   return (
     <div class="figure step-figure" ref={box}>
       <Figure frame={frame} layout={layout} isolated={[]} labels="term" highlighted={involved}>
-        {votes &&
+        {showVotes &&
           frame.members.map((m, i) => <Vote key={m.id} member={m} at={layout.members[i]} layout={layout} />)}
       </Figure>
     </div>
@@ -174,14 +178,14 @@ function faultFreeScenario(bug: string): string {
   return `castaway 1\nmembers 3\nseed 1\nbug ${bug}\nclient A B cas-counter counter think 50ms..150ms\nrun 60s\n`;
 }
 
-/** Calls `go` with -1 or 1 when the left or right arrow key is pressed. */
-function useArrowKeys(go: (by: number) => void): void {
+/** Calls `onArrow` with -1 when the left arrow key is pressed, and with 1 for the right arrow key. */
+function useArrowKeys(onArrow: (direction: number) => void): void {
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
-      if (event.key === "ArrowRight") go(1);
-      if (event.key === "ArrowLeft") go(-1);
+      if (event.key === "ArrowRight") onArrow(1);
+      if (event.key === "ArrowLeft") onArrow(-1);
     };
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
-  }, [go]);
+  }, [onArrow]);
 }

@@ -1,7 +1,7 @@
 import type { Bug } from "../engine/bugs";
 
-/** Where a bug occurred or was reported, with links. */
-export function Sources({ of: sources }: { of: Bug["sources"] }) {
+/** Renders "Reported in …", with links to the reports of a known bug. */
+export function Sources({ sources }: { sources: Bug["sources"] }) {
   return (
     <>
       Reported in{" "}

@@ -18,7 +18,10 @@ function encodeCommand(command: Command): string {
   return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
 }
 
-/** An Engine that runs as WebAssembly in a Web Worker. Its frames are deltas, which merge completes. */
+/**
+ * Runs the Go simulator as WebAssembly in a Web Worker. Its responses contain only what changed; use merge
+ * to reconstruct the full state.
+ */
 export class WorkerEngine implements Engine {
   readonly #worker: Worker;
   /** The calls that await a response, oldest first. The worker responds in order. */

@@ -9,18 +9,18 @@ export function merge(before: Frame | null, frame: Frame): Frame {
   return { ...share(before, applyDeltas(before, frame)) };
 }
 
-/** Fills in the omitted and patched fields of `frame` from the previous frame, `before`. */
-function applyDeltas(before: Frame | null, frame: Frame): Frame {
+/** Completes the delta-encoded simulation state `frame` with the unchanged data from `previous`. */
+function applyDeltas(previous: Frame | null, frame: Frame): Frame {
   const { tracksPatch, tracePatch, ...next } = frame;
-  const tracks = mergeTracks(before?.tracks, next.tracks, tracksPatch);
-  const scenario = next.scenario ?? before?.scenario;
-  const saved = next.saved ?? before?.saved;
+  const tracks = mergeTracks(previous?.tracks, next.tracks, tracksPatch);
+  const scenario = next.scenario ?? previous?.scenario;
+  const saved = next.saved ?? previous?.saved;
   return {
     ...next,
-    members: next.members.map((m) => mergeMember(before?.members, m)),
-    trace: tracePatch ? applyListPatch(before?.trace, tracePatch.removed, tracePatch.lines) : next.trace,
+    members: next.members.map((m) => mergeMember(previous?.members, m)),
+    trace: tracePatch ? applyListPatch(previous?.trace, tracePatch.removed, tracePatch.lines) : next.trace,
     ...(tracks && { tracks }),
-    ...(next.comparison && { comparison: mergeComparison(before?.comparison, next.comparison) }),
+    ...(next.comparison && { comparison: mergeComparison(previous?.comparison, next.comparison) }),
     ...(scenario !== undefined && { scenario }),
     ...(saved !== undefined && { saved }),
   };

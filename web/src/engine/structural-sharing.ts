@@ -35,13 +35,16 @@ function shareList(old: unknown[], next: unknown[]): unknown[] {
   return same ? old : next;
 }
 
-/** Returns how many items of `old` precede `first`, the head of the new list; 0 if it is not in `old`. */
-function countDropped(old: unknown[], first: unknown): number {
-  const id = itemKey(first);
+/**
+ * Returns how many items were dropped from the front of `oldList`, given that the list now starts with
+ * `newHead`. Returns 0 if `newHead` is not in `oldList`.
+ */
+function countDropped(oldList: unknown[], newHead: unknown): number {
+  const id = itemKey(newHead);
   if (id === undefined) return 0;
   return Math.max(
     0,
-    old.findIndex((item) => itemKey(item) === id),
+    oldList.findIndex((item) => itemKey(item) === id),
   );
 }
 

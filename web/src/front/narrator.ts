@@ -5,23 +5,29 @@ import { millisecond } from "../shared/time";
 /** The key of the counter that the front page's clients increment. */
 export const counterKey = "number";
 
-/** A sentence whose beginning is set in bold. */
+/** The front page's summary of the cluster's state: a bold opening followed by plain text. */
 export interface Sentence {
   strong: string;
   rest: string;
 }
 
-/** Returns the connected leader with the highest term. */
-export function connectedLeader(frame: FigureFrame, isolated: readonly number[]): FigureMember | undefined {
-  const leaders = frame.members.filter((m) => m.role === "leader" && !isolated.includes(m.id));
+/** Returns the leader with the highest term, ignoring the partitioned members in `isolatedIds`. */
+export function connectedLeader(
+  frame: FigureFrame,
+  isolatedIds: readonly number[],
+): FigureMember | undefined {
+  const leaders = frame.members.filter((m) => m.role === "leader" && !isolatedIds.includes(m.id));
   return leaders.sort((a, b) => b.term - a.term)[0];
 }
 
-/** Returns the candidates that can still win, highest term first. */
-export function viableCandidates(frame: FigureFrame, isolated: readonly number[]): FigureMember[] {
-  const leaderTerm = connectedLeader(frame, isolated)?.term ?? 0;
+/**
+ * Returns the candidates that can still win an election, highest term first. Such a candidate is not in
+ * `isolatedIds`, and has a higher term than any reachable leader.
+ */
+export function viableCandidates(frame: FigureFrame, isolatedIds: readonly number[]): FigureMember[] {
+  const leaderTerm = connectedLeader(frame, isolatedIds)?.term ?? 0;
   return frame.members
-    .filter((m) => m.role === "candidate" && !isolated.includes(m.id) && m.term > leaderTerm)
+    .filter((m) => m.role === "candidate" && !isolatedIds.includes(m.id) && m.term > leaderTerm)
     .sort((a, b) => b.term - a.term);
 }
 
@@ -63,12 +69,15 @@ export function parseSwap(request: string): Swap | undefined {
 /** A request that is pending for longer than this simulated time is labelled "no response". */
 const overdueAfter = 60 * millisecond;
 
-/** Returns a note if a client's last request failed or is overdue, and "" otherwise. */
-export function clientNote(client: ClientState, now: number, short = false): string {
+/**
+ * Returns the label to draw next to `client` at the simulated time `now`: "no response", the counter value
+ * that made its compare-and-swap fail, or "" if nothing went wrong.
+ */
+export function clientNote(client: ClientState, now: number, abbreviated = false): string {
   if (client.request !== "" && now - client.since > overdueAfter) return "no response";
   if (client.request === "" && client.outcome === "unknown") return "no response";
   const newer = client.outcome === "failed" ? /=(\d+)/.exec(client.response) : null;
-  return newer ? `no: it is ${newer[1]}${short ? "" : " by now"}` : "";
+  return newer ? `no: it is ${newer[1]}${abbreviated ? "" : " by now"}` : "";
 }
 
 /** How long a failed compare-and-swap stays in the status sentence, in simulated time. */

@@ -29,7 +29,7 @@ function placeholderClient(name: string) {
   return { name, member: 1, ...last, paused: false };
 }
 
-/** The scene to show until the engine has loaded: the first frame, without its messages. */
+/** The static cluster state that the front page shows until the WebAssembly simulator has loaded. */
 export const initialScene: Scene = {
   frame: {
     time: 15,

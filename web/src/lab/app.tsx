@@ -63,7 +63,7 @@ function useEngineNotice(player: Player): void {
   }, [text]);
 }
 
-/** Explains the violation, if there is one, when playback stops on its own. */
+/** Opens the explanation of the violated property, if any, when playback stops without being paused. */
 function useExplainOnHalt(player: Player): void {
   const halt = player.haltReason.value;
   useEffect(() => {
@@ -106,7 +106,7 @@ function LoadingMessage({ player }: { player: Player }) {
   );
 }
 
-/** Marks the first rendered frame in the browser's performance timeline. */
+/** Records the performance mark "first-frame" once `drawn` is true, to measure startup time. */
 function useFirstFrameMark(drawn: boolean): void {
   useEffect(() => {
     if (drawn) performance.mark("first-frame");

@@ -55,14 +55,14 @@ export function Cluster({ frame, offers, lessonClients, onAct }: ClusterProps) {
   );
 }
 
-/** Whether the suggested action `o` isolates a single member. */
-function isIsolation(o: Offer): boolean {
-  return /^isolate (S\d+|leader)$/.test(o.action) && o.member > 0;
+/** Whether `offer`, an action that the lesson suggests, partitions one member from all others. */
+function isIsolation(offer: Offer): boolean {
+  return /^isolate (S\d+|leader)$/.test(offer.action) && offer.member > 0;
 }
 
-/** Whether an offered action reconnects an isolated member. */
-function isHeal(o: Offer): boolean {
-  return /^heal S\d+$/.test(o.action);
+/** Whether `offer`, an action that the lesson suggests, reconnects a partitioned member. */
+function isHeal(offer: Offer): boolean {
+  return /^heal S\d+$/.test(offer.action);
 }
 
 /** Labels each side of a partition with its size and whether it is a majority. */

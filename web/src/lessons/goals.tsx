@@ -10,7 +10,10 @@ const goalIcons = {
   current: "M4 11h14m-6-6 6 6-6 6",
 };
 
-/** The checklist of goals, and the current goal's actions for keyboards and screen readers. */
+/**
+ * Shows the checklist of a lesson's tasks (goals). For the goal at index `current`, it adds hints and
+ * keyboard-accessible buttons for the suggested actions.
+ */
 export function Goals({ run, current }: { run: LessonRun; current: number }) {
   const goals = run.lesson.value?.goals ?? [];
   const goal = goals[current];

@@ -12,20 +12,20 @@ export interface LessonClient {
 const baseHeight = 740;
 
 /**
- * Lays out a ring with room for a log below each member and for clients beside them. The client positions
- * are parallel to lessonClients.
+ * Lays out a lesson's diagram in `width` by `height` pixels: a ring of members, with room for their logs and
+ * clients. The result's client positions are in the order of `lessonClients`.
  */
 export function layOutLesson(
   width: number,
   height: number,
-  count: number,
+  memberCount: number,
   lessonClients: readonly LessonClient[],
   magnification = 1,
 ): FigureLayout {
   const compact = width < 520 || height < 420;
   const scale = compact ? 1 : magnification * Math.max(1, Math.min(height / baseHeight, width / 800));
   const radius = compact ? Math.min(33, height / 9) : Math.min(60 * scale, (magnification * height) / 12);
-  const unitRing = ringPoints(count, { left: 0, right: 1, top: 0, bottom: 1 });
+  const unitRing = ringPoints(memberCount, { left: 0, right: 1, top: 0, bottom: 1 });
   const relativeX = (g: LessonClient) => unitRing[g.member - 1]?.x ?? 1;
   // Clients are outside the ring. A response label goes beside a client in the right half of the figure,
   // and below a client in the left half.
@@ -39,7 +39,7 @@ export function layOutLesson(
     const minMargin = right ? (compact ? 46 : 120 * scale) : compact ? 12 : 28;
     return Math.max(minMargin, ...lessonClients.filter((g) => isRight(g) === right).map(marginFor));
   };
-  const members = ringPoints(count, {
+  const members = ringPoints(memberCount, {
     left: radius + margin(false),
     right: width - radius - margin(true),
     top: radius + (compact ? 16 : 26),

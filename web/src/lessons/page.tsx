@@ -73,7 +73,10 @@ function LessonHeader({ text, run, step }: LessonPageProps & { step: LessonStep 
   );
 }
 
-/** The user's guess and, once the lesson has ended, the correct answer. */
+/**
+ * Shows the user's answer to the lesson's opening quiz question. If `ended` is set, also shows the correct
+ * answer.
+ */
 function GuessResult({ run, ended }: { run: LessonRun; ended: boolean }) {
   const choices = run.question.value?.choices ?? [];
   const guess = choices.find((c) => c.text === run.guess.value);
@@ -114,14 +117,17 @@ function StepText({ text, run, step }: LessonPageProps & { step: LessonStep }) {
   );
 }
 
-/** Focuses the new heading if the focused element was removed, so that keyboard users keep their position. */
-function useHeadingFocus(head: { current: HTMLElement | null }, position: unknown): void {
+/**
+ * Focuses `heading` when `stepKey` changes, if the previous lesson step's focused element was removed. This
+ * keeps keyboard users from losing their place.
+ */
+function useHeadingFocus(heading: { current: HTMLElement | null }, stepKey: unknown): void {
   useLayoutEffect(() => {
     const { activeElement: active } = document;
-    if (!head.current || (active && active !== document.body)) return;
-    head.current.focus({ preventScroll: true });
-    head.current.scrollIntoView({ block: "nearest" });
-  }, [head, position]);
+    if (!heading.current || (active && active !== document.body)) return;
+    heading.current.focus({ preventScroll: true });
+    heading.current.scrollIntoView({ block: "nearest" });
+  }, [heading, stepKey]);
 }
 
 /** The buttons after a finished lesson: go to the next lesson, open the run in the lab, or start again. */

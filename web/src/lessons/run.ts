@@ -6,10 +6,12 @@ import { SlowMotion } from "../shared/playback/slow-motion";
 import { millisecond, second } from "../shared/time";
 import type { LessonClient } from "./layout";
 
-/** The user's position in a lesson: at the question, at a goal, or finished. */
+/**
+ * The user's progress in a lesson: at the opening quiz question, at the task with index `goal`, or finished.
+ */
 export type LessonStep = { at: "question" } | { at: "goal"; goal: number } | { at: "end" };
 
-/** The guess of a user who skips the question. */
+/** The answer that is recorded when the user skips a lesson's opening quiz question. */
 const noGuess = "";
 
 /**
@@ -22,8 +24,8 @@ const waitingSpeed = 1 / 40;
 const minActionGap = 500 * millisecond;
 
 /**
- * How long an action may take to have its effect, in simulated nanoseconds. After that, it is offered
- * again.
+ * How long a lesson waits for a user action, such as isolating the leader, to have its effect before showing
+ * the action's button again. In simulated nanoseconds.
  */
 const actionTimeout = 10 * second;
 
@@ -37,7 +39,7 @@ function isSameStep(a: LessonStep, b: LessonStep): boolean {
   return a.at === b.at && (a.at !== "goal" || b.at !== "goal" || a.goal === b.goal);
 }
 
-/** A lesson in progress: the simulation, the user's guess and actions, and the current step. */
+/** A lesson in progress: its simulation, the user's quiz answer and actions, and the current step. */
 export class LessonRun {
   readonly player: Player;
   /** The chosen answer, null before one is chosen. */

@@ -3,8 +3,8 @@ import { presenter, screenBlanked, togglePresenter } from "../shared/theme";
 import type { LessonRun } from "./run";
 
 /**
- * Returns the handler for a key. Page Up and Page Down, which slide remotes send, are only captured in the
- * presenter theme.
+ * Returns the lesson's keyboard shortcut handler for `key`, if any. Page Up and Page Down, which slide
+ * remotes send, are handled only in the presenter theme (for projectors).
  */
 function handlerFor(key: string, run: LessonRun): (() => void) | undefined {
   switch (key) {

@@ -10,17 +10,17 @@ interface EventLogLine {
 const maxConsecutive = 2;
 
 /**
- * Returns the lines to show, newest first. Unless all is set, runs of responses are collapsed, so that they
- * do not displace cluster events.
+ * Returns the event log's lines, newest first. Unless `showAll` is set, consecutive client responses are
+ * collapsed, so that they do not displace cluster events.
  */
-export function visibleLines(trace: readonly TraceLine[], all: boolean): EventLogLine[] {
+export function visibleLines(trace: readonly TraceLine[], showAll: boolean): EventLogLine[] {
   const list: EventLogLine[] = [];
   let consecutive = 0;
   for (const line of trace.toReversed()) {
     const last = list.at(-1);
     consecutive = line.kind === last?.line.kind ? consecutive + 1 : 1;
     const routine = line.kind === "response" || line.kind === "refused";
-    if (last && !all && routine && consecutive > maxConsecutive) last.hiddenBefore++;
+    if (last && !showAll && routine && consecutive > maxConsecutive) last.hiddenBefore++;
     else list.push({ line, hiddenBefore: 0 });
   }
   return list;

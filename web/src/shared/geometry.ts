@@ -39,7 +39,7 @@ export interface Path {
   to: Point;
 }
 
-/** The path from the edge of one member to the edge of another. */
+/** Returns the line along which messages are animated between the members with IDs `from` and `to`. */
 export function linkPath(r: Ring, from: number, to: number): Path {
   const a = memberPosition(r, from);
   const b = memberPosition(r, to);
@@ -90,7 +90,9 @@ export function isStripAbove(r: Ring, member: number): boolean {
   return stripOffset(r, member).y < 0;
 }
 
-/** Returns the top center of a member's log strip, relative to the member's center. */
+/**
+ * Returns the top center of the row of log entries drawn next to `member`, relative to the member's center.
+ */
 export function stripOffset(r: Ring, member: number): Point {
   return r.stripOffsets[r.ids.indexOf(member)] ?? { x: 0, y: 0 };
 }

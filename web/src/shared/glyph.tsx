@@ -33,13 +33,13 @@ function diamond(radius: number): string {
 }
 
 /**
- * Returns relative SVG path data, rotated by `heading` degrees. The first offset in `by` is a move, and the
- * others are lines.
+ * Returns relative SVG path data for a polyline rotated by `heading` degrees. The path moves by offsets[0],
+ * and then draws a line for each remaining offset.
  */
-function rotatedPolyline(heading: number, ...by: [x: number, y: number][]): string {
+function rotatedPolyline(heading: number, ...offsets: [x: number, y: number][]): string {
   const angle = (heading * Math.PI) / 180;
   const [sin, cos] = [Math.sin(angle), Math.cos(angle)];
-  const rotated = by.map(([x, y]) => `${px(x * cos - y * sin)} ${px(x * sin + y * cos)}`);
+  const rotated = offsets.map(([x, y]) => `${px(x * cos - y * sin)} ${px(x * sin + y * cos)}`);
   return `m${rotated[0]}l${rotated.slice(1).join(" ")}`;
 }
 
@@ -65,8 +65,8 @@ function voteReplyStrokes(kind: string, positive: boolean): Stroke[] {
 const eyePath = "m-11 0c5-8.5 17-8.5 22 0c-5 8.5-17 8.5-22 0z";
 
 /**
- * Returns the paths of a message's glyph. Each kind has its own shape. Replies are hollow and contain a
- * check mark or a cross. Some glyphs point in the direction of travel.
+ * Returns the SVG paths of the icon for message `m`. Each message type has its own shape; replies are hollow
+ * and contain a check mark or a cross. Directional icons are rotated by `heading` degrees.
  */
 export function glyphStrokes(m: GlyphMessage, heading = 0): Stroke[] {
   switch (m.kind) {

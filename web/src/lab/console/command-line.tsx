@@ -152,9 +152,10 @@ function useCompletions(player: Player) {
 }
 
 /**
- * Recalls commands as a shell does: step(1) passes the next older one to `show`, step(-1) the next newer.
+ * Implements shell-style command history. The returned step(1) passes the next older command to `setInput`,
+ * and step(-1) passes the next newer command.
  */
-function useCommandHistory(history: readonly string[], show: (text: string) => void) {
+function useCommandHistory(history: readonly string[], setInput: (text: string) => void) {
   const back = useRef(0);
   return {
     reset: () => {
@@ -162,7 +163,7 @@ function useCommandHistory(history: readonly string[], show: (text: string) => v
     },
     step: (by: 1 | -1) => {
       back.current = Math.min(history.length, Math.max(0, back.current + by));
-      show(history[history.length - back.current] ?? "");
+      setInput(history[history.length - back.current] ?? "");
     },
   };
 }

@@ -269,7 +269,8 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
 }
 
 /**
- * Returns the transaction being typed, formatted like Op.request; "" if there is none or it is incomplete.
+ * Returns a formatted preview of the etcdctl txn command in `text`. Returns "" if `text` is incomplete or is
+ * another command.
  */
 function useTxnPreview(player: Player, text: string): string {
   const [preview, setPreview] = useState("");

@@ -149,7 +149,10 @@ const lineHeight = 20;
 /** The editor's padding in pixels. It must match the style sheet. */
 const padding = 10;
 
-/** Shows an error below its position in the text. */
+/**
+ * Overlays the error `problem` on the scenario editor, just below the offending line. `scroll` is the
+ * editor's scroll offset in pixels.
+ */
 function InlineError({ problem, scroll }: { problem: Problem; scroll: { top: number; left: number } }) {
   const top = padding + problem.line * lineHeight - scroll.top;
   const column = Math.min(60, Math.max(0, problem.column - 1));
@@ -166,7 +169,7 @@ function InlineError({ problem, scroll }: { problem: Problem; scroll: { top: num
   );
 }
 
-/** Moves the cursor to an error. */
+/** Moves the cursor of the scenario editor's text area to the line and column of an error. */
 function moveCursorTo(area: HTMLTextAreaElement, { line, column }: Problem): void {
   if (line < 1) return;
   const before = area.value.split("\n").slice(0, line - 1);

@@ -9,7 +9,9 @@ const outcomeTexts: Record<OpOutcome, string> = {
   unknown: "unknown: no response arrived. It may have happened, or may still happen.",
 };
 
-/** Describes how an operation ended. */
+/**
+ * Returns the response text of the client operation `op`, or a generic text for its outcome if it has none.
+ */
 export function describeOutcome(op: Pick<Op, "outcome" | "response">): string {
   return op.response || outcomeTexts[op.outcome];
 }
@@ -20,7 +22,7 @@ export const defaultClient = "you";
 /** The maximum number of operations that the console lists for a client. */
 const maxOps = 100;
 
-/** The operations of a client up to the playhead, oldest first. */
+/** Returns the latest operations that `client` issued up to the playback position, oldest first. */
 export function clientOps(frame: Frame, client: string): Op[] {
   if (client === defaultClient) return frame.console;
   return (frame.tracks?.ops ?? [])

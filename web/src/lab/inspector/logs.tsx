@@ -126,8 +126,8 @@ function Cell({ member, index, maxChars }: { member: Member; index: number; maxC
 }
 
 /**
- * Shortens a "key=value" label towards maxChars, but keeps the value, which distinguishes entries. Clipping
- * with CSS is slow for this many cells.
+ * Truncates the key of a "key=value" label to fit `maxChars`. The value is always kept, because it
+ * distinguishes log entries. Clipping with CSS instead would be slow in a large table.
  */
 function truncateLabel(label: string, maxChars: number): string {
   if (label.length <= maxChars) return label;

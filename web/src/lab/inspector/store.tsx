@@ -72,9 +72,9 @@ function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members
       <span>
         revision{" "}
         <b>
-          <Digits of={store.at} />
+          <Digits value={store.at} />
         </b>{" "}
-        of <Digits of={store.revision} />
+        of <Digits value={store.revision} />
       </span>
       <span class="revision-slider">
         <input

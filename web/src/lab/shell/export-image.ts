@@ -84,22 +84,22 @@ function createSvgElement(name: string): Element {
 }
 
 /**
- * Recursively writes the computed style of `from` as attributes on its clone `to`, omitting values inherited
- * from `parent`.
+ * Recursively copies the computed style of `original` to attributes of `clone`. Values inherited from
+ * `parentStyle` are omitted.
  */
-function inlineStyles(from: Element, to: Element, parent: CSSStyleDeclaration | null): void {
-  const style = getComputedStyle(from);
-  if (from.matches(interactiveSelector)) to.setAttribute("data-drop", "");
-  for (const { name } of [...to.attributes]) {
-    if (/^(class|role|id|tabindex|aria-.*|data-(?!drop).*)$/.test(name)) to.removeAttribute(name);
+function inlineStyles(original: Element, clone: Element, parentStyle: CSSStyleDeclaration | null): void {
+  const style = getComputedStyle(original);
+  if (original.matches(interactiveSelector)) clone.setAttribute("data-drop", "");
+  for (const { name } of [...clone.attributes]) {
+    if (/^(class|role|id|tabindex|aria-.*|data-(?!drop).*)$/.test(name)) clone.removeAttribute(name);
   }
   for (const property of inheritedProperties) {
     const value = style.getPropertyValue(property);
-    if (value !== parent?.getPropertyValue(property)) to.setAttribute(property, value);
+    if (value !== parentStyle?.getPropertyValue(property)) clone.setAttribute(property, value);
   }
-  if (style.opacity !== "1") to.setAttribute("opacity", style.opacity);
-  for (let i = 0; i < from.children.length; i++) {
-    const [child, copy] = [from.children[i], to.children[i]];
+  if (style.opacity !== "1") clone.setAttribute("opacity", style.opacity);
+  for (let i = 0; i < original.children.length; i++) {
+    const [child, copy] = [original.children[i], clone.children[i]];
     if (child && copy) inlineStyles(child, copy, style);
   }
 }

@@ -4,8 +4,8 @@ import { screenBlanked, togglePresenter } from "../../shared/theme";
 import type { ShortcutGroup } from "./shortcut-types";
 
 /**
- * Plays to the scenario's next caption or named moment (mark). Jumps there instead on a second call, or if
- * the user prefers reduced motion.
+ * Plays until the next caption or bookmark that the scenario defines. It jumps there without animation if
+ * called again on the way, or if the user prefers reduced motion.
  */
 function playToNextMark(player: Player): void {
   const frame = player.frame.value;

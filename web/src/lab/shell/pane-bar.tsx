@@ -5,8 +5,8 @@ import { memoized } from "../ui/memoized";
 import { MainMenu, type MainMenuProps } from "./main-menu";
 
 /**
- * Switches panes on phones and in the presenter theme; hidden otherwise. It also holds the main menu in the
- * presenter theme, which has no header.
+ * The navigation bar for layouts that show one pane at a time: phones and the presenter theme (for
+ * projectors). In the presenter theme, the bar also contains the main menu.
  */
 export const PaneBar = memoized(({ player, onHelp }: MainMenuProps) => {
   return (

@@ -91,7 +91,7 @@ async function resumeAll(player: Player): Promise<void> {
   if (members.some((m) => m.role === "down")) await player.act("restart");
 }
 
-/** Opens the example scenario `name`, and seeks to its first caption or named moment (mark). */
+/** Opens the example scenario called `name`, and seeks to the first caption or bookmark that it defines. */
 async function openAtFirstMark(player: Player, name: string): Promise<void> {
   const scenario = examples.find((s) => s.name === name);
   if (!scenario) return;

@@ -4,7 +4,9 @@ import type { Player } from "../../shared/playback/player";
 import { showNotice } from "../state/notice";
 import { formatProblem } from "../state/open-scenario";
 
-/** The seed, which determines all random choices. Another seed gives another run of the same scenario. */
+/**
+ * An input field for the simulation's random seed. Changing the seed gives another run of the same scenario.
+ */
 export function SeedInput({ frame, player }: { frame: Frame; player: Player }) {
   const [text, setText] = useState(frame.seed);
   useEffect(() => setText(frame.seed), [frame.seed]);

@@ -88,16 +88,16 @@ function LinkForm({ link, time }: { link: string; time: number }) {
 }
 
 /**
- * Returns the full URL for the encoded run `link`. It starts at `at` simulated nanoseconds unless that is
- * null, and hides the scenario's text if `hide` is set.
+ * Returns the shareable URL for `link`, which encodes a simulation run. Playback opens at `startTime`, in
+ * simulated nanoseconds, unless that is null. If `hide` is set, recipients don't see the scenario's text.
  */
-function shareUrl(link: string, at: number | null, hide: boolean): string {
+function shareUrl(link: string, startTime: number | null, hide: boolean): string {
   const { origin, pathname, protocol, href } = location;
   const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
   const fragment = link.replace(/^[^#]*/, "");
   return [
     `${page}${fragment}`,
-    ...(at === null ? [] : [`at=${formatSeconds(at)}`]),
+    ...(startTime === null ? [] : [`at=${formatSeconds(startTime)}`]),
     ...(hide ? ["hide=scenario"] : []),
   ].join("&");
 }

@@ -76,15 +76,19 @@ function playerShortcut(
 }
 
 /**
- * Returns two shortcuts: `letter` seeks to the next event of the kind `mark`, and Shift+`letter` to the
- * previous one. `name` describes the event in the help dialog.
+ * Returns two shortcuts: `letter` seeks to the next event of `eventKind`, such as an election, and
+ * Shift+`letter` seeks to the previous one. The help dialog calls the event `eventName`.
  */
-function findShortcuts(letter: string, mark: Parameters<Player["find"]>[0], name: string): Shortcut[] {
+function findShortcuts(
+  letter: string,
+  eventKind: Parameters<Player["find"]>[0],
+  eventName: string,
+): Shortcut[] {
   const low = letter.toLowerCase();
   return [
-    playerShortcut(letter, low, `to the next ${name}`, (player) => player.find(mark, 1)),
-    playerShortcut(`Shift ${letter}`, `Shift+${low}`, `to the previous ${name}`, (player) =>
-      player.find(mark, -1),
+    playerShortcut(letter, low, `to the next ${eventName}`, (player) => player.find(eventKind, 1)),
+    playerShortcut(`Shift ${letter}`, `Shift+${low}`, `to the previous ${eventName}`, (player) =>
+      player.find(eventKind, -1),
     ),
   ];
 }

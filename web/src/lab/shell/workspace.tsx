@@ -137,7 +137,10 @@ function StatusLine({ player }: WorkspaceProps) {
   );
 }
 
-/** Sends the view options to the engine whenever they change. Members that do not exist are ignored. */
+/**
+ * Tells the simulator which member, revision and time range the UI displays, whenever that selection
+ * changes. A selected member that does not exist is replaced with the default.
+ */
 function useViewOptionsSync(player: Player): void {
   const lastSent = useRef("");
   useSignalEffect(() => {

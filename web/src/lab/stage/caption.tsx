@@ -3,8 +3,8 @@ import type { Player } from "../../shared/playback/player";
 import { useFrameSelector } from "../ui/frame-hooks";
 
 /**
- * Shows the scenario's current caption, or its latest named moment. If the scenario has any, the space stays
- * reserved, so that the diagram does not shift when text appears.
+ * Shows the caption or bookmark text that the scenario defines for the current time. Between captions its
+ * space stays reserved, so that the diagram does not shift.
  */
 export function Caption({ player }: { player: Player }) {
   const text = useFrameSelector(player, captionText);
@@ -16,7 +16,10 @@ export function Caption({ player }: { player: Player }) {
   );
 }
 
-/** Returns the current caption, or null if the scenario has none at all. */
+/**
+ * Returns the caption that the scenario defines for the time of `frame`. Returns "" if no caption applies
+ * yet, and null if the scenario has no captions.
+ */
 function captionText(frame: Frame): string | null {
   const marks = frame.tracks?.marks ?? [];
   const last = marks.findLast((m) => m.time <= frame.time)?.text;

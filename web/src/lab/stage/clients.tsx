@@ -10,7 +10,10 @@ interface ClientsProps {
   onOpen: OpenMenu;
 }
 
-/** The clients at the edges of the stage, each next to its member and labelled with its pending request. */
+/**
+ * Draws the clients at the edges of the cluster diagram. Each is placed near the member that it contacts,
+ * and labelled with its pending request.
+ */
 export function Clients({ clients, positions, ring, onOpen }: ClientsProps) {
   return (
     <g class="clients">

@@ -13,7 +13,10 @@ export interface Drag {
 /** How many pixels the pointer must move for a press to count as a drag instead of a click. */
 const dragThreshold = 8;
 
-/** Lets the user select a link by dragging from one member to another. */
+/**
+ * Lets the user select a network link by dragging from one member to another in the cluster diagram.
+ * `onLink` receives the two member IDs and a position for the link's menu.
+ */
 export function useDrag(
   stage: RefObject<HTMLElement | null>,
   ring: Ring,

@@ -76,18 +76,18 @@ function RoleItems() {
       {(["leader", "candidate", "pre-candidate", "follower", "down"] as const).map((role) => (
         <LegendItem key={role} label={role === "down" ? "crashed" : role}>
           <g class={role}>
-            <MemberShape of={{ role, kind: "voter" }} radius={9} />
+            <MemberShape member={{ role, kind: "voter" }} radius={9} />
           </g>
         </LegendItem>
       ))}
       <LegendItem label="learner: has no vote">
         <g class="follower">
-          <MemberShape of={{ role: "follower", kind: "learner" }} radius={9} />
+          <MemberShape member={{ role: "follower", kind: "learner" }} radius={9} />
         </g>
       </LegendItem>
       <LegendItem label="dead: can't start again">
         <g class="down">
-          <MemberShape of={{ role: "down", kind: "voter", fatalError: "for good" }} radius={9} />
+          <MemberShape member={{ role: "down", kind: "voter", fatalError: "for good" }} radius={9} />
         </g>
       </LegendItem>
     </>

@@ -18,11 +18,11 @@ const aboveGap = 15;
 const belowGap = 10;
 
 /**
- * Returns the offset of each member's row of log entries (strip) from the member's position. Strips stay
- * within `inside`, avoid members and each other, and cover links as little as possible. Returns null if a
- * strip does not fit.
+ * Positions each member's row of log entries (strip), and returns the offsets from the members' `positions`.
+ * Strips stay within `bounds`, avoid members and each other, and cover as little of the network links as
+ * possible. Returns null if a strip does not fit.
  */
-export function placeStrips(positions: Point[], radius: number, width: number, inside: Box): Point[] | null {
+export function placeStrips(positions: Point[], radius: number, width: number, bounds: Box): Point[] | null {
   const placed: Box[] = [];
   const found: Point[] = [];
   const middle = positions.reduce((sum, s) => sum + s.y, 1) / positions.length;
@@ -30,7 +30,7 @@ export function placeStrips(positions: Point[], radius: number, width: number, i
     const free = candidateOffsets(radius, width).filter((o) => {
       const box = boxAt(position, o, width);
       return (
-        isInside(box, inside) &&
+        isInside(box, bounds) &&
         !positions.some((s) => coversMember(box, s, radius)) &&
         !placed.some((b) => overlaps(box, b))
       );

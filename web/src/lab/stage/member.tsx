@@ -56,7 +56,7 @@ export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
 function MemberContent({ member, radius }: { member: Member; radius: number }) {
   return (
     <>
-      <MemberShape of={member} radius={radius - 7} />
+      <MemberShape member={member} radius={radius - 7} />
       {member.role === "leader" && (
         <g transform={`translate(0 ${px(-radius + 2)}) scale(${px(Math.min(1, radius / 42))})`}>
           <CrownShape />
@@ -80,20 +80,20 @@ function memberClasses(m: Member): string {
 
 /** The member state that selects a shape, and the shape's radius in pixels. */
 interface ShapeProps {
-  of: Pick<Member, "role" | "kind" | "fatalError">;
+  member: Pick<Member, "role" | "kind" | "fatalError">;
   radius: number;
 }
 
 /**
- * The role as a shape: candidates have six sides, learners are square, and dead members are crossed out.
- * Others are round.
+ * Draws the outline of `member`: a hexagon for a candidate, a square for a learner, and otherwise a circle.
+ * A member that hit a fatal error is crossed out.
  */
-export function MemberShape({ of, radius }: ShapeProps) {
+export function MemberShape({ member, radius }: ShapeProps) {
   const cross = px(radius * 0.7);
   return (
     <>
-      <RoleShape of={of} radius={radius} />
-      {of.fatalError !== undefined && (
+      <RoleShape member={member} radius={radius} />
+      {member.fatalError !== undefined && (
         <path
           class="dead-cross"
           d={`M-${cross}-${cross} ${cross} ${cross}M${cross}-${cross}-${cross} ${cross}`}
@@ -104,7 +104,7 @@ export function MemberShape({ of, radius }: ShapeProps) {
 }
 
 /** Draws a hexagon for a candidate, a square for a learner, and a circle for any other member. */
-function RoleShape({ of: { role, kind }, radius }: ShapeProps) {
+function RoleShape({ member: { role, kind }, radius }: ShapeProps) {
   if (role === "candidate" || role === "pre-candidate") {
     const corners = Array.from({ length: 6 }, (_, i) => (i * Math.PI) / 3);
     const points = corners.map((a) => `${px(Math.cos(a) * radius)},${px(Math.sin(a) * radius)}`);

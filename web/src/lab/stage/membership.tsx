@@ -4,7 +4,7 @@ import { useTextFrame } from "../ui/frame-hooks";
 import type { OpenMenu } from "./context-menu";
 import { ringMembers } from "./member-status";
 
-/** The members of the newest configuration, and a button for the menu of the cluster. */
+/** Lists the voters and learners of the latest Raft configuration, followed by a "Change cluster" button. */
 export function MembershipLine({ player, onOpen }: { player: Player; onOpen: OpenMenu }) {
   const frame = useTextFrame(player, "membership");
   const shown = ringMembers(frame.members);

@@ -21,11 +21,14 @@ export interface MenuItem {
 /** The maximum number of members in a scenario. */
 const maxMembers = 9;
 
-/** Returns an item that prompts for a value. */
+/**
+ * Returns a context menu item that asks the user for a parameter, such as a delay, as described by `field`.
+ */
 function promptItem(label: string, field: NonNullable<MenuItem["field"]>): MenuItem {
   return { label, field, submenu: [] };
 }
 
+/** Returns the names of `members` separated by spaces, such as "S1 S2". */
 function joinNames(members: Member[]): string {
   return members.map((m) => m.name).join(" ");
 }
@@ -229,7 +232,7 @@ function nextMemberName(frame: Frame): string {
   return `S${Math.max(0, ...frame.members.map((m) => m.id)) + 1}`;
 }
 
-/** Returns the menu of the whole cluster. */
+/** Returns the menu items for cluster-wide actions, such as adding a member or healing all partitions. */
 export function clusterItems(frame: Frame): MenuItem[] {
   const down = frame.members.some((m) => m.role === "down");
   return [
@@ -330,10 +333,12 @@ function hasBlockedLink(frame: Frame, id: number): boolean {
   return frame.blockedLinks.some((c) => c.from === id || c.to === id);
 }
 
-function isBlocked(blockedLinks: BlockedLink[], from: number, to: number): boolean {
-  return blockedLinks.some((c) => c.from === from && c.to === to);
+/** Whether a network partition blocks messages from member `senderId` to member `receiverId`. */
+function isBlocked(blockedLinks: BlockedLink[], senderId: number, receiverId: number): boolean {
+  return blockedLinks.some((c) => c.from === senderId && c.to === receiverId);
 }
 
+/** Whether a network partition blocks at least one direction between the members with IDs `a` and `b`. */
 function isBlockedEitherWay(blockedLinks: BlockedLink[], a: number, b: number): boolean {
   return isBlocked(blockedLinks, a, b) || isBlocked(blockedLinks, b, a);
 }

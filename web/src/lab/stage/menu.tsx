@@ -171,12 +171,12 @@ function itemElements(menu: HTMLElement): HTMLElement[] {
 }
 
 /**
- * Moves the focus among the menu items `all` for Up, Down, Home, End or an initial letter. Returns whether
- * `key` was handled.
+ * Moves the focus among `menuItems` if `key` is Up, Down, Home, End or an item's initial letter. Returns
+ * whether `key` was handled.
  */
-function moveFocus(key: string, all: HTMLElement[]): boolean {
-  const current = all.indexOf(document.activeElement as HTMLElement);
-  const to = (i: number) => all[(i + all.length) % all.length]?.focus();
+function moveFocus(key: string, menuItems: HTMLElement[]): boolean {
+  const current = menuItems.indexOf(document.activeElement as HTMLElement);
+  const to = (i: number) => menuItems[(i + menuItems.length) % menuItems.length]?.focus();
   const steps: Record<string, number> = { ArrowDown: current + 1, ArrowUp: current - 1, Home: 0, End: -1 };
   const step = steps[key];
   if (step !== undefined) {
@@ -184,7 +184,7 @@ function moveFocus(key: string, all: HTMLElement[]): boolean {
     return true;
   }
   if (!/^[a-z0-9]$/i.test(key)) return false;
-  const after = [...all.slice(current + 1), ...all.slice(0, current + 1)];
+  const after = [...menuItems.slice(current + 1), ...menuItems.slice(0, current + 1)];
   after.find((e) => e.textContent?.toLowerCase().startsWith(key.toLowerCase()))?.focus();
   return true;
 }

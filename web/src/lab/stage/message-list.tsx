@@ -31,8 +31,8 @@ export function InFlightList({ frame, onOpen }: { frame: Frame; onOpen: OpenMenu
 const maxPastMessages = 200;
 
 /**
- * The contents of the space-time diagram as a list, the newest first. The lines open the same menus as the
- * diagram.
+ * Lists past messages and events, newest first, as an accessible alternative to the space-time diagram.
+ * Clicking a message opens its context menu, and clicking an event seeks to it.
  */
 export function PastEventList({
   frame,

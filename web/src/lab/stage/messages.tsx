@@ -25,7 +25,9 @@ interface MessagesProps {
   onOpen: OpenMenu;
 }
 
-/** The messages in flight. Their positions depend only on the time. */
+/**
+ * Draws the in-flight messages in the cluster diagram, at their positions for the current simulated time.
+ */
 export function Messages({ latest, ring, positions, batched, onOpen }: MessagesProps) {
   const { messages, time } = latest.value;
   const isBatched = (m: Message) => batched && !m.lost;

@@ -24,8 +24,8 @@ export function blockedPairs(blockedLinks: BlockedLink[]): BlockedPair[] {
 }
 
 /**
- * Returns the sides of the partition, largest last. Returns null for a partial or one-way partition, which
- * has no clear sides.
+ * Returns the member IDs on each side of the network partition that blocks `links`, largest side last.
+ * Returns null if there is no partition, or if it is partial or one-way.
  */
 export function partitionSides(members: number[], links: BlockedPair[]): number[][] | null {
   if (links.length === 0 || links.some((l) => l.direction !== "both")) return null;

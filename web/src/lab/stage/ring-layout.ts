@@ -23,7 +23,8 @@ const defaultRadius = 36;
 const minRadius = 14;
 
 /**
- * The limits to try for the width-to-height ratio of the ellipse of members. Low diagrams need high limits.
+ * The maximum width-to-height ratios to try for the ellipse on which members are placed. The larger ratios
+ * suit wide, short diagrams.
  */
 const aspectLimits = [2.2, 3.2, 5, 8] as const;
 

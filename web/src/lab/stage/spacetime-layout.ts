@@ -15,8 +15,8 @@ export const timeWindows: readonly { label: string; value: number }[] = [
 ];
 
 /**
- * The layout of the space-time diagram. Time runs downwards, and the playhead is at the lower end once the
- * run is long enough.
+ * The pixel positions and visible time range of the space-time diagram. Time runs downwards. Once the
+ * diagram is full, it scrolls to keep the current time at the bottom.
  */
 export interface SpaceTimeLayout {
   width: number;
@@ -100,7 +100,7 @@ export function scrollOffset(layout: SpaceTimeLayout): number {
   return timeToHeight(layout, layout.from - layout.origin);
 }
 
-/** Returns the y coordinate of a time. */
+/** Returns the y coordinate of `time`, in simulated nanoseconds, in the space-time diagram. */
 export function timeToY(layout: SpaceTimeLayout, time: number): number {
   return layout.top + timeToHeight(layout, time - layout.from);
 }
@@ -137,7 +137,7 @@ function dropFraction(layout: SpaceTimeLayout, a: number, b: number): number {
   return tracks > 0 && tracks % 2 === 0 ? 0.5 - 0.5 / tracks : 0.5;
 }
 
-/** The round times to label on the axis, at least 44 pixels apart. */
+/** Returns the times of the axis ticks in simulated nanoseconds: round values at least 44 pixels apart. */
 export function timeTicks(layout: SpaceTimeLayout): number[] {
   const maxTicks = Math.max(1, Math.floor((layout.bottom - layout.top) / 44));
   const span = layout.until - layout.from;

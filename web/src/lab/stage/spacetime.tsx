@@ -36,8 +36,8 @@ interface SpaceTimeProps {
 }
 
 /**
- * The space-time diagram: a track for each member, time running downwards, and messages as slanted lines. It
- * depends only on the frame.
+ * Draws a Lamport space-time diagram: each member is a vertical line, time runs downwards, and messages are
+ * slanted lines.
  */
 export function SpaceTimeDiagram(props: SpaceTimeProps) {
   const { frame, layout, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
@@ -136,7 +136,10 @@ function MemberTrack({
   );
 }
 
-/** The crashes, pauses and partitions of a member, next to its track. */
+/**
+ * Draws the periods in which `member` was crashed, paused or partitioned, beside its vertical line in the
+ * space-time diagram.
+ */
 function Faults({
   member,
   faults,
@@ -218,7 +221,7 @@ function TrackHeader({
       }}
     >
       <circle class="focus-ring" r="18" />
-      <MemberShape of={member} radius={15} />
+      <MemberShape member={member} radius={15} />
       <text class="name" y="4">
         {member.name}{" "}
       </text>
@@ -277,7 +280,10 @@ interface MessageArrowProps {
   onOpen: OpenMenu;
 }
 
-/** The path of a message, with its glyph near the start. A dropped message ends with a cross. */
+/**
+ * Draws a message as a line from sender to receiver, with an icon for its type near the start. The line of a
+ * dropped message ends in a cross.
+ */
 function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
   const path = arrowPath(layout, arrow);
   if (!path) return null;

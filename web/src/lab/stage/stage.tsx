@@ -95,7 +95,7 @@ export function Stage({ player, view, onConsole }: StageProps) {
 function InFlightCount({ player }: { player: Player }) {
   return (
     <>
-      <Digits of={useTextFrame(player, "time").messages.length} /> in flight
+      <Digits value={useTextFrame(player, "time").messages.length} /> in flight
     </>
   );
 }
@@ -245,7 +245,10 @@ interface ClusterDiagramProps {
 /** The default handler for diagrams without context menus. */
 const ignoreOpen: OpenMenu = () => {};
 
-/** The cluster as a ring. It is a pure function of the frame, so rewinding reproduces it exactly. */
+/**
+ * Draws the members in a ring, with their links and messages. The drawing depends only on the simulation
+ * state, so rewinding reproduces it exactly.
+ */
 export function ClusterDiagram(props: ClusterDiagramProps) {
   const {
     frame,

@@ -2,7 +2,10 @@ import type { Frame, Role } from "../../engine/types";
 import { memberPosition, px, type Ring } from "../../shared/geometry";
 import { type LatestFrame, useAnimatedText } from "../ui/frame-hooks";
 
-/** The members whose timers are drawn, the unthrottled frame that animates them, and the layout. */
+/**
+ * The members whose Raft timers are drawn, the simulation state that animates them, and the diagram's
+ * layout.
+ */
 interface TimersProps {
   members: Frame["members"];
   latest: LatestFrame;
@@ -36,8 +39,8 @@ export function Timers({ members, latest, ring }: TimersProps) {
 }
 
 /**
- * The timers of all members with the same role. They change in every animation frame, and one path is faster
- * than many.
+ * Draws the election or heartbeat countdown arcs of all members in `role`. The arcs share one SVG path,
+ * because updating many paths in every animation frame is slower.
  */
 function RoleTimers({ role, latest, ring }: Omit<TimersProps, "members"> & { role: Role }) {
   const pathData = useAnimatedText(() => {
@@ -59,10 +62,13 @@ function timerFraction({ timerFrom, timerUntil }: Frame["members"][number], time
   return timeout <= 0 ? 0 : Math.min(1, Math.max(0, (timerUntil - time) / timeout));
 }
 
-/** Returns path data for a fraction of the ring around a member, clockwise from the top. */
-function arc(ring: Ring, member: number, fraction: number): string {
+/**
+ * Returns SVG path data for a timer's countdown arc around member `memberId`. The arc covers `fraction` (0
+ * to 1) of a circle, clockwise from the top.
+ */
+function arc(ring: Ring, memberId: number, fraction: number): string {
   if (fraction === 0) return "";
-  const { x, y } = memberPosition(ring, member);
+  const { x, y } = memberPosition(ring, memberId);
   const radius = timerRadius(ring);
   // An arc that ends where it starts would be invisible.
   const angle = 2 * Math.PI * Math.min(fraction, 0.9999);

@@ -3,7 +3,10 @@ import type { Problem } from "../../engine/types";
 import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "./notice";
 
-/** An increment of a live run, as `castaway cluster --page` sends it. */
+/**
+ * A poll response from a running `castaway cluster --page` process. It holds the cluster's inputs since the
+ * previous poll, which the browser replays.
+ */
 interface LiveUpdate {
   /** A scenario with the cluster's inputs since the previous update. */
   run: string;

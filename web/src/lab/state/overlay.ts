@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 
-/** The panels that can open over the page, one at a time. */
+/** Identifies the open popup: the checkers' results ("verdict"), the list of known bugs, or none. */
 type Overlay = "none" | "verdict" | "bugs";
 
 /** The popup that is currently open over the lab. */

@@ -10,7 +10,10 @@ const storageKey = "castaway.run";
 /** The format version of the autosaved run. Other versions are rejected on load. */
 const version = 2;
 
-/** The run and the view state, as stored in the browser. The field names are part of the stored format. */
+/**
+ * The simulation run and UI selections, autosaved in browser storage to survive a reload. The field names
+ * are part of the stored format.
+ */
 export interface SavedVisit extends SavedRun {
   version: number;
   /** The name of the bundled scenario, "" for none. */

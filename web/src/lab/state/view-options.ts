@@ -4,7 +4,9 @@ import { millisecond } from "../../shared/time";
 import { activeTab, selectTab } from "./active-tabs";
 import { setCollapsed } from "./collapsed-panels";
 
-/** Selects the optional data that the engine includes in frames. */
+/**
+ * The member, revision and time window that the UI displays. They select which details the simulator sends.
+ */
 export const viewOptions = signal<Omit<ViewOptions, "until">>({
   member: 0,
   revision: 0,
@@ -12,7 +14,10 @@ export const viewOptions = signal<Omit<ViewOptions, "until">>({
   window: 0,
 });
 
-/** Updates some view options. Subscribers are only notified if a value changes. */
+/**
+ * Merges `change` into viewOptions, the member, revision and time window that the UI displays. Subscribers
+ * are notified only if a value changes.
+ */
 export function updateViewOptions(change: Partial<typeof viewOptions.value>): void {
   const next = { ...viewOptions.peek(), ...change };
   const same = (Object.keys(next) as (keyof typeof next)[]).every(

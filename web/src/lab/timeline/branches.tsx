@@ -5,8 +5,8 @@ import { Cross, Fork } from "../ui/icons";
 import { branchTree } from "./branch-tree";
 
 /**
- * The branches of the run as tabs, with buttons to compare and delete them.
- * Nothing is shown as long as there is only one.
+ * Shows a tab for each branch (alternative continuation) of the simulation run, with buttons to compare and
+ * delete branches. Renders nothing if there is only one branch.
  */
 export function Branches({ player }: { player: Player }) {
   return useFrameSelector(player, (f) => f.branches.length > 1) ? <BranchTabs player={player} /> : null;
@@ -61,7 +61,10 @@ function BranchTabs({ player }: { player: Player }) {
   );
 }
 
-/** Chooses the branch to compare with the current one. */
+/**
+ * Lets the user pick another branch (alternative continuation) of the run to compare with the current
+ * branch.
+ */
 function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
   const others = branchTree(frame.branches).filter((t) => t.branch.id !== frame.branch);
   return (
@@ -83,8 +86,8 @@ function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
 }
 
 /**
- * Switches to the parent branch and then deletes the branch just left, because the engine can't delete its
- * current branch.
+ * Deletes the current branch (alternative continuation) of the run. It switches to the parent branch first,
+ * because the simulator can't delete the active branch.
  */
 async function deleteCurrent(frame: Frame, player: Player): Promise<void> {
   const current = frame.branches.find((b) => b.id === frame.branch);

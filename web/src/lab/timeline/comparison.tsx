@@ -15,7 +15,10 @@ interface BranchComparisonProps {
   onSeek: (time: number) => void;
 }
 
-/** Two branches on one time axis, with their first difference and their current states. */
+/**
+ * Shows two branches (alternative continuations) of the run on one time axis, with their first differing
+ * event and their current states.
+ */
 export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
   const frame = useTextFrame(player, "time");
   return frame.comparison ? (

@@ -31,7 +31,9 @@ export function LiveStatus({ live, player }: LiveProps) {
   );
 }
 
-/** A button that turns the live run into an editable scenario. */
+/**
+ * A button that disconnects from the running cluster `live`, and opens its history as an editable scenario.
+ */
 export function DetachButton({ live }: { live: LiveSource }) {
   return (
     <button

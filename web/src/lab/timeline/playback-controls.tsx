@@ -236,7 +236,7 @@ function EventCount({ player }: { player: Player }) {
   const { events, time, hash } = useTextFrame(player, "time");
   return (
     <span class="events wide" data-moment={`${events} ${time}`} title={`hash of all events so far: ${hash}`}>
-      event <Digits of={events} />
+      event <Digits value={events} />
     </span>
   );
 }

@@ -40,13 +40,16 @@ interface RowsOptions {
   collapsed?: boolean;
 }
 
-/** Places the tracks of members above those of clients, and the axis below them. */
-export function layOutRows(members: readonly number[], clients: number, options: RowsOptions = {}): Rows {
+/**
+ * Computes the timeline's vertical layout: a row for each ID in `members`, then `clientCount` client rows,
+ * then the time axis.
+ */
+export function layOutRows(members: readonly number[], clientCount: number, options: RowsOptions = {}): Rows {
   const { memberPitch, clientPitch, gap } =
     pitches[options.collapsed ? "collapsed" : options.dense ? "dense" : "roomy"];
   const top = 6 + (options.marks ? marksHeight : 0);
   const clientsTop = top + members.length * memberPitch + gap;
-  const axis = clientsTop + clients * clientPitch;
+  const axis = clientsTop + clientCount * clientPitch;
   const height = axis + (options.hideLabels ? unlabelledAxisHeight : axisHeight);
   return { members, top, memberPitch, clientPitch, clientsTop, axis, height };
 }

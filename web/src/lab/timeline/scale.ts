@@ -53,7 +53,7 @@ export function toTime(scale: Scale, x: number, head: number): number {
   return Math.round(Math.min(head, scale.from + fraction * (scale.until - scale.from)));
 }
 
-/** The round times to label on the axis, at least 70 pixels apart. */
+/** Returns the times of the axis ticks in simulated nanoseconds: round values at least 70 pixels apart. */
 export function axisTicks(scale: Scale): number[] {
   const maxTicks = Math.max(1, Math.floor((scale.right - scale.left) / 70));
   const span = scale.until - scale.from;

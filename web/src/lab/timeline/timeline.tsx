@@ -38,7 +38,10 @@ interface TimelineProps {
   onSeek: (time: number) => void;
 }
 
-/** The range of the animation that positions the playhead, in pixels to either side of x = 0. */
+/**
+ * How far the timeline's playhead can move to either side of x = 0, in pixels. A bound is needed because the
+ * playhead is positioned by seeking an animation across this range.
+ */
 const maxPlayheadOffset = 1e5;
 
 /** An empty list of operation IDs with a stable identity, so that memoized components do not re-render. */

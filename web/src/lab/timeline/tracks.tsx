@@ -69,8 +69,8 @@ export function MemberTracks({
 }
 
 /**
- * The collapsed form of MemberTracks: a single track of leaders and candidates, with faults as lines below
- * it.
+ * Draws the collapsed timeline: one row that shows the leaders and candidates over time, with faults as
+ * lines below the row.
  */
 export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<TracksProps, "highlighted">) {
   const spans = tracks.roles
@@ -209,9 +209,12 @@ function ClipToAxis({ class: kind, scale, height, children }: ClipProps) {
   );
 }
 
-/** Returns the end of a span, or openEnd if it has not ended (until is 0). */
-function spanEnd(until: number, openEnd: number): number {
-  return until === 0 ? openEnd : until;
+/**
+ * Returns the time up to which a timeline bar is drawn: `endTime`, or `ongoingEnd` if `endTime` is 0, which
+ * means that the period has not ended.
+ */
+function spanEnd(endTime: number, ongoingEnd: number): number {
+  return endTime === 0 ? ongoingEnd : endTime;
 }
 
 /** Labels each client's row in the timeline. */
@@ -335,9 +338,12 @@ function RoleBar({ span, scale, y, until, showName }: RoleBarProps) {
   );
 }
 
-/** Whether another fault of the same member starts during `span`, and would thus overlap its label. */
-function isCovered(span: FaultSpan, faults: readonly FaultSpan[], head: number): boolean {
-  const last = spanEnd(span.until, head);
+/**
+ * Whether another fault of the same member starts during `span`, and would thus overlap its label. If `span`
+ * is still ongoing, it extends to `runEnd`.
+ */
+function isCovered(span: FaultSpan, faults: readonly FaultSpan[], runEnd: number): boolean {
+  const last = spanEnd(span.until, runEnd);
   return faults.some(
     (f) => f !== span && f.members[0] === span.members[0] && f.from > span.from && f.from < last,
   );

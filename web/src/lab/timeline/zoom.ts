@@ -10,7 +10,9 @@ export interface TimeRange {
 /** The simulated time that the timeline shows at maximum zoom. */
 const minRangeLength = 10 * millisecond;
 
-/** Returns the range unchanged if it contains the time, or else centered on that time. */
+/**
+ * Returns `range` if it contains `time`. Otherwise returns a range of the same length, centered on `time`.
+ */
 export function scrollToInclude(range: TimeRange, time: number): TimeRange {
   if (range.from <= time && time <= range.until) return range;
   const width = range.until - range.from;
@@ -37,10 +39,13 @@ export function zoomRange(
 }
 
 /**
- * Returns the nearest duration in the series 1, 2, 5, 10, 20, … below `width` if zoomIn, or else above it.
+ * Returns the time span of the next zoom level in the series 1, 2, 5, 10, 20, and so on. The result is
+ * shorter than `duration` if `zoomIn` is set, and longer otherwise.
  */
-function nextWidth(width: number, zoomIn: boolean): number {
-  const unit = 10 ** Math.floor(Math.log10(width));
+function nextWidth(duration: number, zoomIn: boolean): number {
+  const unit = 10 ** Math.floor(Math.log10(duration));
   const round = [0.5, 1, 2, 5, 10].map((n) => n * unit);
-  return zoomIn ? Math.max(...round.filter((w) => w < width)) : Math.min(...round.filter((w) => w > width));
+  return zoomIn
+    ? Math.max(...round.filter((w) => w < duration))
+    : Math.min(...round.filter((w) => w > duration));
 }

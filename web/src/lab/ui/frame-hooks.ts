@@ -13,7 +13,9 @@ export function useFrame(player: Player): Frame {
   return latestFrame(player).value;
 }
 
-/** Returns the player's frame signal, typed as non-null. A run must be open. */
+/**
+ * Returns the signal with the newest simulation state of `player`, typed as non-null. A run must be open.
+ */
 export function latestFrame(player: Player): LatestFrame {
   return player.frame as LatestFrame;
 }
@@ -26,7 +28,10 @@ export function useAnimatedText(compute: () => string, deps: readonly unknown[])
   return useMemo(() => computed(compute), deps);
 }
 
-/** Returns one value of the newest frame. The component is rendered again only when that value changes. */
+/**
+ * Returns a value selected from the newest simulation state. The component re-renders only when that value
+ * changes.
+ */
 export function useFrameSelector<T extends string | number | boolean | null>(
   player: Player,
   compute: (frame: Frame) => T,
@@ -41,23 +46,23 @@ const textInterval = 24;
 const diagramInterval = 12;
 
 /**
- * Returns the frame for a text panel. During playback, the panel re-renders when the scheduler allows it,
- * and only if one of the named fields has changed. Panels that name the same fields render together.
+ * Returns the simulation state, throttled during playback so that text stays readable. During playback, the
+ * component re-renders only if one of `fields` changed. Components with the same `fields` render together.
  */
 export function useTextFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
   return useThrottledFrame(player, textInterval, fields);
 }
 
 /**
- * Returns the newest frame. During playback, re-renders the component at most every diagramInterval
- * animation frames, and only if one of `fields` changed.
+ * Returns the simulation state for a diagram. During playback, the component re-renders at most every
+ * diagramInterval animation frames, and only if one of `fields` changed.
  */
 export function useDiagramFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
   return useThrottledFrame(player, diagramInterval, fields);
 }
 
 /**
- * Returns the newest frame. During playback, re-renders the component at most every `interval` animation
+ * Returns the simulation state. During playback, the component re-renders at most every `interval` animation
  * frames, and only if one of `fields` changed.
  */
 function useThrottledFrame(player: Player, interval: number, fields: (keyof Frame)[]): Frame {

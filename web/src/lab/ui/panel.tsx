@@ -101,7 +101,7 @@ function Tabs<G extends TabGroup>({ label, group, open, counts, collapseKey }: T
             {counts[tab] ? (
               <>
                 {" "}
-                <Digits of={counts[tab] ?? 0} />
+                <Digits value={counts[tab] ?? 0} />
               </>
             ) : null}
             {panel && tab === open && <Down />}

@@ -124,8 +124,8 @@ function BugDetail({ bug, frame, player }: BugDetailProps) {
       <h3>{bug.name}</h3>
       <p>{bug.summary}</p>
       <p class="soft">
-        It violates <b>{bug.violates}</b>. <PropertyDefinition of={bug.violates} />{" "}
-        <Sources of={bug.sources} />
+        It violates <b>{bug.violates}</b>. <PropertyDefinition property={bug.violates} />{" "}
+        <Sources sources={bug.sources} />
       </p>
       <div class="button-row">
         <button type="button" onClick={() => void injectAndPlay(player, bug.name)}>

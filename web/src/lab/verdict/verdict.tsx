@@ -53,7 +53,7 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
         </>
       )}
       <span class="count">
-        <OperationCount of={verdict} />
+        <OperationCount verdict={verdict} />
       </span>
       {verdict.excusedBy && <span class="count"> · excused</span>}
       {verdict.reason && <span class="visually-hidden">: {verdict.reason}</span>}
@@ -66,12 +66,12 @@ function isVacuous(verdict: Verdict): boolean {
   return verdict.operations === 0 && verdict.result === "linearizable";
 }
 
-/** Shows how many client operations a verdict covers. */
-function OperationCount({ of: { operations: n } }: { of: Verdict }) {
+/** Shows how many client operations were checked to reach `verdict`. */
+function OperationCount({ verdict: { operations: n } }: { verdict: Verdict }) {
   if (n === 0) return <>no operation yet</>;
   return (
     <>
-      <Digits of={n} /> {n === 1 ? "operation" : "operations"}
+      <Digits value={n} /> {n === 1 ? "operation" : "operations"}
     </>
   );
 }
@@ -109,7 +109,7 @@ function AllChecks({ player }: { player: Player }) {
               <VerdictMark verdict={verdict} /> ·{" "}
             </>
           )}
-          <OperationCount of={verdict} />
+          <OperationCount verdict={verdict} />
         </h2>
         <div class="aside">
           <button type="button" class="round" aria-label="Close" onClick={leave}>
@@ -160,7 +160,7 @@ function Violation({ player }: { player: Player }) {
         {cause ? (
           <>
             <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
-            <PropertyDefinition of={cause.property} />
+            <PropertyDefinition property={cause.property} />
           </>
         ) : (
           <>There is a violation later in this run, at {formatTime(at)}.</>

@@ -53,7 +53,7 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
       <div class="cause-text" role="status">
         <p>
           <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
-          <PropertyDefinition of={cause.property} />
+          <PropertyDefinition property={cause.property} />
         </p>
         {narrative ? (
           <NarrativeSteps narrative={narrative} player={player} />
@@ -75,7 +75,10 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
   );
 }
 
-/** Goes to the violation, highlights the operations and members that are involved, and explains it. */
+/**
+ * Seeks to the run's first violation of a correctness property, highlights the operations and members
+ * involved, and shows an explanation.
+ */
 export async function explainViolation(player: Player): Promise<void> {
   if (await player.showViolation()) return;
   highlightedViolation.value = player.frame.value?.verdict.cause ?? null;
@@ -83,13 +86,13 @@ export async function explainViolation(player: Player): Promise<void> {
   closeOverlay();
 }
 
-/** Shows the definition of the correctness property named `of`, such as ElectionSafety. */
-export function PropertyDefinition({ of }: { of: string }) {
-  const meaning = meanings[of];
+/** Shows the definition of a correctness property, given its name, such as "ElectionSafety". */
+export function PropertyDefinition({ property }: { property: string }) {
+  const meaning = meanings[property];
   return meaning ? <span class="soft">The rule: {meaning}</span> : null;
 }
 
-/** The steps of a bug's narrative, as buttons that seek in the current run. */
+/** Lists the steps by which a known bug causes a violation. Clicking a step seeks to its time. */
 function NarrativeSteps({ narrative, player }: { narrative: Narrative; player: Player }) {
   const current = useFrameSelector(player, (f) => narrative.steps.findLastIndex((s) => s.at <= f.time));
   const go = (step: number) => {

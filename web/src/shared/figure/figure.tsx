@@ -119,7 +119,10 @@ function SvgButton({
   );
 }
 
-/** Whether figures draw `m`. They show heartbeats, lost messages, and messages that make progress. */
+/**
+ * Whether the simplified cluster diagram draws `m`. It draws heartbeats, lost messages, and messages that
+ * advance an election, replication or a client request.
+ */
 function isVisible(m: Message): boolean {
   return m.significant === true || m.lost || m.kind === "heartbeat";
 }
@@ -198,7 +201,10 @@ export function isolationCurve(
   ];
 }
 
-/** The partition boundary around an isolated member. */
+/**
+ * Draws the partition boundary around the member at the point `at`. `preview` styles it as a partition that
+ * has not been applied yet.
+ */
 function IsolationBoundary({ layout, at, preview }: { layout: FigureLayout; at: Point; preview: boolean }) {
   const [from, bend, to] = isolationCurve(layout, at);
   const angle = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;

@@ -88,11 +88,17 @@ export function ringPoints(count: number, box: Box): Point[] {
 }
 
 /**
- * Returns the point at `fraction` of the line from `a` to `b`, after trimming `from` pixels off its start
- * and `to` pixels off its end.
+ * Returns the point at `fraction` (0 to 1) of the line from `a` to `b`, after trimming `startInset` and
+ * `endInset` pixels off the line's ends.
  */
-export function pointBetween(a: Point, b: Point, fraction: number, from: number, to: number): Point {
+export function pointBetween(
+  a: Point,
+  b: Point,
+  fraction: number,
+  startInset: number,
+  endInset: number,
+): Point {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const t = (from + (length - from - to) * fraction) / length;
+  const t = (startInset + (length - startInset - endInset) * fraction) / length;
   return { x: a.x + (b.x - a.x) * t, y: a.y + (b.y - a.y) * t };
 }

@@ -58,8 +58,8 @@ export class Pacer {
 }
 
 /**
- * Whether something worth a pause happened between two frames: a partition changed, a member crashed, a
- * leader was elected, or playback passed a named moment of the scenario.
+ * Whether playback should pause briefly for an event between the states `before` and `after`: a partition
+ * change, a crash, a new leader, or a bookmark that the scenario defines.
  */
 export function hasMilestone(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
@@ -74,8 +74,8 @@ export function hasMilestone(before: Frame, after: Frame): boolean {
 const targetCallMs = 40;
 
 /**
- * The simulated time per tick at the highest speed. It adapts so that a call takes targetCallMs, or three
- * times as long as the shortest recent call if that is more.
+ * Chooses how much time to simulate per engine call at maximum playback speed. It aims for calls that take
+ * targetCallMs, or three times the fixed cost of a call if that is longer.
  */
 export class AdaptiveStep {
   /** The simulated time to advance per engine call, in nanoseconds. */

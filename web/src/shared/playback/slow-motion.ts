@@ -9,8 +9,8 @@ const slowSpeed = 1 / 150;
 const stillFrameMs = 2500;
 
 /**
- * Plays a run slowly enough to follow each significant message, and fast-forwards through idle time. With
- * reduced motion, it jumps from one group of messages to the next instead.
+ * Plays a run slowly while votes, log entries or client requests are in flight, and fast-forwards otherwise.
+ * If the user prefers reduced motion, it jumps from one group of messages to the next instead.
  */
 export class SlowMotion {
   readonly #player: Player;
