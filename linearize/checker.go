@@ -34,7 +34,7 @@ type modelChecker[S, I, O any] struct {
 	maxConfigs int
 }
 
-// defaultMaxConfigs limits the possible states (configurations) that a sweep tracks at once. It is enough for about
+// defaultMaxConfigs limits the possible states that the single-pass checker tracks at once. It is enough for about
 // five concurrent writes of different values.
 const defaultMaxConfigs = 512
 
@@ -48,8 +48,8 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 	return mc
 }
 
-// segment is the unchecked suffix of a partition's history, which the sweep algorithm gave up on because too many
-// operations are concurrent. start is the state before the suffix, and before the linearization that led to start.
+// segment is the suffix of a partition's history that needs a depth-first search, because too many operations are
+// concurrent for the single-pass checker. It includes the state and the linearization that precede the suffix.
 type segment[S any] struct {
 	start  S
 	before *orderList
@@ -95,11 +95,11 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	mc.searchSegments(v, unfinished, orders)
 }
 
-// sweepPartition checks the operations at the history indices in part in time order, and returns the finished sweep,
-// which holds the result. feasible, if not nil, prunes states (see Model.Feasible).
-func (mc *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) bool) *sweep[S, I, O] {
-	s := newSweep(mc, mc.InitialState(mc.history[part[0]].Input), feasible)
-	for _, i := range mc.sortedByCall(part) {
+// sweepPartition checks one partition, the operations at opIndices in the history, in a single pass in time order. The
+// returned checker holds the result. If feasible is not nil, states that it rejects are pruned.
+func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S) bool) *sweep[S, I, O] {
+	s := newSweep(mc, mc.InitialState(mc.history[opIndices[0]].Input), feasible)
+	for _, i := range mc.sortedByCall(opIndices) {
 		if !s.add(mc.sweepOp(i)) {
 			return s
 		}
@@ -108,7 +108,7 @@ func (mc *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) boo
 	return s
 }
 
-// sweepOp returns operation i of the history in the form that sweep.add takes.
+// sweepOp returns operation i of the history in the input format of the single-pass checker (sweep).
 func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
 	t := sweepOp[I, O]{Event: &mc.history[i], index: i}
 	if mc.hasResponse(i) {
@@ -117,7 +117,7 @@ func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
 	return t
 }
 
-// rationales holds the Verdict.Rationale for each algorithm of CheckModel.
+// rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
 var rationales = [...]string{
 	Sweep:        "the responses contain no revisions",
 	UniqueValues: "many operations are concurrent, and each value shows which operation wrote it",
@@ -131,13 +131,13 @@ func (v *Verdict) recordAlgorithm(algorithm Algorithm) {
 	}
 }
 
-// sortedByCall returns the history indices in part, sorted by call time. It does not modify part.
-func (mc *modelChecker[S, I, O]) sortedByCall(part []int) []int {
+// sortedByCall returns a copy of opIndices, which index the history, sorted by the operations' call times.
+func (mc *modelChecker[S, I, O]) sortedByCall(opIndices []int) []int {
 	order := func(a, b int) int { return cmp.Compare(mc.history[a].Call, mc.history[b].Call) }
-	if slices.IsSortedFunc(part, order) {
-		return part
+	if slices.IsSortedFunc(opIndices, order) {
+		return opIndices
 	}
-	sorted := slices.Clone(part)
+	sorted := slices.Clone(opIndices)
 	slices.SortStableFunc(sorted, order)
 	return sorted
 }
@@ -213,14 +213,14 @@ func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segmen
 	}
 }
 
-// searchSegment searches for a linearization of part within maxSteps, and reports whether it found one. If maxSteps
-// is 0, it runs the cheaper quickSearch for a few steps per operation instead of porcupine.
-func (mc *modelChecker[S, I, O]) searchSegment(part segment[S], maxSteps int64) (*modelSearch[S, I, O], bool) {
+// searchSegment searches for a linearization of the operations in seg within maxSteps, and reports whether it found
+// one. If maxSteps is 0, it runs the cheaper quickSearch for a few steps per operation instead of porcupine.
+func (mc *modelChecker[S, I, O]) searchSegment(seg segment[S], maxSteps int64) (*modelSearch[S, I, O], bool) {
 	if maxSteps == 0 {
-		s := newModelSearch(mc, part, int64(quickStepsPerOp*len(part.ops)))
+		s := newModelSearch(mc, seg, int64(quickStepsPerOp*len(seg.ops)))
 		return s, s.runQuick()
 	}
-	s := newModelSearch(mc, part, maxSteps)
+	s := newModelSearch(mc, seg, maxSteps)
 	return s, s.runPorcupine()
 }
 
@@ -307,13 +307,14 @@ func (mc *modelChecker[S, I, O]) hash(state S) uint64 {
 	return mc.Hash(state)
 }
 
-// feasibleFunc returns the predicate of Model.Feasible for the operations at the history indices in part, or nil.
-func (mc *modelChecker[S, I, O]) feasibleFunc(part []int) func(S) bool {
+// feasibleFunc returns a predicate that rejects states from which the operations at opIndices can't be linearized. It
+// returns nil if the model offers no such pruning (see Model.Feasible).
+func (mc *modelChecker[S, I, O]) feasibleFunc(opIndices []int) func(S) bool {
 	if mc.Feasible == nil {
 		return nil
 	}
-	ops := make([]Event[I, O], len(part))
-	for n, i := range part {
+	ops := make([]Event[I, O], len(opIndices))
+	for n, i := range opIndices {
 		ops[n] = mc.history[i]
 		if !mc.hasResponse(i) {
 			ops[n].Outcome = Unknown
@@ -330,7 +331,8 @@ func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
 	return math.MaxInt64
 }
 
-// hasResponse reports whether operation i has a response that must be checked. The minimizer ignores some responses.
+// hasResponse reports whether operation i has a response that must be checked. Some responses are ignored while a
+// violation is being reduced to a minimal example.
 func (mc *modelChecker[S, I, O]) hasResponse(i int) bool {
 	return mc.history[i].Outcome == Completed && (mc.relaxed == nil || !mc.relaxed[i])
 }

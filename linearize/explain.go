@@ -45,9 +45,9 @@ type CoreOperation struct {
 	Description string `json:"words"`
 }
 
-// NewExplanation prepares verdict v and its contradicting operations c for display. describe returns operation i of
-// the history.
-func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperation) Explanation {
+// NewExplanation prepares verdict v and its contradicting operations c for display. It calls describeOp with the
+// history index of each operation to show.
+func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOperation) Explanation {
 	e := Explanation{
 		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale,
 		Operations: v.Operations, Refused: v.Refused,
@@ -55,7 +55,7 @@ func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperati
 		Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
 	}
 	for _, i := range c.Operations {
-		e.Core = append(e.Core, describe(i))
+		e.Core = append(e.Core, describeOp(i))
 	}
 	return e
 }

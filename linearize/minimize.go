@@ -43,8 +43,8 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	return found
 }
 
-// suspectOperations returns the history indices of the likely causes of violation v: v.Conflict, and the operations
-// in v.Order that began and ended the last state in which the response of v.Conflict[0] would have been valid.
+// suspectOperations returns the history indices of the likely causes of violation v. They are the operations that v
+// blames and, for a stale read for example, the write of the stale value and the write that replaced it.
 func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
 	stuck := &history[v.Conflict[0]]
 	state := m.InitialState(stuck.Input)
@@ -111,17 +111,17 @@ func partitionContaining[S, I, O any](m Model[S, I, O], history []Event[I, O], i
 	return ops
 }
 
-// shortestViolatingPrefix truncates ops at the earliest time at which they are not linearizable. conflict holds the
-// history indices of the operations that the verdict blamed, and provides the first guess.
+// shortestViolatingPrefix truncates ops at the earliest time at which they are not linearizable. The search for that
+// time starts from blamedOps, the history indices of the operations that the verdict names.
 func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
-	ops []indexedEvent[I, O], conflict []int,
+	ops []indexedEvent[I, O], blamedOps []int,
 ) []indexedEvent[I, O] {
 	last := int64(0)
 	var returns []int64
 	for _, op := range ops {
 		if op.Outcome == Completed {
 			returns = append(returns, op.Return)
-			if slices.Contains(conflict, op.index) {
+			if slices.Contains(blamedOps, op.index) {
 				last = max(last, op.Return)
 			}
 		}
@@ -147,14 +147,14 @@ func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
 	return truncateAt(ops, returns[high])
 }
 
-// truncateAt returns ops as they were known at time end: later calls are dropped, and pending ones become Unknown.
-func truncateAt[I, O any](ops []indexedEvent[I, O], end int64) []indexedEvent[I, O] {
+// truncateAt returns ops as they were known at endTime: later calls are dropped, and pending ones become Unknown.
+func truncateAt[I, O any](ops []indexedEvent[I, O], endTime int64) []indexedEvent[I, O] {
 	var truncated []indexedEvent[I, O]
 	for _, op := range ops {
-		if op.Call > end {
+		if op.Call > endTime {
 			continue
 		}
-		if op.Outcome == Completed && op.Return > end {
+		if op.Outcome == Completed && op.Return > endTime {
 			op.Outcome = Unknown
 		}
 		truncated = append(truncated, op)
@@ -162,9 +162,9 @@ func truncateAt[I, O any](ops []indexedEvent[I, O], end int64) []indexedEvent[I,
 	return truncated
 }
 
-// isViolation reports whether ops is not linearizable even if the response of each ops[i] with relaxed[i] is ignored.
-// It returns false if the budget runs out.
-func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], relaxed []bool) bool {
+// isViolation reports whether ops is not linearizable, even without the response of each ops[i] for which
+// ignoreResponse[i] is set. It returns false if the step budget runs out.
+func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], ignoreResponse []bool) bool {
 	if c.stepsLeft <= 0 {
 		return false
 	}
@@ -173,7 +173,7 @@ func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], relaxed 
 		history[i] = ops[i].Event
 	}
 	mc := newModelChecker(c.model, history, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
-	mc.relaxed, mc.resultOnly = relaxed, true
+	mc.relaxed, mc.resultOnly = ignoreResponse, true
 	var v Verdict
 	mc.run(&v)
 	c.stepsLeft -= max(1, mc.steps)
@@ -217,11 +217,11 @@ func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	}
 }
 
-// relaxChunks splits kept (indices into c.ops) into chunks of the given size, and ignores the responses of each chunk
-// that the violation does not depend on. It returns the indices whose responses are still needed.
-func (c *modelMinimizer[S, I, O]) relaxChunks(kept []int, size int) []int {
+// relaxChunks splits opIndices, which index c.ops, into chunks of the given size, and ignores the responses of each
+// chunk that the violation does not depend on. It returns the indices whose responses are still needed.
+func (c *modelMinimizer[S, I, O]) relaxChunks(opIndices []int, size int) []int {
 	var stay []int
-	for chunk := range slices.Chunk(kept, max(1, size)) {
+	for chunk := range slices.Chunk(opIndices, max(1, size)) {
 		trial := slices.Clone(c.relaxed)
 		for _, i := range chunk {
 			trial[i] = true

@@ -55,28 +55,29 @@ type valueBlock struct {
 	firstToReturn, lastCalled *registerOp
 }
 
-// registerViolation explains why a register is not linearizable. reason is about the first operation of conflict.
+// registerViolation explains why a register's history is not linearizable. It lists the conflicting operations, and
+// says what is wrong with the first of them.
 type registerViolation struct {
 	reason   string
 	conflict []*registerOp
 }
 
-// checkRegister checks part without a search, if the model is a register whose written values are unique. It returns
-// a linearization (as history indices) or a violation, or neither if it can't decide.
+// checkRegister checks the operations in seg without a search, if the model is a register whose written values are
+// unique. It returns a linearization (as history indices) or a violation. Both are nil if it can't decide.
 func checkRegister[S, I, O any](
-	mc *modelChecker[S, I, O], part segment[S],
+	mc *modelChecker[S, I, O], seg segment[S],
 ) (order []int, violation *registerViolation) {
 	if mc.Access == nil {
 		return nil, nil
 	}
-	initial, known := mc.Value(part.start)
+	initial, known := mc.Value(seg.start)
 	if !known {
 		return nil, nil
 	}
 	r := &registerChecker{
-		writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(part.ops)),
+		writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(seg.ops)),
 	}
-	for n, i := range part.ops {
+	for n, i := range seg.ops {
 		a := &r.ops[n]
 		a.index, a.hasResponse, a.call, a.ret = i, mc.hasResponse(i), mc.history[i].Call, mc.returnTime(i)
 		var out *O
@@ -85,7 +86,7 @@ func checkRegister[S, I, O any](
 		}
 		a.Access = mc.Access(mc.history[i].Input, out)
 	}
-	mc.steps += int64(len(part.ops))
+	mc.steps += int64(len(seg.ops))
 	start := registerOp{
 		Access:      Access{Writes: true, Written: initial},
 		index:       -1,
@@ -106,10 +107,10 @@ func checkRegister[S, I, O any](
 	return order, nil
 }
 
-// check builds a linearization in r.order, unless it finds a violation or can't decide. start writes the initial
-// value.
-func (r *registerChecker) check(start *registerOp) (decided bool, violation *registerViolation) {
-	if decided, violation = r.groupByValue(start); !decided || violation != nil {
+// check builds a linearization in r.order, unless it finds a violation or can't decide. initialWrite is a synthetic
+// operation that sets the register's initial value.
+func (r *registerChecker) check(initialWrite *registerOp) (decided bool, violation *registerViolation) {
+	if decided, violation = r.groupByValue(initialWrite); !decided || violation != nil {
 		return decided, violation
 	}
 	if violation = r.linkGroups(); violation != nil {
@@ -125,9 +126,9 @@ func (r *registerChecker) check(start *registerOp) (decided bool, violation *reg
 	return r.insertFailedSwaps(), nil
 }
 
-// groupByValue groups each read with the write of its value; start writes the initial value. A value that was read
-// but never written is a violation. decided is false if a value that was read has several writers.
-func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violation *registerViolation) {
+// groupByValue groups each read with the write of its value, which may be initialWrite. A value that was read but
+// never written is a violation. It can't decide if a value that was read has several writers.
+func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, violation *registerViolation) {
 	var readers []*registerOp
 	for n := range r.ops {
 		a := &r.ops[n]
@@ -145,13 +146,13 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 			readers = append(readers, a)
 		}
 	}
-	r.byValue[start.Written] = r.newGroup(start)
+	r.byValue[initialWrite.Written] = r.newGroup(initialWrite)
 	decided = true
 	for k := 0; k < len(readers); k++ {
 		a := readers[k]
 		c, writers := r.byValue[a.Read], r.writers[a.Read]
 		switch {
-		case len(writers) > 1 || len(writers) == 1 && c != nil && c.writer == start:
+		case len(writers) > 1 || len(writers) == 1 && c != nil && c.writer == initialWrite:
 			decided = false // ambiguous writer; continue, because another value may have no writer
 			continue
 		case c == nil && len(writers) == 0:
@@ -254,7 +255,7 @@ func (b *valueBlock) add(a *registerOp) {
 // sortTime returns b's sort key: the earlier of the first return and the last call among its operations.
 func (b *valueBlock) sortTime() int64 { return min(b.firstToReturn.ret, b.lastCalled.call) }
 
-// tieBreak returns 0 if all operations of the block can take effect at one instant, and 1 otherwise.
+// tieBreak returns b's secondary sort key: 0 if all its operations can take effect at one instant, and 1 otherwise.
 func (b *valueBlock) tieBreak() int {
 	if b.firstToReturn.ret < b.lastCalled.call {
 		return 1
@@ -262,7 +263,8 @@ func (b *valueBlock) tieBreak() int {
 	return 0
 }
 
-// concatenate concatenates the blocks into r.order. It returns a violation if that order contradicts real time.
+// concatenate stores the operations of all blocks, one block after another, as the linearization r.order. It returns a
+// violation if that order contradicts real time.
 func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 	var latest *registerOp
 	var latestBlock *valueBlock
@@ -281,12 +283,12 @@ func (r *registerChecker) concatenate(blocks []valueBlock) *registerViolation {
 	return nil
 }
 
-// realTimeViolation describes a violation: late, in block a, must precede early, in block b, but was called after early
-// returned.
-func realTimeViolation(a *valueBlock, late *registerOp, b *valueBlock, early *registerOp) *registerViolation {
-	m := &registerViolation{conflict: []*registerOp{late, early}}
+// realTimeViolation returns the violation that the register's values force lateOp to precede earlyOp, although lateOp
+// was called after earlyOp returned. lateOp belongs to block a, and earlyOp to block b.
+func realTimeViolation(a *valueBlock, lateOp *registerOp, b *valueBlock, earlyOp *registerOp) *registerViolation {
+	m := &registerViolation{conflict: []*registerOp{lateOp, earlyOp}}
 	if a == b {
-		m.reason = fmt.Sprintf("had to come before operation %d, which had already returned", early.index)
+		m.reason = fmt.Sprintf("had to come before operation %d, which had already returned", earlyOp.index)
 		return m
 	}
 	m.reason = "found a value that was written once and had been replaced"
@@ -341,8 +343,9 @@ type insertionIndex struct {
 	byReturn, byCall []positionBound
 }
 
-// positionBound is the first position in a linearization that is open to operations called after time, or the last
-// position that is open to operations that returned before time.
+// positionBound pairs a time with a position in a linearization. As a lower bound, it says that operations called
+// after that time can't be inserted earlier. As an upper bound, it applies to operations that returned before that
+// time.
 type positionBound struct {
 	time     int64
 	position int

@@ -34,8 +34,8 @@ type modelSearch[S, I, O any] struct {
 	duplicates map[int]duplicateBits
 }
 
-// duplicateBits forces identical operations with an unknown outcome into call order. own is an operation's bit in
-// searchNode.usedUnknown, and previous the bit of the preceding identical operation, or 0 if there is none.
+// duplicateBits lets the search try identical timed-out operations only in call order. It holds two masks for the bit
+// set searchNode.usedUnknown: one for an operation, and one for the identical operation before it (0 if none).
 type duplicateBits struct{ own, previous uint64 }
 
 // searchNode is a partial linearization and the state that it leads to.
@@ -75,8 +75,8 @@ func (s *modelSearch[S, I, O]) longestLength() int {
 	return int(s.before.length() + s.deepest.linearized)
 }
 
-// newNode allocates the child of parent in which operation last (a history index) has led to state.
-func (s *modelSearch[S, I, O]) newNode(state S, parent *searchNode[S], last int) *searchNode[S] {
+// newNode allocates a search node that extends parent by the operation at opIndex, and has the given state.
+func (s *modelSearch[S, I, O]) newNode(state S, parent *searchNode[S], opIndex int) *searchNode[S] {
 	if len(s.arena) == 0 {
 		s.arena = make([]searchNode[S], min(max(32, len(s.ops)), 4096))
 	}
@@ -87,7 +87,7 @@ func (s *modelSearch[S, I, O]) newNode(state S, parent *searchNode[S], last int)
 		parent:      parent,
 		linearized:  parent.linearized + 1,
 		completed:   parent.completed,
-		last:        int32(last),
+		last:        int32(opIndex),
 		usedUnknown: parent.usedUnknown,
 	}
 	if p.linearized > s.deepest.linearized {
@@ -130,72 +130,72 @@ func (s *modelSearch[S, I, O]) equivalent(a, b *searchNode[S]) bool {
 	return !a.lastUnknown || a.last == b.last && s.equal(a.parent.state, b.parent.state)
 }
 
-// step appends operation i to the partial linearization from. It returns nil if the model or a pruning rule rejects
-// i.
-func (s *modelSearch[S, I, O]) step(from *searchNode[S], i int) *searchNode[S] {
-	if !s.takeStep() || from.closed {
+// step returns the partial linearization that extends parent by operation i. It returns nil if the model or a pruning
+// rule rejects the operation.
+func (s *modelSearch[S, I, O]) step(parent *searchNode[S], i int) *searchNode[S] {
+	if !s.takeStep() || parent.closed {
 		return nil
 	}
 	if !s.hasResponse(i) {
-		return s.stepUnknown(from, i)
+		return s.stepUnknown(parent, i)
 	}
 	op := &s.history[i]
-	state, ok := s.Step(from.state, op.Input, &op.Output)
-	if !ok || s.feasible != nil && !s.feasible(state) || from.lastUnknown && !s.dependsOnLast(from, state, i) {
+	state, ok := s.Step(parent.state, op.Input, &op.Output)
+	if !ok || s.feasible != nil && !s.feasible(state) || parent.lastUnknown && !s.dependsOnLast(parent, state, i) {
 		return nil
 	}
 	if s.ReadOnly != nil && s.ReadOnly(op.Input, &op.Output) {
-		from.closed = true
+		parent.closed = true
 	}
-	next := s.newNode(state, from, i)
+	next := s.newNode(state, parent, i)
 	next.completed++
 	return next
 }
 
-// stepUnknown is step for an operation i with an unknown outcome. It returns nil if i would not change the state. But
-// once all operations with a response are linearized, it accepts i as never having taken effect.
-func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNode[S] {
-	if from.completed == s.completed {
-		next := s.newNode(from.state, from, i)
+// stepUnknown extends the partial linearization parent by operation i, whose outcome is unknown. It returns nil if i
+// would not change the state. But once all operations with a response are linearized, it accepts i as a no-op.
+func (s *modelSearch[S, I, O]) stepUnknown(parent *searchNode[S], i int) *searchNode[S] {
+	if parent.completed == s.completed {
+		next := s.newNode(parent.state, parent, i)
 		next.noEffect = true
 		return next
 	}
 	t := s.duplicates[i]
-	if t.previous&^from.usedUnknown != 0 {
+	if t.previous&^parent.usedUnknown != 0 {
 		return nil
 	}
-	state, ok := s.Step(from.state, s.history[i].Input, nil)
-	if !ok || s.equal(state, from.state) || s.feasible != nil && !s.feasible(state) ||
-		from.lastUnknown && !s.dependsOnLast(from, state, i) {
+	state, ok := s.Step(parent.state, s.history[i].Input, nil)
+	if !ok || s.equal(state, parent.state) || s.feasible != nil && !s.feasible(state) ||
+		parent.lastUnknown && !s.dependsOnLast(parent, state, i) {
 		return nil
 	}
-	next := s.newNode(state, from, i)
+	next := s.newNode(state, parent, i)
 	next.lastUnknown = true
 	next.usedUnknown |= t.own
 	return next
 }
 
-// dependsOnLast reports whether operation i, which turns from.state into state, depends on the preceding operation,
-// from.last: whether both omitting from.last and swapping the two operations would change the result.
-func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int) bool {
+// dependsOnLast reports whether operation i, which turns parent.state into newState, depends on the last operation of
+// parent. It does if omitting that operation changes the result, and so does swapping the two.
+func (s *modelSearch[S, I, O]) dependsOnLast(parent *searchNode[S], newState S, i int) bool {
 	op := &s.history[i]
 	var out *O
 	if s.hasResponse(i) {
 		out = &op.Output
 	}
-	without, ok := s.Step(from.parent.state, op.Input, out)
+	without, ok := s.Step(parent.parent.state, op.Input, out)
 	if !ok {
 		return true
 	}
-	if s.equal(without, state) {
+	if s.equal(without, newState) {
 		return false
 	}
-	if out == nil && !s.calledBefore(i, int(from.last)) {
+	if out == nil && !s.calledBefore(i, int(parent.last)) {
 		// If two operations with an unknown outcome can be swapped, the one called first comes first.
 		return true
 	}
-	after, ok := s.Step(without, s.history[from.last].Input, nil)
-	return !ok || !s.equal(after, state)
+	after, ok := s.Step(without, s.history[parent.last].Input, nil)
+	return !ok || !s.equal(after, newState)
 }
 
 // calledBefore reports whether operation a was called before b. Ties are resolved by index.

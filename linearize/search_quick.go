@@ -33,8 +33,8 @@ type quickSearch[S, I, O any] struct {
 	table []int32
 }
 
-// visitedState is a memoized state with its bit set of linearized operations. To stay small for long histories, the
-// set is stored as low words of implicit ones, followed by quickSearch.bits[from:to].
+// visitedState is a memoized state with its bit set of linearized operations. To save memory, the set's leading
+// all-ones words are only counted, and the remaining words are stored in quickSearch.bits[from:to].
 type visitedState[S any] struct {
 	hash          uint64
 	state         S
@@ -106,9 +106,9 @@ func (q *quickSearch[S, I, O]) buildEventList() {
 	q.next[last], q.prev[2*len(q.ops)] = int32(2*len(q.ops)), last
 }
 
-// linearize appends operation q.ops[n] to the partial linearization from. It returns nil if the model rejects the
-// operation, or if the resulting node was visited before.
-func (q *quickSearch[S, I, O]) linearize(from *searchNode[S], n int32) *searchNode[S] {
+// linearize returns the partial linearization that extends parent by operation q.ops[n]. It returns nil if the model
+// rejects the operation, or if the resulting node was visited before.
+func (q *quickSearch[S, I, O]) linearize(parent *searchNode[S], n int32) *searchNode[S] {
 	if !q.takeStep() {
 		return nil
 	}
@@ -119,9 +119,9 @@ func (q *quickSearch[S, I, O]) linearize(from *searchNode[S], n int32) *searchNo
 	if known {
 		out = &op.Output
 	}
-	state, ok := q.Step(from.state, op.Input, out)
+	state, ok := q.Step(parent.state, op.Input, out)
 	if !known && !ok {
-		state, ok = from.state, true
+		state, ok = parent.state, true
 	}
 	if !ok || q.feasible != nil && !q.feasible(state) {
 		return nil
@@ -132,13 +132,13 @@ func (q *quickSearch[S, I, O]) linearize(from *searchNode[S], n int32) *searchNo
 		return nil
 	}
 	if known && q.ReadOnly != nil && q.ReadOnly(op.Input, out) {
-		from.closed = true
+		parent.closed = true
 	}
-	next := q.newNode(state, from, i)
+	next := q.newNode(state, parent, i)
 	if known {
 		next.completed++
 	}
-	next.noEffect = !known && q.equal(state, from.state)
+	next.noEffect = !known && q.equal(state, parent.state)
 	q.unlink(n)
 	return next
 }

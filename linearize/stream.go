@@ -29,8 +29,8 @@ type ModelStream[S, I, O any] struct {
 	lastWindow []sweepOp[I, O]
 }
 
-// streamPartition checks one partition of a ModelStream. older and newer hold its last two batches of operations,
-// which are kept to explain a violation.
+// streamPartition checks one independent part of a streamed history, such as the operations on one key. It keeps its
+// last two batches of operations to explain a violation.
 type streamPartition[S, I, O any] struct {
 	*sweep[S, I, O]
 	older, newer opWindow[S, I, O]
@@ -67,8 +67,8 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	}
 }
 
-// Add checks op, the next operation in call order. more is false when further operations can't change the result. It
-// returns an error if op is malformed or out of order (ErrNotInCallOrder).
+// Add checks op, the next operation in call order, and reports whether further operations can still change the result.
+// It returns an error if op is malformed or out of order (ErrNotInCallOrder).
 func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if err := op.validate(s.count); err != nil {
 		return false, err
@@ -117,8 +117,8 @@ func (s *ModelStream[S, I, O]) partitionFor(in I) *streamPartition[S, I, O] {
 	return p
 }
 
-// Finish checks the remaining operations. The verdict has no Order. For a violation, it also returns the result of
-// FindModelCore on the surrounding operations.
+// Finish checks the remaining operations and returns the verdict, which includes no linearization. For a violation, it
+// also returns a small set of operations whose responses contradict each other.
 func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	s.verdict.recordAlgorithm(Sweep)
 	for _, p := range s.partitions {

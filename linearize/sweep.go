@@ -142,8 +142,8 @@ func (s *sweep[S, I, O]) addUnknown(t sweepOp[I, O]) {
 // finish checks the operations still in flight at the end. It returns false if there is a violation.
 func (s *sweep[S, I, O]) finish() bool { return s.advanceTo(math.MaxInt64) }
 
-// advanceTo processes, in time order, all returns before time until. It returns false if there is a violation.
-func (s *sweep[S, I, O]) advanceTo(until int64) bool {
+// advanceTo processes, in time order, the operations that return before endTime. It returns false on a violation.
+func (s *sweep[S, I, O]) advanceTo(endTime int64) bool {
 	for s.stuck == nil && s.usedSlots != 0 {
 		first := bits.TrailingZeros64(s.usedSlots)
 		for slots := s.usedSlots; slots != 0; slots &= slots - 1 {
@@ -151,7 +151,7 @@ func (s *sweep[S, I, O]) advanceTo(until int64) bool {
 				first = slot
 			}
 		}
-		if s.inFlight[first].Return >= until && until != math.MaxInt64 {
+		if s.inFlight[first].Return >= endTime && endTime != math.MaxInt64 {
 			break
 		}
 		s.processReturn(first)
@@ -209,43 +209,45 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	}
 }
 
-// linearize applies operation t to from, and returns false if the model rejects t. bit is the mask of t's position in
-// s.inFlight, or 0 if t's outcome is unknown.
-func (s *sweep[S, I, O]) linearize(from *configuration[S], t *sweepOp[I, O], bit uint64) (configuration[S], bool) {
+// linearize returns config with operation t applied, or false if the model rejects t. inFlightMask has the bit for t's
+// position in s.inFlight set, and is 0 if t's outcome is unknown.
+func (s *sweep[S, I, O]) linearize(
+	config *configuration[S], t *sweepOp[I, O], inFlightMask uint64,
+) (configuration[S], bool) {
 	s.spend()
 	if t.index == s.probe {
-		after := *from
-		after.linearized, after.probeState = from.linearized|bit, s.recordProbeState(from.state)
+		after := *config
+		after.linearized, after.probeState = config.linearized|inFlightMask, s.recordProbeState(config.state)
 		return after, true
 	}
-	state, ok := s.Step(from.state, t.Input, t.out)
+	state, ok := s.Step(config.state, t.Input, t.out)
 	if !ok || s.feasible != nil && !s.feasible(state) {
 		return configuration[S]{}, false
 	}
 	after := configuration[S]{
 		state:             state,
 		hash:              s.hash(state),
-		linearized:        from.linearized | bit,
-		linearizedUnknown: from.linearizedUnknown,
-		last:              s.extendOrder(from.last, t.index),
-		probeState:        from.probeState,
+		linearized:        config.linearized | inFlightMask,
+		linearizedUnknown: config.linearizedUnknown,
+		last:              s.extendOrder(config.last, t.index),
+		probeState:        config.probeState,
 	}
 	s.linearizeReads(&after)
 	return after, true
 }
 
-// linearizeUnknown applies the first unused operation of c, whose outcome is unknown, to from. If that changes the
-// state, it adds the result to s.configs.
-func (s *sweep[S, I, O]) linearizeUnknown(from *configuration[S], c *unknownClass[I, O]) {
+// linearizeUnknown applies to config the first unused operation in c, a group of interchangeable operations with an
+// unknown outcome. If that changes the state, it adds the result to the possible states, s.configs.
+func (s *sweep[S, I, O]) linearizeUnknown(config *configuration[S], c *unknownClass[I, O]) {
 	for k := range c.ops {
 		t := &c.ops[k]
-		at, placed := slices.BinarySearch(from.linearizedUnknown, int32(t.index))
+		at, placed := slices.BinarySearch(config.linearizedUnknown, int32(t.index))
 		if placed {
 			continue
 		}
-		after, ok := s.linearize(from, t, 0)
-		if ok && !s.equal(after.state, from.state) {
-			after.linearizedUnknown = slices.Insert(slices.Clone(from.linearizedUnknown), at, int32(t.index))
+		after, ok := s.linearize(config, t, 0)
+		if ok && !s.equal(after.state, config.state) {
+			after.linearizedUnknown = slices.Insert(slices.Clone(config.linearizedUnknown), at, int32(t.index))
 			s.configs = s.appendIfNew(s.configs, &after)
 		}
 		return
@@ -314,14 +316,14 @@ func (s *sweep[S, I, O]) appendIfNew(list []configuration[S], c *configuration[S
 	return append(list, *c)
 }
 
-// containsAll reports whether all contains every element of some. Both must be sorted.
-func containsAll(all, some []int32) bool {
-	for _, n := range some {
-		k, ok := slices.BinarySearch(all, n)
+// containsAll reports whether superset contains every element of subset. Both must be sorted.
+func containsAll(superset, subset []int32) bool {
+	for _, n := range subset {
+		k, ok := slices.BinarySearch(superset, n)
 		if !ok {
 			return false
 		}
-		all = all[k+1:]
+		superset = superset[k+1:]
 	}
 	return true
 }
@@ -373,9 +375,9 @@ func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	}
 }
 
-// reportViolation stores in v that operation s.stuck can't be linearized. possible lists the states that the
-// operation could have observed.
-func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
+// reportViolation stores in v that operation s.stuck can't be linearized. The message lists possibleStates, the states
+// that the operation could have observed.
+func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 	longest := s.checkpoint.last
 	for _, c := range s.configs {
 		if c.last.length() > longest.length() {
@@ -385,15 +387,15 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 	v.Result, v.Steps, v.Rule, v.Order = Violation, s.steps, RuleNoOrder, longest.order()
 	v.Conflict = []int{s.stuck.index}
 	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s",
-		s.describeOp(s.stuck.index), formatStates(possible))
+		s.describeOp(s.stuck.index), formatStates(possibleStates))
 }
 
-// extendOrder returns the linearization prefix followed by operation index, or nil if s.resultOnly is set.
-func (s *sweep[S, I, O]) extendOrder(prefix *orderList, index int) *orderList {
+// extendOrder appends opIndex to the partial linearization prefix. It returns nil if s does not record linearizations.
+func (s *sweep[S, I, O]) extendOrder(prefix *orderList, opIndex int) *orderList {
 	if s.resultOnly {
 		return nil
 	}
-	return &orderList{prefix, int32(index), prefix.length() + 1}
+	return &orderList{prefix, int32(opIndex), prefix.length() + 1}
 }
 
 // length returns the number of operations in the linearization. A nil list is empty.
@@ -416,7 +418,8 @@ func (l *orderList) order() []int {
 	return order
 }
 
-// recordProbeState adds a state to probeStates if it is new, and returns its 1-based index.
+// recordProbeState records state as one that the operation blamed for a violation could have observed, for use in the
+// error message. It returns the state's 1-based index in s.probeStates, which has no duplicates.
 func (s *sweep[S, I, O]) recordProbeState(state S) int {
 	for k := range s.probeStates {
 		if s.equal(s.probeStates[k], state) {
@@ -427,14 +430,14 @@ func (s *sweep[S, I, O]) recordProbeState(state S) int {
 	return len(s.probeStates)
 }
 
-// possibleStates returns the states that operation probe could have observed, according to the other responses in its
-// partition, part. Both arguments are history indices. It returns nil if there are too many states to track.
-func (mc *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
-	checker, op := *mc, &mc.history[probe]
+// possibleStates returns the states that the operation at probeIndex in the history could have observed, given the
+// responses of the other operations at opIndices. It returns nil if there are too many states to track.
+func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int) []S {
+	checker, op := *mc, &mc.history[probeIndex]
 	checker.maxSteps, checker.resultOnly = 2*mc.steps+firstRoundSteps, true
 	s := newSweep(&checker, mc.InitialState(op.Input), nil)
-	s.probe = probe
-	for _, i := range mc.sortedByCall(part) {
+	s.probe = probeIndex
+	for _, i := range mc.sortedByCall(opIndices) {
 		if mc.history[i].Call <= op.Return {
 			s.add(mc.sweepOp(i))
 		}

@@ -73,12 +73,13 @@ type porcupineAdapter[S, I, O any] struct {
 	responses map[string]int
 }
 
-// partitionOf returns the name of the partition that input in accesses, or "" if the model is not partitioned.
-func (a *porcupineAdapter[S, I, O]) partitionOf(in I) string {
+// partitionOf returns the name of the partition, such as a key, that input accesses. It is "" if there are no
+// partitions.
+func (a *porcupineAdapter[S, I, O]) partitionOf(input I) string {
 	if a.Partition == nil {
 		return ""
 	}
-	return a.Partition(in)
+	return a.Partition(input)
 }
 
 // partitions converts the history to porcupine's operations, grouped by Model.Partition. It omits refused operations,
@@ -132,13 +133,14 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 	return m
 }
 
-// step appends operation i to from, whose model state is state, or returns nil if the model rejects i. Porcupine must
-// linearize every operation, so after the last response, operations with an unknown outcome are accepted as no-ops.
-func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i int) *partialLinearization {
-	if from.pending == 0 {
-		return from
+// step extends prefix, which led to the given state, by operation i. It returns nil if the model rejects i. Porcupine
+// must linearize every operation, so after the last response, operations with an unknown outcome are accepted as
+// no-ops.
+func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, i int) *partialLinearization {
+	if prefix.pending == 0 {
+		return prefix
 	}
-	e, pending := &a.history[i], from.pending
+	e, pending := &a.history[i], prefix.pending
 	var out *O
 	if e.Outcome == linearize.Completed {
 		out = &e.Output
@@ -148,7 +150,7 @@ func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i 
 	if !ok || out == nil && a.Equal(state, next) {
 		return nil
 	}
-	return &partialLinearization{state: next, pending: pending, last: i, length: from.length + 1, parent: from}
+	return &partialLinearization{state: next, pending: pending, last: i, length: prefix.length + 1, parent: prefix}
 }
 
 // Check returns porcupine's verdict. Of the options it uses only Steps and Poll. Every call of
@@ -249,12 +251,12 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 	return linearize.Violation, longest
 }
 
-// withoutLookAhead searches the violating partition ops again without pruning, and returns the new longest partial
-// linearization. That one blames a stale read rather than the write that the read missed. If the search takes too
-// long, it returns longest, the result of the first search.
-func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLinearization) *partialLinearization {
+// withoutLookAhead searches the non-linearizable ops again without pruning, and returns the longest partial
+// linearization. This improves the explanation: it blames a stale read rather than the write that the read missed. If
+// the search takes too long, it returns firstResult.
+func (c *Checker) withoutLookAhead(ops []porcupine.Operation, firstResult *partialLinearization) *partialLinearization {
 	if !c.lookAhead {
-		return longest
+		return firstResult
 	}
 	defer func(b budget.Budget) { c.budget = b }(c.budget)
 	c.lookAhead = false
@@ -263,7 +265,7 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLi
 		return longer
 	}
 	c.lookAhead = true
-	return longest
+	return firstResult
 }
 
 // spend takes one step from the budget. It returns false if steps or memory are used up.
@@ -281,9 +283,12 @@ func (p *partialLinearization) order() []int {
 	return order
 }
 
-// describeViolation stores a violation in v. It blames the first of ops to return among those missing from longest.
-func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operation, longest *partialLinearization) {
-	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longest.order()
+// describeViolation stores a violation in v. It blames the earliest-returning operation of ops that is missing from
+// longestPrefix, the longest partial linearization found.
+func (c *Checker) describeViolation(
+	v *linearize.Verdict, ops []porcupine.Operation, longestPrefix *partialLinearization,
+) {
+	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longestPrefix.order()
 	linearized := make(map[int]bool, len(v.Order))
 	for _, i := range v.Order {
 		linearized[i] = true
@@ -298,9 +303,9 @@ func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operat
 		len(v.Order), len(ops), first.Input, first.ClientId, c.model.DescribeOperation(first.Input, nil))
 }
 
-// Decided returns the inputs for porcupine's HTML visualization of the last Check: the model, with its budget lifted,
-// and all partitions of a linearizable history, only the violating partition, or none if undecided. The model is not
-// safe for concurrent use.
+// Decided returns the model and the partitions for porcupine's HTML visualization of the last Check. That is all
+// partitions if the history is linearizable, the failing one after a violation, and none if the check was undecided.
+// The model has no step limit, and is not safe for concurrent use.
 func (c *Checker) Decided() (porcupine.Model, [][]porcupine.Operation) {
 	c.budget, c.bytes = budget.Budget{Limit: math.MaxInt64}, math.MinInt64
 	return c.model, c.decided

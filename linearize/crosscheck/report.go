@@ -13,8 +13,8 @@ const (
 	maxRunBytes = 64 << 20
 )
 
-// Agreement says how porcupine's result relates to that of the main checker. It is empty if there
-// was no cross-check.
+// Agreement says whether porcupine confirms the result of Castaway's own linearizability checker. It is empty if
+// porcupine did not run.
 type Agreement string
 
 const (
@@ -37,11 +37,12 @@ type Report struct {
 	Porcupine linearize.Verdict
 }
 
-// Run checks h with porcupine, within MaxSteps, and pairs the verdict with main, the main checker's result for h.
-func Run(h linearize.History, main linearize.Result) Report {
+// Run checks h with porcupine, within MaxSteps. The report pairs porcupine's verdict with mainResult, the result of
+// Castaway's own checker for h.
+func Run(h linearize.History, mainResult linearize.Result) Report {
 	c := ForStore(h)
 	c.maxBytes = maxRunBytes
-	return Report{Main: main, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
+	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
 }
 
 // Agreement says whether porcupine confirms the main checker's result.

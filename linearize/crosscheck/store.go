@@ -60,8 +60,8 @@ type storeChange struct {
 	grantsUntil int64
 }
 
-// storeState is the set of states (versions) that the store can be in after a sequence of operations, depending on
-// which leases expired. The other fields depend only on the set of operations, not on their order.
+// storeState is the set of states that the store can be in after a sequence of operations. There can be several,
+// because clients do not see when leases expire.
 type storeState struct {
 	model    *storeModel
 	versions []*storeVersion
@@ -102,16 +102,16 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 	return m.checker
 }
 
-// addOperation registers operation i of the history, adds it to counts, and converts it to an event. An operation
+// addOperation registers operation i of the history, counts it in verdict, and converts it to an event. An operation
 // that porcupine should skip gets the outcome Refused.
-func (m *storeModel) addOperation(i int, counts *linearize.Verdict) linearize.Event[int, struct{}] {
+func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.Event[int, struct{}] {
 	op := &m.history[i]
 	skipped := linearize.Event[int, struct{}]{Outcome: linearize.Refused}
 	if op.Outcome != linearize.Refused && spec.IsSerializable(op.Request) {
-		counts.Serializable++
+		verdict.Serializable++
 		return skipped
 	}
-	counts.Count(op.Outcome)
+	verdict.Count(op.Outcome)
 	e := linearize.Event[int, struct{}]{
 		Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
 	}
@@ -208,8 +208,8 @@ func (m *storeModel) applyOperation(s storeState, v *storeVersion, op *linearize
 	return next
 }
 
-// mayAdvance reports whether a write may create the revision after v's: s must already have linearized every response
-// with a revision up to v's, because no such response could follow the write.
+// mayAdvance reports whether a write may be linearized next in store state v. It may only if s has linearized all
+// responses up to v's revision, because none of them could follow a write that raises the revision.
 func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	if !m.checker.lookAhead {
 		return true
@@ -217,8 +217,8 @@ func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
 }
 
-// mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may create the revision after v's. In
-// addition to mayAdvance, no acknowledged write may have created that revision.
+// mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may be linearized next in store state v.
+// That requires mayAdvance, and that no acknowledged write created the next revision.
 func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
 	return m.valuesOnly || !m.written[v.id.revision+1] && m.mayAdvance(s, v)
 }

@@ -65,13 +65,13 @@ func (p *result) violatef(operations []int, revision kv.Revision, message string
 	p.Operations, p.Revision = operations, revision
 }
 
-// finish ends the check and returns its outcome. If missing is not empty, it names a required input that was not
-// recorded, and the guarantee is reported as not checked rather than as holding.
-func (p *result) finish(missing string) linearize.Property {
+// finish ends the check and returns its outcome. A non-empty missingInput names required data that was not recorded,
+// such as the applied log. The guarantee is then reported as not checked rather than as holding.
+func (p *result) finish(missingInput string) linearize.Property {
 	switch {
 	case p.Result == linearize.Violated:
-	case missing != "":
-		p.Reason = "it needs " + missing
+	case missingInput != "":
+		p.Reason = "it needs " + missingInput
 	case p.Checked > 0:
 		p.Result = linearize.Holds
 	default:

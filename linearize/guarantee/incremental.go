@@ -48,7 +48,8 @@ type Incremental struct {
 	suspected   string
 }
 
-// recentEntry is an applied log entry that store.Undo(mark) can still revert. revision is the revision after it.
+// recentEntry is an applied log entry that can still be undone. It holds the request, the position in the store's undo
+// journal before the request, and the revision after it.
 type recentEntry struct {
 	request  kv.Request
 	mark     int
@@ -104,10 +105,10 @@ func (inc *Incremental) suspectf(message string, args ...any) {
 	}
 }
 
-// Call records that the operation with history index op was called at logical time call.
-func (inc *Incremental) Call(op int, call int64) {
+// Call records that the operation at opIndex in the history was called at callTime, a logical time.
+func (inc *Incremental) Call(opIndex int, callTime int64) {
 	inc.inFlight = append(inc.inFlight, inFlightOp{
-		op: op, call: call, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
+		op: opIndex, call: callTime, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
 	})
 }
 
@@ -134,30 +135,30 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	}
 }
 
-// attributeEntry links log entry a to the client operation that caused it. changed says whether a affected keys or
-// leases. An effect without a pending or timed-out operation is a suspected violation, unless a is a lease expiry.
-func (inc *Incremental) attributeEntry(a *linearize.AppliedEntry, changed bool) {
-	if a.Op < 0 {
-		if _, ends := a.Request.(kv.LeaseRevokeRequest); changed && !ends {
-			inc.suspectf("no client requested log entry %d", a.Index)
+// attributeEntry links entry to the client operation that caused it. hadEffect says whether entry changed keys or
+// leases. An effect without a pending or timed-out operation is a suspected violation, unless it is a lease expiry.
+func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, hadEffect bool) {
+	if entry.Op < 0 {
+		if _, ends := entry.Request.(kv.LeaseRevokeRequest); hadEffect && !ends {
+			inc.suspectf("no client requested log entry %d", entry.Index)
 		}
 		return
 	}
-	if i := inc.findInFlight(a.Op); i >= 0 {
+	if i := inc.findInFlight(entry.Op); i >= 0 {
 		u := &inc.inFlight[i]
-		if changed && u.changed {
-			inc.suspectf("operation %d takes effect twice", a.Op)
+		if hadEffect && u.changed {
+			inc.suspectf("operation %d takes effect twice", entry.Op)
 		}
-		u.entries, u.changed = append(u.entries, inc.entries), u.changed || changed
+		u.entries, u.changed = append(u.entries, inc.entries), u.changed || hadEffect
 		return
 	}
-	if !changed {
+	if !hadEffect {
 		return
 	}
-	if r, ok := inc.unknownWrites[a.Op]; !ok || !spec.SameRequest(r, a.Request) {
-		inc.suspectf("operation %d takes effect after it returned, at index %d", a.Op, a.Index)
+	if r, ok := inc.unknownWrites[entry.Op]; !ok || !spec.SameRequest(r, entry.Request) {
+		inc.suspectf("operation %d takes effect after it returned, at index %d", entry.Op, entry.Index)
 	}
-	delete(inc.unknownWrites, a.Op)
+	delete(inc.unknownWrites, entry.Op)
 }
 
 // findInFlight returns the index in inc.inFlight of the operation with history index op, or −1.
@@ -225,9 +226,10 @@ func (inc *Incremental) entryHasRequest(k int, r kv.Request) bool {
 	return i >= 0 && spec.SameRequest(inc.recent[i].request, r)
 }
 
-// mayRefuse reports whether the error of o is justified; u is the record of o's call. Only reads at explicit
-// revisions are examined: the revision must be compacted, or newer than all responses before the call.
-func (inc *Incremental) mayRefuse(u *inFlightOp, o *linearize.Operation) bool {
+// mayRefuse reports whether the store was entitled to fail o with its error. ErrCompacted requires that the requested
+// revision is compacted. For a linearizable read, ErrFutureRevision requires that no response had reached the revision
+// before the call, according to callRecord. Other errors are always accepted.
+func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	switch {
 	case !ok || get.Revision <= 0:
@@ -235,24 +237,24 @@ func (inc *Incremental) mayRefuse(u *inFlightOp, o *linearize.Operation) bool {
 	case errors.Is(o.Err, kv.ErrCompacted):
 		return get.Revision < inc.store.Compacted()
 	case errors.Is(o.Err, kv.ErrFutureRevision):
-		return get.Serializable || u.minRevision < get.Revision
+		return get.Serializable || callRecord.minRevision < get.Revision
 	}
 	return true
 }
 
-// findPosition returns the earliest linearization point at which o's response matches the store, and which follows
-// all operations that returned before o's call, recorded in u. It returns 0 if there is none.
-func (inc *Incremental) findPosition(u *inFlightOp, o *linearize.Operation) position {
-	for _, k := range u.entries {
-		if at := position(2 * k); at > u.minPosition && inc.matchesAfterEntry(k-1, o) {
+// findPosition returns the earliest linearization point at which o's response matches the store, or 0 if there is
+// none. The point must follow all operations that had returned when o was called, according to callRecord.
+func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
+	for _, k := range callRecord.entries {
+		if at := position(2 * k); at > callRecord.minPosition && inc.matchesAfterEntry(k-1, o) {
 			return at
 		}
 	}
-	if len(u.entries) > 0 {
+	if len(callRecord.entries) > 0 {
 		return 0
 	}
 	r := o.Response.At()
-	k := max(inc.droppedEntries()+inc.entriesToReach(r), int(u.minPosition/2))
+	k := max(inc.droppedEntries()+inc.entriesToReach(r), int(callRecord.minPosition/2))
 	for ; k <= inc.entries && inc.revisionAfter(k) == r; k++ {
 		if inc.matchesAfterEntry(k, o) {
 			return position(2*k + 1)
@@ -300,12 +302,12 @@ func (inc *Incremental) matchesAfterEntry(k int, o *linearize.Operation) bool {
 	return fits
 }
 
-// matchesStore reports whether o's response is correct for s, which it leaves unchanged. Reads below revision oldest,
-// which s no longer has, are checked against a store rebuilt from the log.
-func (inc *Incremental) matchesStore(s *spec.Store, oldest kv.Revision, o *linearize.Operation) bool {
+// matchesStore reports whether o's response is correct for s, which it leaves unchanged. s has no data below
+// oldestRevision, so older reads are checked against a store rebuilt from the log.
+func (inc *Incremental) matchesStore(s *spec.Store, oldestRevision kv.Revision, o *linearize.Operation) bool {
 	mark := s.Mark()
 	defer s.Undo(mark)
-	s.SetOldestKept(oldest)
+	s.SetOldestKept(oldestRevision)
 	defer s.SetOldestKept(0) // log entries must apply even if they read old revisions
 	if spec.IsLeaseRequest(o.Request) {
 		return s.ApplyLease(o.Request, o.Response)
@@ -354,11 +356,11 @@ func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
 	return inc.oldStore
 }
 
-// checkMonotonicRead records the serializable read o. It reports whether o's revision is at least that of every
-// serializable read that servedBy had returned before o's call, recorded in u.
-func (inc *Incremental) checkMonotonicRead(u *inFlightOp, o *linearize.Operation, servedBy Process) bool {
+// checkMonotonicRead records the serializable read o, and reports whether its revision did not go backward. It
+// compares o with the serializable reads that servedBy had answered before the call time in callRecord.
+func (inc *Incremental) checkMonotonicRead(callRecord *inFlightOp, o *linearize.Operation, servedBy Process) bool {
 	reads := inc.serializableReads[servedBy]
-	n, _ := slices.BinarySearchFunc(reads, u.call, func(x serializableRead, call int64) int {
+	n, _ := slices.BinarySearchFunc(reads, callRecord.call, func(x serializableRead, call int64) int {
 		return int(x.returned - call)
 	})
 	r := o.Response.At()

@@ -42,15 +42,15 @@ func (inc *Incremental) Receive(id int, b *Batch) {
 // Unwatch records that a client closes watch id.
 func (inc *Incremental) Unwatch(id int) { delete(inc.watches, id) }
 
-// retainEvents saves the watch events of the log entry just applied, whose changes start at position mark in the
-// store's undo journal. It periodically drops the events that no open watch needs.
-func (inc *Incremental) retainEvents(mark int) {
+// retainEvents saves the watch events of the log entry just applied, whose changes start at journalPos in the store's
+// undo journal. It periodically drops the events that no open watch needs.
+func (inc *Incremental) retainEvents(journalPos int) {
 	log := &inc.watchLog
 	if len(inc.watches) == 0 {
 		log.firstRevision, log.events = inc.store.Revision()+1, nil
 		return
 	}
-	log.events = append(log.events, inc.store.EventsSince(mark))
+	log.events = append(log.events, inc.store.EventsSince(journalPos))
 	if len(log.events)%minRecentEntries != 0 {
 		return
 	}
@@ -64,17 +64,17 @@ func (inc *Incremental) retainEvents(mark int) {
 	log.firstRevision = needed
 }
 
-// rebuildEvents replays the log to restore the watch events that were dropped from memory, starting at revision from.
-func (inc *Incremental) rebuildEvents(from kv.Revision) {
+// rebuildEvents replays the log to restore the watch events since startRevision, which were dropped from memory.
+func (inc *Incremental) rebuildEvents(startRevision kv.Revision) {
 	s := spec.New(spec.Options{Journal: true})
 	var events [][]kv.Event
 	for k := 1; s.Revision() < inc.watchLog.firstRevision-1; k++ {
 		s.ClearJournal()
 		before := s.Revision()
 		s.ApplyLogged(inc.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
-		if s.Revision() != before && s.Revision() >= from {
+		if s.Revision() != before && s.Revision() >= startRevision {
 			events = append(events, s.EventsSince(0))
 		}
 	}
-	inc.watchLog.firstRevision, inc.watchLog.events = from, append(events, inc.watchLog.events...)
+	inc.watchLog.firstRevision, inc.watchLog.events = startRevision, append(events, inc.watchLog.events...)
 }

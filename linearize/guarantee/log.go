@@ -32,10 +32,10 @@ type appliedCompaction struct {
 	revision kv.Revision
 }
 
-// newReplayedLog replays applied on the specification, and indexes its revisions, events and compactions. poll, if not
-// nil, is called periodically so that the caller can do other work.
-func newReplayedLog(applied []linearize.AppliedEntry, poll func()) *replayedLog {
-	log := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
+// newReplayedLog replays appliedLog on the reference store, and indexes its revisions, events and compactions. If poll
+// is not nil, it is called periodically so that the caller can do other work.
+func newReplayedLog(appliedLog []linearize.AppliedEntry, poll func()) *replayedLog {
+	log := &replayedLog{applied: appliedLog, firstRevision: 2, poll: poll}
 	log.replay(func(int, *spec.Store) {})
 	return log
 }
@@ -60,11 +60,11 @@ func (log *replayedLog) replay(visit func(k int, s *spec.Store)) {
 	}
 }
 
-// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. before is the
-// previous revision, and err the result of applying the entry.
-func (log *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err error) {
+// indexEntry records the revision, events or compaction that log.applied[k] has just produced in s. prevRevision is
+// the revision before the entry, and err is the result of applying the entry.
+func (log *replayedLog) indexEntry(k int, s *spec.Store, prevRevision kv.Revision, err error) {
 	a := &log.applied[k]
-	changed := s.Revision() != before
+	changed := s.Revision() != prevRevision
 	if changed {
 		log.entryOfRevision = append(log.entryOfRevision, k)
 		log.events = append(log.events, s.EventsSince(0))
@@ -88,12 +88,12 @@ func formatNewRevision(changed bool, r kv.Revision) string {
 	return "none"
 }
 
-// opsOf returns the history index of the operation that caused a, as a slice for Property.Operations, or nil.
-func opsOf(a *linearize.AppliedEntry) []int {
-	if a.Op < 0 {
+// opsOf returns a slice with the history index of the client operation that caused entry, or nil if none did.
+func opsOf(entry *linearize.AppliedEntry) []int {
+	if entry.Op < 0 {
 		return nil
 	}
-	return []int{a.Op}
+	return []int{entry.Op}
 }
 
 // checkAppliedLog reports whether the applied log agrees with the specification.

@@ -29,14 +29,14 @@ func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// checkReadContents compares each of reads (history indices) with the store at the revision in its response header,
-// and records a mismatch in p.
-func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
+// checkReadContents compares each read at readIndices in the history with the store at the revision in its response
+// header. It records a mismatch in p.
+func (r *Record) checkReadContents(readIndices []int, log *replayedLog, p *result) {
 	if log.applied == nil {
 		return
 	}
 	h := r.History
-	byRevision := slices.Clone(reads)
+	byRevision := slices.Clone(readIndices)
 	slices.SortStableFunc(byRevision, func(a, b int) int { return cmp.Compare(h[a].Response.At(), h[b].Response.At()) })
 	next := 0
 	checkReadsUpTo := func(s *spec.Store) {
@@ -59,16 +59,16 @@ func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
 	}
 }
 
-// checkMonotonicReads records a violation in p if, among reads (history indices), a member returns an older revision
-// than it has returned before, without a restart in between.
-func (r *Record) checkMonotonicReads(reads []int, p *result) {
+// checkMonotonicReads examines the reads at readIndices in the history. It records a violation in p if a member
+// returns an older revision than it has returned before, without a restart in between.
+func (r *Record) checkMonotonicReads(readIndices []int, p *result) {
 	if len(r.ServedBy) != len(r.History) {
 		return
 	}
 	h := r.History
 	byProcess := map[Process][]int{}
 	var processes []Process
-	for _, i := range reads {
+	for _, i := range readIndices {
 		if byProcess[r.ServedBy[i]] == nil {
 			processes = append(processes, r.ServedBy[i])
 		}
@@ -128,16 +128,16 @@ func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// checkPastReads compares each of reads (history indices) with the store at the requested revision, even if that
-// revision was compacted later, and records a mismatch in p.
-func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
+// checkPastReads compares each read at readIndices in the history with the store at the requested revision, even if
+// that revision was compacted later. It records a mismatch in p.
+func (r *Record) checkPastReads(readIndices []int, log *replayedLog, p *result) {
 	h := r.History
 	var last *spec.Store
 	log.replay(func(_ int, s *spec.Store) { last = s })
 	if last == nil {
 		last = spec.New(spec.Options{})
 	}
-	for _, i := range reads {
+	for _, i := range readIndices {
 		get := h[i].Request.(kv.RangeRequest)
 		if get.Revision > last.Revision() {
 			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d",
@@ -151,31 +151,32 @@ func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
 	}
 }
 
-// checkCompactedError records a violation in p if operation i, a read at revision at, failed with ErrCompacted
-// although no compaction above that revision can have preceded it.
-func (r *Record) checkCompactedError(i int, at kv.Revision, log *replayedLog, p *result) {
+// checkCompactedError examines operation i, a read at readRevision that failed with ErrCompacted. It records a
+// violation in p if no compaction above readRevision can have preceded the read.
+func (r *Record) checkCompactedError(i int, readRevision kv.Revision, log *replayedLog, p *result) {
 	if log.applied == nil {
 		return
 	}
 	for _, c := range log.compactions {
 		op := log.applied[c.entry].Op
-		if c.revision > at && (op < 0 || r.History[op].Call <= r.History[i].Return) {
+		if c.revision > readRevision && (op < 0 || r.History[op].Call <= r.History[i].Return) {
 			return
 		}
 	}
-	p.violatef([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.Describe(i), at)
+	p.violatef([]int{i}, readRevision, "%s, but nothing above revision %d had been compacted",
+		r.History.Describe(i), readRevision)
 }
 
-// checkFutureRevisionError records a violation in p if operation i, with request get, failed with ErrFutureRevision
-// although a response before its call had already reached get.Revision.
-func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result) {
-	if get.Serializable {
+// checkFutureRevisionError examines operation i, whose request req failed with ErrFutureRevision. It records a
+// violation in p if some response had reached req.Revision before the operation was called.
+func (r *Record) checkFutureRevisionError(i int, req kv.RangeRequest, p *result) {
+	if req.Serializable {
 		return // a serializable read may be served by a lagging member
 	}
 	for k := range r.History {
 		op := &r.History[k]
-		if op.Outcome == linearize.Completed && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
-			p.violatef([]int{k, i}, get.Revision, "%s, but %s had returned before",
+		if op.Outcome == linearize.Completed && op.Return < r.History[i].Call && op.Response.At() >= req.Revision {
+			p.violatef([]int{k, i}, req.Revision, "%s, but %s had returned before",
 				r.History.Describe(i), r.History.Describe(k))
 			return
 		}

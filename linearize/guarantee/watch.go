@@ -100,8 +100,8 @@ func (w *watchChecker) run() {
 	}
 }
 
-// checkStart reports whether the watch starts early enough: no matching event lies in [FirstUnseen, From). If one
-// does, it records a violation.
+// checkStart reports whether the watch starts early enough to deliver every matching event that its client has not
+// seen yet, for example after a reconnect. If not, it records a violation.
 func (w *watchChecker) checkStart() bool {
 	for r := max(w.FirstUnseen, w.firstRevision); w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
 		if len(w.matchingEvents(r)) > 0 {
@@ -235,12 +235,12 @@ func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	return true
 }
 
-// checkCanceled records a violation unless the watch, canceled with the compaction revision compacted, really needed
-// an older revision. That revision need not have had a matching event, because the member can no longer know.
-func (w *watchChecker) checkCanceled(compacted kv.Revision) {
-	if needed := w.deliveredThrough + 1; needed >= compacted || !w.isCompacted(compacted-1) {
-		w.violatef(compacted,
+// checkCanceled examines a watch that was canceled because of a compaction at compactRevision. It records a violation
+// unless the watch still needed an older revision, with or without a matching event.
+func (w *watchChecker) checkCanceled(compactRevision kv.Revision) {
+	if needed := w.deliveredThrough + 1; needed >= compactRevision || !w.isCompacted(compactRevision-1) {
+		w.violatef(compactRevision,
 			"watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on",
-			w.Name, compacted, needed)
+			w.Name, compactRevision, needed)
 	}
 }

@@ -143,15 +143,15 @@ func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	return r.readAtom(c)
 }
 
-// readList reads EDN values up to the closing bracket end. depth is the current nesting level.
-func (r *ednReader) readList(end byte, depth int) ([]any, error) {
+// readList reads EDN values up to closingBracket. depth is the current nesting level.
+func (r *ednReader) readList(closingBracket byte, depth int) ([]any, error) {
 	list := []any{}
 	for {
 		c, err := r.skipSpace()
 		if err != nil {
 			return nil, err
 		}
-		if c == end {
+		if c == closingBracket {
 			return list, nil
 		}
 		v, err := r.readValue(c, depth+1)
@@ -159,7 +159,7 @@ func (r *ednReader) readList(end byte, depth int) ([]any, error) {
 		case errors.Is(err, errDiscarded):
 			continue
 		case errors.Is(err, errClosingBracket):
-			return nil, errorAt(r.line, "%q where %q was expected", c, end)
+			return nil, errorAt(r.line, "%q where %q was expected", c, closingBracket)
 		case err != nil:
 			return nil, err
 		}
@@ -214,10 +214,10 @@ func (r *ednReader) readDispatch(depth int) (any, error) {
 	return v, err
 }
 
-// readToken reads up to the next delimiter, and returns the text appended to start, the part already consumed.
-func (r *ednReader) readToken(start string) (string, error) {
+// readToken reads up to the next delimiter and returns the whole token. prefix is the part that was already consumed.
+func (r *ednReader) readToken(prefix string) (string, error) {
 	var b strings.Builder
-	b.WriteString(start)
+	b.WriteString(prefix)
 	for {
 		c, err := r.readByte()
 		if errors.Is(err, io.EOF) && b.Len() > 0 {

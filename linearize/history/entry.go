@@ -27,7 +27,8 @@ type Entry struct {
 	Details *Details
 }
 
-// Details describe an operation of a simulated run for people and scripts. No checker reads them.
+// Details holds informational fields of a simulated operation, such as its etcdctl command and the member that
+// received it. The checkers ignore them.
 type Details struct {
 	// Command is the request in the syntax of etcdctl.
 	Command string `json:"command"`

@@ -53,13 +53,14 @@ type etcdClient struct {
 	next *Entry
 }
 
-// open adds the client's operations file name in report to the merge, and reads its first operation.
-func (m *etcdMerger) open(report fs.FS, name string) error {
-	file, err := report.Open(name)
+// open opens fileName, one client's operations.json in report, reads its first operation, and adds it to m.
+func (m *etcdMerger) open(report fs.FS, fileName string) error {
+	file, err := report.Open(fileName)
 	if err != nil {
 		return err
 	}
-	m.clients = append(m.clients, &etcdClient{etcdReader: newEtcdReader(bufio.NewReader(file)), name: name, file: file})
+	m.clients = append(m.clients,
+		&etcdClient{etcdReader: newEtcdReader(bufio.NewReader(file)), name: fileName, file: file})
 	return m.advance(len(m.clients) - 1)
 }
 
@@ -127,10 +128,9 @@ func readEtcdWatchEvents(report fs.FS) ([]kv.Event, error) {
 	return all, nil
 }
 
-// readEtcdWatchFile calls visit for each event in the file name, one client's watch.json in an etcd robustness
-// report.
-func readEtcdWatchFile(report fs.FS, name string, visit func(kv.Event)) error {
-	file, err := report.Open(name)
+// readEtcdWatchFile calls visit for each event in fileName, one client's watch.json in an etcd robustness report.
+func readEtcdWatchFile(report fs.FS, fileName string, visit func(kv.Event)) error {
+	file, err := report.Open(fileName)
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,8 @@ const (
 	etcdHashThreshold = 20
 )
 
-// text returns the value or a description of its hash, which is too long to collide with an unhashed value.
+// text returns a short value as it is, and a long value as "(value of hash …)". etcd's robustness reports may record
+// only the hash of a long value.
 func (v etcdValue) text() string {
 	if len(v.Value) >= etcdHashThreshold { // requests may record long values unhashed
 		h := fnv.New32a()
@@ -340,6 +341,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 	return o, err
 }
 
+// request converts a request from the format of etcd's robustness reports.
 func (in *etcdInput) request() (kv.Request, error) {
 	switch {
 	case in.Range != nil:
@@ -356,6 +358,7 @@ func (in *etcdInput) request() (kv.Request, error) {
 	return nil, fmt.Errorf("an operation of type %s has no request", quoteExcerpt(in.Type))
 }
 
+// request converts r from the format of etcd's robustness reports to a kv.RangeRequest.
 func (r *etcdRange) request() kv.Request {
 	return kv.RangeRequest{
 		Span: kv.Span{Key: r.Start, End: r.End}, Limit: r.Limit, KeysOnly: r.KeysOnly, Revision: r.Revision,
@@ -409,6 +412,7 @@ func convertEtcdBranch(ops []etcdTxnOp) ([]kv.Request, error) {
 	return branch, nil
 }
 
+// response converts op's response from the format of etcd's robustness reports.
 func (op *etcdOperation) response() (kv.Response, error) {
 	in, out := &op.Input, &op.Output
 	h := kv.Header{Revision: out.Revision}

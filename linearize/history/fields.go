@@ -35,27 +35,28 @@ var (
 	}
 )
 
-// unknownFieldError returns an error for the unknown JSON field name, which suggests the closest match in known.
-func unknownFieldError(name string, known []string) error {
-	if meant, ok := closestName(name, known); ok {
+// unknownFieldError returns an error saying that name is not a valid JSON field. It suggests the closest of
+// validNames.
+func unknownFieldError(name string, validNames []string) error {
+	if meant, ok := closestName(name, validNames); ok {
 		return fmt.Errorf("unknown field %s: did you mean %q?", quoteExcerpt(name), meant)
 	}
-	if len(known) == 0 {
+	if len(validNames) == 0 {
 		return fmt.Errorf("unknown field %s", quoteExcerpt(name))
 	}
-	return fmt.Errorf("unknown field %s: use %s", quoteExcerpt(name), strings.Join(known, ", "))
+	return fmt.Errorf("unknown field %s: use %s", quoteExcerpt(name), strings.Join(validNames, ", "))
 }
 
-// closestName returns the element of known that name is probably a misspelling of, and whether there is one. It
+// closestName returns the element of validNames that name is probably a misspelling of, and whether there is one. It
 // accepts a prefix match or an edit distance of up to two.
-func closestName(name string, known []string) (string, bool) {
+func closestName(name string, validNames []string) (string, bool) {
 	const longest = 32
 	if len(name) > longest {
 		return "", false
 	}
 	lower := strings.ToLower(name)
 	best, minDistance := "", 3
-	for _, k := range known {
+	for _, k := range validNames {
 		d := spell.Distance(lower, k)
 		switch {
 		case len(name) > 1 && strings.HasPrefix(k, lower), len(k) > 2 && strings.HasPrefix(lower, k):

@@ -69,8 +69,8 @@ func parseEDNEvent(m map[string]any, line int) (event, error) {
 	return e, e.setKind(Text(m["type"]))
 }
 
-// checkValueSpelling returns an error for a key that looks like :value, if :value is missing. Other
-// keys are allowed, because Jepsen's tests add their own.
+// checkValueSpelling returns an error if the Jepsen operation m has no :value but a likely misspelling of it, such as
+// :val. Other unknown keys are allowed, because Jepsen's tests add their own.
 func checkValueSpelling(m map[string]any) error {
 	if _, ok := m["value"]; ok {
 		return nil
@@ -102,7 +102,8 @@ func (e *event) setKind(name string) error {
 	return nil
 }
 
-// splitIndependentKey separates the key from a value [key value], as Jepsen's independent generators write it.
+// splitIndependentKey splits e's value, a pair [key value], into its two parts. Multi-key tests that use
+// jepsen.independent record their values in this form.
 func (e *event) splitIndependentKey() error {
 	of := &e.value
 	if e.kind == eventOK {
@@ -147,8 +148,8 @@ func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 	}
 }
 
-// parseLogLine parses text, the given line of a Jepsen log. It returns false if the line contains no operation.
-func parseLogLine(text string, line int) (event, bool, error) {
+// parseLogLine parses one line of a Jepsen log. It returns false if the line contains no operation.
+func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	_, rest, logged := strings.Cut(text, "jepsen.util")
 	rest, old := strings.CutPrefix(rest, " - ")
 	rest = strings.TrimPrefix(rest, ":")
@@ -165,14 +166,14 @@ func parseLogLine(text string, line int) (event, bool, error) {
 	if !strings.HasPrefix(kind, ":") || f != "" && f[0] != ':' {
 		return event{}, false, nil
 	}
-	value, failed, err := parseLogValue(rest, line)
+	value, failed, err := parseLogValue(rest, lineNumber)
 	if f == "" || errors.Is(err, io.EOF) {
-		return event{}, false, errorAt(line, "the line ends before its value: it is truncated")
+		return event{}, false, errorAt(lineNumber, "the line ends before its value: it is truncated")
 	}
 	if err != nil {
-		return event{}, false, withLine(line, err)
+		return event{}, false, withLine(lineNumber, err)
 	}
-	e := event{line: line, client: client, fromNemesis: !number, f: f[1:], value: value, errorText: failed}
+	e := event{line: lineNumber, client: client, fromNemesis: !number, f: f[1:], value: value, errorText: failed}
 	err = e.setKind(kind[1:])
 	if old && e.kind == eventFail && e.f == "cas" && e.errorText == "" {
 		// In Jepsen's old log format, a cas that fails without an error was executed, and found a different value.
@@ -207,9 +208,9 @@ func cutWord(text string) (word, rest string) {
 	return text[:i], text[i:]
 }
 
-// readLine returns the next line without its line break, or io.EOF. A line of more than limit bytes is an error,
-// reported with the line number line.
-func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
+// readLine returns the next line without its line break, or io.EOF. If the line is longer than maxBytes, it returns an
+// error that cites lineNumber.
+func readLine(in *bufio.Reader, lineNumber, maxBytes int) ([]byte, error) {
 	var long []byte
 	for {
 		part, err := in.ReadSlice('\n')
@@ -217,8 +218,8 @@ func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
 			long = append(long, part...)
 			part = long
 		}
-		if len(part) > limit {
-			return nil, errorAt(line, "a line of more than %d bytes", limit)
+		if len(part) > maxBytes {
+			return nil, errorAt(lineNumber, "a line of more than %d bytes", maxBytes)
 		}
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):

@@ -53,6 +53,7 @@ func (o *jsonSplitter) next() ([]byte, int, error) {
 	}
 }
 
+// nextLine reads the next line of the file into o.rest, or returns io.EOF.
 func (o *jsonSplitter) nextLine() (err error) {
 	o.rest, err = readLine(o.in, o.line+1, MaxJSONLine)
 	if err == nil {
@@ -120,13 +121,13 @@ func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 	return len(o.rest), nil
 }
 
-// checkField records the JSON string name in o.unknownField if it is the first invalid field name. after is the text
-// that follows the string; without a colon there, the string is a value.
-func (o *jsonSplitter) checkField(name, after []byte) {
-	for len(after) > 0 && (after[0] == ' ' || after[0] == '\t') {
-		after = after[1:]
+// checkField remembers the first invalid field name in o.unknownField. It treats name, a JSON string, as a field name
+// only if followingText starts with a colon.
+func (o *jsonSplitter) checkField(name, followingText []byte) {
+	for len(followingText) > 0 && (followingText[0] == ' ' || followingText[0] == '\t') {
+		followingText = followingText[1:]
 	}
-	if o.unknownField == "" && len(after) > 0 && after[0] == ':' && !o.isKnownField(name) {
+	if o.unknownField == "" && len(followingText) > 0 && followingText[0] == ':' && !o.isKnownField(name) {
 		o.unknownField = string(name)
 	}
 }

@@ -121,21 +121,22 @@ var (
 	operators      = []kv.Operator{kv.Equal, kv.Greater, kv.Less, kv.NotEqual}
 )
 
-// parseEnum returns the element of all whose String is name, or all[0] if name is empty. kind names the enumeration
-// in the error.
-func parseEnum[T fmt.Stringer](kind, name string, all []T) (T, error) {
+// parseEnum returns the element of values whose String is name, or values[0] if name is empty. enumName is used in the
+// error message.
+func parseEnum[T fmt.Stringer](enumName, name string, values []T) (T, error) {
 	if name == "" {
-		return all[0], nil
+		return values[0], nil
 	}
-	i := slices.IndexFunc(all, func(v T) bool { return v.String() == name })
+	i := slices.IndexFunc(values, func(v T) bool { return v.String() == name })
 	if i < 0 {
-		names := make([]string, len(all))
-		for i := range all {
-			names[i] = all[i].String()
+		names := make([]string, len(values))
+		for i := range values {
+			names[i] = values[i].String()
 		}
-		return all[0], fmt.Errorf("unknown %s %s: use one of %s", kind, quoteExcerpt(name), strings.Join(names, ", "))
+		return values[0], fmt.Errorf("unknown %s %s: use one of %s",
+			enumName, quoteExcerpt(name), strings.Join(names, ", "))
 	}
-	return all[i], nil
+	return values[i], nil
 }
 
 // parseAPIEnum is like parseEnum, for the enumerations of etcd's API. It also accepts the names of undefined values,
@@ -163,8 +164,8 @@ func decodeRequest(b []byte) (kv.Request, error) {
 }
 
 // decodeStrict decodes the JSON object b into dst, and rejects unknown fields at any depth. The error suggests the
-// closest name in known.
-func decodeStrict(b []byte, dst any, known []string) error {
+// closest of validNames.
+func decodeStrict(b []byte, dst any, validNames []string) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	err := d.Decode(dst)
@@ -173,7 +174,7 @@ func decodeStrict(b []byte, dst any, known []string) error {
 	}
 	if _, quoted, ok := strings.Cut(err.Error(), "unknown field "); ok {
 		if name, err := strconv.Unquote(quoted); err == nil {
-			return unknownFieldError(name, known)
+			return unknownFieldError(name, validNames)
 		}
 	}
 	return simplifyJSONError(err)

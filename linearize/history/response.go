@@ -74,6 +74,7 @@ func encodeOptional[T ~int64](n T) T {
 	return n
 }
 
+// pair converts p from its JSON form to a kv.KeyValue.
 func (p pairJSON) pair() kv.KeyValue {
 	return kv.KeyValue{
 		Key: string(p.Key), Value: string(p.Value), CreateRevision: decodeOptional(p.CreateRevision),

@@ -20,15 +20,15 @@ type keyFacts struct {
 	absentAt []kv.Revision
 }
 
-// observedVersion says that a key was put at revision mod and was unchanged through revision until. pair is nil if a
-// comparison revealed only the revision.
+// observedVersion is a version of a key that clients saw: its mod revision, the last revision at which it is known to
+// be current, and its key-value pair. The pair is nil if a comparison revealed only the mod revision.
 type observedVersion struct {
 	mod, until kv.Revision
 	pair       *kv.KeyValue
 }
 
-// requiredWrite is a write to key that must have happened at an unacknowledged revision, because a client saw its
-// effect. pair is the result of the put, or nil if unknown. created means that the key did not exist before.
+// requiredWrite is a put or deletion that was never acknowledged, but must have happened at a certain revision because
+// a read or a watch saw its effect.
 type requiredWrite struct {
 	key     string
 	pair    *kv.KeyValue
@@ -37,8 +37,9 @@ type requiredWrite struct {
 	deleted bool
 }
 
-// gapConstraint requires unacknowledged writes to key strictly between the revisions from and to: puts, if the key's
-// version rose by more than the acknowledged puts explain, or a deletion, if the key disappeared.
+// gapConstraint says that unacknowledged writes must have changed a key strictly between two revisions. Puts are
+// required if the key's version rose by more than the acknowledged puts explain. A deletion is required if the key
+// disappeared.
 type gapConstraint struct {
 	key      string
 	from, to kv.Revision
@@ -60,12 +61,12 @@ type gapEvidence struct {
 	mayDelete func(key string) bool
 }
 
-// newGapEvidence infers what was written at p's unacknowledged revisions (gaps), from its responses and from the watch
-// events in watched.
-func newGapEvidence(p *replayPlan, watched []kv.Event) *gapEvidence {
+// newGapEvidence infers, from p's responses and from watchEvents, what was written at the revisions that no
+// acknowledged write created (gaps).
+func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 	e := &gapEvidence{gaps: p.gaps, facts: map[string]*keyFacts{}, requiredWrites: map[kv.Revision][]requiredWrite{}}
-	for i := range watched {
-		e.addWatchEvent(&watched[i])
+	for i := range watchEvents {
+		e.addWatchEvent(&watchEvents[i])
 	}
 	for k, i := range p.order {
 		e.addResponse(&p.history[i], p.slots[k])
@@ -93,18 +94,18 @@ func (e *gapEvidence) factsFor(key string) *keyFacts {
 	return f
 }
 
-// addVersion records that key had mod revision mod when it was read at revision at. p is the key-value pair that was
-// read, or nil if only mod is known.
-func (e *gapEvidence) addVersion(key string, mod, at kv.Revision, p *kv.KeyValue) {
-	if mod == linearize.NotRecorded {
+// addVersion records that key had modRevision when it was read at readRevision. p is the key-value pair that was read,
+// or nil if only modRevision is known.
+func (e *gapEvidence) addVersion(key string, modRevision, readRevision kv.Revision, p *kv.KeyValue) {
+	if modRevision == linearize.NotRecorded {
 		return
 	}
 	f := e.factsFor(key)
-	if n := len(f.versions); n > 0 && f.versions[n-1].mod == mod {
-		f.versions[n-1].merge(observedVersion{mod, at, p})
+	if n := len(f.versions); n > 0 && f.versions[n-1].mod == modRevision {
+		f.versions[n-1].merge(observedVersion{modRevision, readRevision, p})
 		return
 	}
-	f.versions = append(f.versions, observedVersion{mod, at, p})
+	f.versions = append(f.versions, observedVersion{modRevision, readRevision, p})
 }
 
 // merge adds to s another observation of the same key and mod revision.
@@ -115,8 +116,8 @@ func (s *observedVersion) merge(other observedVersion) {
 	}
 }
 
-// addResponse records the key versions, missing keys and writes that op's response shows. s is op's rank in revision
-// order.
+// addResponse records the key versions, missing keys and writes that op's response shows. s encodes the response's
+// revision and whether op created it.
 func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) {
 		e.addVersion(p.Key, p.ModRevision, at, p)
@@ -148,18 +149,18 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	}
 }
 
-// addDeletion records that span may have been deleted at revision at. A range is assumed to cover every key.
-func (e *gapEvidence) addDeletion(span kv.Span, at kv.Revision) {
+// addDeletion records that span may have been deleted at revision rev. A range is assumed to cover every key.
+func (e *gapEvidence) addDeletion(span kv.Span, rev kv.Revision) {
 	if span.End != "" {
-		e.rangeDeletes = append(e.rangeDeletes, at)
+		e.rangeDeletes = append(e.rangeDeletes, rev)
 		return
 	}
 	f := e.factsFor(span.Key)
-	f.deletes = append(f.deletes, at)
+	f.deletes = append(f.deletes, rev)
 }
 
 // addComparisons records what the equality comparisons of r prove if they succeeded: that a key was missing, or had a
-// certain mod revision. s is the transaction's rank in revision order.
+// certain mod revision. s encodes the revision of resp and whether r created it.
 func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
 	if !resp.Succeeded {
 		return
@@ -270,8 +271,8 @@ func (f *keyFacts) mergeVersions() {
 	f.versions = merged
 }
 
-// putsBetween counts the key's acknowledged puts strictly between the revisions from and to.
-func (f *keyFacts) putsBetween(from, to kv.Revision) int64 { return countBetween(f.puts, from, to) }
+// putsBetween counts the key's acknowledged puts at revisions r with lo < r < hi.
+func (f *keyFacts) putsBetween(lo, hi kv.Revision) int64 { return countBetween(f.puts, lo, hi) }
 
 // countBetween counts the revisions r in the sorted list with from < r < to.
 func countBetween(list []kv.Revision, from, to kv.Revision) int64 {
@@ -286,62 +287,62 @@ func (e *gapEvidence) isGap(r kv.Revision) bool {
 	return ok
 }
 
-// allowsKeyState reports whether a write at the unacknowledged revision gap can have left a key in state c. The key
-// must not have been observed unchanged across that revision, and its next observed version must be reachable from c.
-func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
+// allowsKeyState reports whether an unacknowledged write at revision rev can have left a key in state c. The key must
+// not have been observed unchanged across rev, and its next observed version must be reachable from c.
+func (e *gapEvidence) allowsKeyState(c *spec.KeyState, rev kv.Revision) bool {
 	f := e.facts[c.Pair().Key]
 	if f == nil {
 		return true
 	}
-	n, _ := slices.BinarySearchFunc(f.versions, gap, func(s observedVersion, r kv.Revision) int {
+	n, _ := slices.BinarySearchFunc(f.versions, rev, func(s observedVersion, r kv.Revision) int {
 		return cmp.Compare(s.mod, r)
 	})
-	if n > 0 && f.versions[n-1].until >= gap {
+	if n > 0 && f.versions[n-1].until >= rev {
 		return false
 	}
-	if c.Exists() && !e.mayBeDeletedInTime(c.Pair().Key, f, gap) {
+	if c.Exists() && !e.mayBeDeletedInTime(c.Pair().Key, f, rev) {
 		return false
 	}
 	for ; n < len(f.versions); n++ {
 		next := f.versions[n].pair
 		switch {
-		case next == nil && f.versions[n].mod == gap && !c.Exists():
+		case next == nil && f.versions[n].mod == rev && !c.Exists():
 			return false
 		case next == nil:
 			continue
-		case next.ModRevision == gap:
+		case next.ModRevision == rev:
 			return c.Exists() && spec.SamePair(c.Pair(), next)
-		case next.CreateRevision > gap, next.CreateRevision == linearize.NotRecorded,
+		case next.CreateRevision > rev, next.CreateRevision == linearize.NotRecorded,
 			next.Version == linearize.NotRecorded:
 			return true
 		}
-		need := next.Version - c.Pair().Version - 1 - f.putsBetween(gap, next.ModRevision)
+		need := next.Version - c.Pair().Version - 1 - f.putsBetween(rev, next.ModRevision)
 		return c.Exists() && c.Pair().CreateRevision == next.CreateRevision &&
-			need >= 0 && need <= countBetween(e.gaps, gap, next.ModRevision)
+			need >= 0 && need <= countBetween(e.gaps, rev, next.ModRevision)
 	}
 	return true
 }
 
-// mayBeDeletedInTime reports whether key, if it exists at revision gap, can be deleted before the next revision at
-// which the observations f show it missing.
-func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revision) bool {
-	n, _ := slices.BinarySearch(f.absentAt, gap)
+// mayBeDeletedInTime reports whether key, if it exists at revision rev, can be deleted before a client next saw it
+// missing. f holds the clients' observations of key.
+func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, rev kv.Revision) bool {
+	n, _ := slices.BinarySearch(f.absentAt, rev)
 	if n == len(f.absentAt) {
 		return true
 	}
 	at := f.absentAt[n]
-	return countBetween(f.deletes, gap, at+1) > 0 || countBetween(e.rangeDeletes, gap, at+1) > 0 ||
-		e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
+	return countBetween(f.deletes, rev, at+1) > 0 || countBetween(e.rangeDeletes, rev, at+1) > 0 ||
+		e.mayDelete(key) && countBetween(e.gaps, rev, at+1) > 0
 }
 
-// missingWrites returns how many unacknowledged writes are still needed, from revision gap on, to satisfy constraint
-// d. c is the state of d's key just before that revision.
-func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, gap kv.Revision) int64 {
+// missingWrites returns how many unacknowledged writes to d.key are still needed, at revision rev or later, to satisfy
+// constraint d. c is the key's state just before rev.
+func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, rev kv.Revision) int64 {
 	if c == nil || !c.Exists() || c.Pair().CreateRevision != d.observed.CreateRevision {
 		return 0
 	}
 	if d.deletes {
 		return 1
 	}
-	return d.observed.Version - c.Pair().Version - 1 - e.facts[d.key].putsBetween(gap, d.to)
+	return d.observed.Version - c.Pair().Version - 1 - e.facts[d.key].putsBetween(rev, d.to)
 }

@@ -106,15 +106,15 @@ func (k *coreMinimizer) minimize(v linearize.Verdict) {
 	}
 }
 
-// isViolation reports whether the responses at the history indices in kept contradict each other, with all other
-// responses ignored. It returns false if the budget runs out.
-func (k *coreMinimizer) isViolation(kept []int) bool {
+// isViolation reports whether the responses at opIndices in the history contradict each other, with all other
+// responses ignored. It returns false if the step budget runs out.
+func (k *coreMinimizer) isViolation(opIndices []int) bool {
 	if k.stepsLeft <= 0 {
 		k.minimal = false
 		return false
 	}
 	var v linearize.Verdict
-	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(kept), &v)}
+	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(opIndices), &v)}
 	c.budget.Limit, c.budget.Poll = min(maxTrialSteps, k.stepsLeft), k.poll
 	c.run()
 	k.stepsLeft -= c.budget.Steps + 100
@@ -124,10 +124,11 @@ func (k *coreMinimizer) isViolation(kept []int) bool {
 	return v.Result == linearize.Violation
 }
 
-// relaxedHistory returns the history with the outcomes of all but the kept operations changed to Unknown.
-func (k *coreMinimizer) relaxedHistory(kept []int) linearize.History {
+// relaxedHistory returns a copy of the history in which only the operations at opIndices keep their responses. Other
+// writes and lease requests get an unknown outcome. Other reads and refused operations are dropped.
+func (k *coreMinimizer) relaxedHistory(opIndices []int) linearize.History {
 	keep := make([]bool, len(k.history))
-	for _, i := range kept {
+	for _, i := range opIndices {
 		keep[i] = true
 	}
 	var h linearize.History

@@ -44,15 +44,16 @@ func (f *searchFiller) backtrack(keys *keySet) int {
 	return -1
 }
 
-// chooseAffecting tries to create the unacknowledged revision fr.gap with a write that touches the conflict set keys,
-// and reports whether it could. It adds the keys of every write that it considers to the set.
-func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
+// chooseAffecting tries to create the unacknowledged revision fr.gap with a write that touches conflictKeys, the keys
+// on which a mismatched response depends, and reports whether it could. It adds the keys of every write that it
+// considers to conflictKeys.
+func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bool {
 	if f.store.UsesLeases() {
-		keys.all = true // a lease expiry could delete any key
+		conflictKeys.all = true // a lease expiry could delete any key
 		return f.chooseNext(fr)
 	}
 	var list []int32
-	for _, key := range slices.Sorted(maps.Keys(keys.named)) {
+	for _, key := range slices.Sorted(maps.Keys(conflictKeys.named)) {
 		list = append(list, f.byKey[key]...)
 	}
 	list = append(list, f.unindexed...)
@@ -64,7 +65,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 			continue
 		}
 		hasCandidate = true
-		keys.union(&f.candidates[n].keys)
+		conflictKeys.union(&f.candidates[n].keys)
 		if !fr.hasRequiredPut && f.candidates[n].reserved {
 			continue
 		}
@@ -79,7 +80,7 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
 		f.store.Undo(fr.journalLen)
 	}
 	if hasCandidate {
-		keys.union(&fr.conflicts)
+		conflictKeys.union(&fr.conflicts)
 	}
 	return false
 }
@@ -94,15 +95,15 @@ func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
 	return true
 }
 
-// addCandidateKeys adds to keys the keys of all unacknowledged writes that could have created revision fr.gap.
-func (f *searchFiller) addCandidateKeys(fr *searchFrame, keys *keySet) {
+// addCandidateKeys adds to dst the keys of all unacknowledged writes that could have created revision fr.gap.
+func (f *searchFiller) addCandidateKeys(fr *searchFrame, dst *keySet) {
 	if !fr.hasRequiredPut || len(f.unindexed) > 0 || f.store.UsesLeases() {
-		keys.all = true
+		dst.all = true
 		return
 	}
 	for _, m := range f.requiredWrites[fr.gap] {
 		for _, n := range f.byKey[m.key] {
-			keys.union(&f.candidates[n].keys)
+			dst.union(&f.candidates[n].keys)
 		}
 	}
 }

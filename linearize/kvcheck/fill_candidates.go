@@ -9,7 +9,7 @@ import (
 )
 
 // candidateWrite is a write with an unknown outcome, which may have created a revision that no response accounts for.
-// op is its history index, and used is set while the search has assigned it a revision.
+// It records whether the search has currently assigned it such a revision.
 type candidateWrite struct {
 	op   int32
 	used bool
@@ -22,7 +22,8 @@ type candidateWrite struct {
 }
 
 // reserveCandidates marks the unacknowledged puts that are needed to explain observed values, so that the search does
-// not use them elsewhere. The puts of a key and value are all needed if as many revisions show that key and value.
+// not use them elsewhere. For example, if two puts of x=1 timed out and reads show x=1 at two unacknowledged mod
+// revisions, both puts are reserved.
 func (f *searchFiller) reserveCandidates() {
 	if len(f.unindexed) > 0 {
 		return // a put that keeps the old value may match any pair
@@ -103,8 +104,8 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 }
 
 // addConstrainedChoices adds to fr.choices the writes that would explain a later version increase or disappearance of
-// a key. If one key can't wait beyond revision fr.gap, only writes to that key are added. The latest call comes
-// first, because most operations take effect soon after their call.
+// a key. If revision fr.gap is the last chance to write some key, only writes to that key are added. The latest call
+// comes first, because most operations take effect soon after their call.
 func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	revokes := len(fr.choices)
 	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int {

@@ -17,13 +17,13 @@ type logFiller struct {
 	used map[int]bool
 }
 
-// newLogFiller returns a gapFiller that follows applied, or nil if that log lacks one of rp's unacknowledged
-// revisions.
-func newLogFiller(rp *replayer, applied []linearize.AppliedEntry) *logFiller {
-	f := &logFiller{replayer: rp, applied: applied, entryOfGap: make([]int32, 0, len(rp.gaps)), used: map[int]bool{}}
+// newLogFiller returns a logFiller, which looks up in appliedLog the writes that no client saw acknowledged. It
+// returns nil if the log lacks a revision that rp needs.
+func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller {
+	f := &logFiller{replayer: rp, applied: appliedLog, entryOfGap: make([]int32, 0, len(rp.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
-	for k := range applied {
-		a := &applied[k]
+	for k := range appliedLog {
+		a := &appliedLog[k]
 		if !a.Changed {
 			continue
 		}
@@ -90,11 +90,11 @@ func (f *logFiller) findWriter(r kv.Request) int {
 	return -1
 }
 
-// mayFill reports whether the history allows the operation of entry a to create the next revision, just before
-// f.order[pos]. The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
-func (f *logFiller) mayFill(a linearize.AppliedEntry, pos int) bool {
-	op := &f.history[a.Op]
-	if f.used[a.Op] || op.Call > f.firstReturn[pos] || !spec.SameRequest(a.Request, op.Request) {
+// mayFill reports whether the history allows entry's operation to create the next revision, just before f.order[pos].
+// The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
+func (f *logFiller) mayFill(entry linearize.AppliedEntry, pos int) bool {
+	op := &f.history[entry.Op]
+	if f.used[entry.Op] || op.Call > f.firstReturn[pos] || !spec.SameRequest(entry.Request, op.Request) {
 		return false
 	}
 	_, revoked := op.Response.(kv.LeaseRevokeResponse) // a revoke may or may not create a revision

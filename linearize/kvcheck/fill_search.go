@@ -66,12 +66,12 @@ type searchFrame struct {
 	conflicts keySet
 }
 
-// newSearchFiller returns a gapFiller that searches rp's writes with an unknown outcome. The watch events in watched
-// narrow the search.
-func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
+// newSearchFiller returns a searchFiller, which matches rp's timed-out writes to the revisions that no response
+// accounts for. watchEvents narrow the search.
+func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 	f := &searchFiller{
 		replayer:    rp,
-		gapEvidence: newGapEvidence(rp.replayPlan, watched),
+		gapEvidence: newGapEvidence(rp.replayPlan, watchEvents),
 		gaps:        rp.gaps,
 		byPut:       map[kv.KeyValue][]int32{},
 		byKey:       map[string][]int32{},
@@ -123,7 +123,8 @@ func (f *searchFiller) takeConflictKeys() *keySet {
 	return keys
 }
 
-// chooseNext applies the next untried choice that can create revision fr.gap, and reports whether there was one.
+// chooseNext applies the next untried write or lease expiry that can create the unacknowledged revision fr.gap, and
+// reports whether there was one.
 func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 	for {
 		for fr.next < len(fr.choices) {
@@ -175,20 +176,20 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 	return true
 }
 
-// agreesWithEvidence reports whether the write just applied at revision gap agrees with all reads and watch events.
-func (f *searchFiller) agreesWithEvidence(gap kv.Revision) bool {
+// agreesWithEvidence reports whether the write just applied at revision rev agrees with all reads and watch events.
+func (f *searchFiller) agreesWithEvidence(rev kv.Revision) bool {
 	for _, c := range f.store.ChangedKeys() {
-		if c.Pair().ModRevision == gap && !f.allowsKeyState(c, gap) {
+		if c.Pair().ModRevision == rev && !f.allowsKeyState(c, rev) {
 			return false
 		}
 	}
-	for _, m := range f.requiredWrites[gap] {
+	for _, m := range f.requiredWrites[rev] {
 		c := f.store.Lookup(m.key)
-		if m.deleted && c != nil && !c.Exists() && c.Pair().ModRevision == gap {
+		if m.deleted && c != nil && !c.Exists() && c.Pair().ModRevision == rev {
 			continue
 		}
-		if m.deleted || c == nil || !c.Exists() || c.Pair().ModRevision != gap ||
-			m.created && c.Pair().CreateRevision != gap {
+		if m.deleted || c == nil || !c.Exists() || c.Pair().ModRevision != rev ||
+			m.created && c.Pair().CreateRevision != rev {
 			return false
 		}
 	}

@@ -90,30 +90,30 @@ func (tree *stateTree) moveTo(n *stateNode) {
 	}
 }
 
-// step returns the state after applying operation i of the history in state from, and whether the specification
-// allows the operation. The response is compared only if hasResponse is set.
-func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
+// step applies operation i of the history to the state parent. It returns the new state, and whether etcd's semantics
+// allow the operation. The response is compared only if hasResponse is set.
+func (tree *stateTree) step(parent *stateNode, i int, hasResponse bool) (*stateNode, bool) {
 	op := &tree.history[i]
 	if hasResponse && !tree.valuesOnly {
 		made := kv.Revision(0)
 		if linearize.Wrote(op.Response) {
 			made = 1
 		}
-		if from.revision != op.Response.At()-made {
-			return from, false
+		if parent.revision != op.Response.At()-made {
+			return parent, false
 		}
 	}
-	tree.moveTo(from)
+	tree.moveTo(parent)
 	mark := tree.store.Mark()
 	if !tree.apply(op, hasResponse) {
 		tree.store.Undo(mark)
-		return from, false
+		return parent, false
 	}
 	next := &stateNode{
 		tree:      tree,
-		parent:    from,
+		parent:    parent,
 		op:        i,
-		depth:     from.depth + 1,
+		depth:     parent.depth + 1,
 		digest:    tree.store.Digest(),
 		revision:  tree.store.Revision(),
 		compacted: tree.store.Compacted(),
@@ -122,7 +122,7 @@ func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNod
 		next.revision = 0
 	}
 	if tree.store.Mark() == mark {
-		return from, true // nothing changed
+		return parent, true // nothing changed
 	}
 	tree.path, tree.marks = append(tree.path, next), append(tree.marks, mark)
 	return next, true

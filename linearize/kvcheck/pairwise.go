@@ -11,7 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// observedPair is a key-value pair that the operation with history index op read at revision at.
+// observedPair is a key-value pair that a client read, with the read's history index and the revision at which it
+// read.
 type observedPair struct {
 	op   int
 	pair *kv.KeyValue
@@ -58,21 +59,21 @@ func (p *replayPlan) findConflictingPair() *violation {
 	return nil
 }
 
-// checkObservedPair returns a violation if the read w contradicts an acknowledged write or an earlier read. puts lists
-// the puts of w's key by revision, and writerOf maps revisions to history indices. seen holds the earlier reads by key
-// and mod revision; w is added to it.
+// checkObservedPair returns a violation if the read w contradicts an acknowledged write or an earlier read. keyPuts
+// lists the puts of w's key by revision, and writerOf maps revisions to history indices. It adds w to earlierReads,
+// which is indexed by key and mod revision.
 func (p *replayPlan) checkObservedPair(
-	w observedPair, puts []acknowledgedPut, writerOf map[kv.Revision]int, seen map[kv.KeyValue]observedPair,
+	w observedPair, keyPuts []acknowledgedPut, writerOf map[kv.Revision]int, earlierReads map[kv.KeyValue]observedPair,
 ) *violation {
 	if w.pair.ModRevision == linearize.NotRecorded {
 		return nil
 	}
-	n, ok := slices.BinarySearchFunc(puts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int {
+	n, ok := slices.BinarySearchFunc(keyPuts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int {
 		return cmp.Compare(q.revision, r)
 	})
 	maker, made := writerOf[w.pair.ModRevision]
 	switch {
-	case made && maker != w.op && (!ok || !puts[n].ignoreValue && puts[n].value != w.pair.Value):
+	case made && maker != w.op && (!ok || !keyPuts[n].ignoreValue && keyPuts[n].value != w.pair.Value):
 		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
 			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(maker)))
 	case w.pair.ModRevision > w.at:
@@ -82,13 +83,13 @@ func (p *replayPlan) checkObservedPair(
 	if ok {
 		n++
 	}
-	if n < len(puts) && puts[n].revision <= w.at && puts[n].op != w.op {
-		return w.conflictWith(puts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
-			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(puts[n].op)))
+	if n < len(keyPuts) && keyPuts[n].revision <= w.at && keyPuts[n].op != w.op {
+		return w.conflictWith(keyPuts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(keyPuts[n].op)))
 	}
 	id := kv.KeyValue{Key: w.pair.Key, ModRevision: w.pair.ModRevision}
-	if first, ok := seen[id]; !ok {
-		seen[id] = w
+	if first, ok := earlierReads[id]; !ok {
+		earlierReads[id] = w
 	} else if !spec.SamePair(first.pair, w.pair) {
 		return w.conflictWith(first.op, fmt.Sprintf("%s shows %s, but %s shows %s",
 			p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair)))
@@ -96,11 +97,11 @@ func (p *replayPlan) checkObservedPair(
 	return nil
 }
 
-// conflictWith returns a violation that blames the read w and the operation with history index other.
-func (w *observedPair) conflictWith(other int, reason string) *violation {
+// conflictWith returns a violation that blames the read w and the operation at opIndex in the history.
+func (w *observedPair) conflictWith(opIndex int, reason string) *violation {
 	f := &violation{rule: linearize.RuleResponse, conflict: []int{w.op}, reason: reason}
-	if other != w.op {
-		f.conflict = append(f.conflict, other)
+	if opIndex != w.op {
+		f.conflict = append(f.conflict, opIndex)
 	}
 	return f
 }

@@ -14,7 +14,7 @@ import (
 // without changing a key.
 type slot uint64
 
-// slotOf returns op's rank in revision order. op must have a response.
+// slotOf returns op's sort key: 2r if op created revision r, and 2r+1 if it only observed r. op must have a response.
 func slotOf(op *linearize.Operation) slot {
 	s := slot(op.Response.At()) << 1
 	if !linearize.Wrote(op.Response) {
@@ -23,10 +23,10 @@ func slotOf(op *linearize.Operation) slot {
 	return s
 }
 
-// revision returns the header revision of the responses with rank s.
+// revision returns the response revision that the sort key s encodes.
 func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
 
-// isRead reports whether the operations with rank s created no revision.
+// isRead reports whether s is the sort key of an operation that changed no key, and so created no revision.
 func (s slot) isRead() bool { return s&1 == 1 }
 
 // replayPlan is a history sorted by the revisions in its responses, ready to be replayed on the specification.
@@ -156,7 +156,8 @@ func (p *replayPlan) sortByComparing() {
 	}
 }
 
-// slotEnd returns the index in p.order after the last operation with the same rank in revision order as p.order[k].
+// slotEnd returns the exclusive end of the run of operations in p.order that have the same sort key as p.order[k],
+// such as all reads at one revision.
 func (p *replayPlan) slotEnd(k int) int {
 	to := k + 1
 	for to < len(p.order) && p.slots[to] == p.slots[k] {
@@ -193,32 +194,32 @@ func (p *replayPlan) checkRevisions() *violation {
 	return nil
 }
 
-// findGaps stores the revisions that no acknowledged write created in p.gaps. It returns a violation if they
-// outnumber the writes with an unknown outcome plus expiries, the maximum number of lease expiries.
-func (p *replayPlan) findGaps(expiries int) *violation {
-	return p.findGapsFrom(2, len(p.unknownWrites)+expiries)
+// findGaps stores in p.gaps the revisions that no acknowledged write created. It returns a violation if there are more
+// than the writes with an unknown outcome and maxExpiries lease expiries can explain.
+func (p *replayPlan) findGaps(maxExpiries int) *violation {
+	return p.findGapsFrom(2, len(p.unknownWrites)+maxExpiries)
 }
 
-// findGapsFrom stores in p.gaps the revisions from next on that no acknowledged write created. It returns a violation
-// if there are more than maxGaps.
-func (p *replayPlan) findGapsFrom(next kv.Revision, maxGaps int) *violation {
+// findGapsFrom stores in p.gaps the revisions, beginning with startRevision, that no acknowledged write created. It
+// returns a violation if there are more than maxGaps.
+func (p *replayPlan) findGapsFrom(startRevision kv.Revision, maxGaps int) *violation {
 	for k, s := range p.slots {
 		end := s.revision()
 		if s.isRead() && end < math.MaxInt64 {
 			end++
 		}
-		for ; next < end; next++ {
+		for ; startRevision < end; startRevision++ {
 			if len(p.gaps) == maxGaps {
 				return &violation{
 					rule:     linearize.RuleEveryRevision,
 					conflict: []int{int(p.order[k])},
-					reason:   p.formatTooFewWrites(int(p.order[k]), next, maxGaps),
+					reason:   p.formatTooFewWrites(int(p.order[k]), startRevision, maxGaps),
 				}
 			}
-			p.gaps = append(p.gaps, next)
+			p.gaps = append(p.gaps, startRevision)
 		}
-		if !s.isRead() && s.revision() == next && next < math.MaxInt64 {
-			next++
+		if !s.isRead() && s.revision() == startRevision && startRevision < math.MaxInt64 {
+			startRevision++
 		}
 	}
 	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {

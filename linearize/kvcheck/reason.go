@@ -26,16 +26,16 @@ func (p *replayPlan) formatReason(f *violation) string {
 	return a + " fits no order"
 }
 
-// formatRealTimeViolation explains that operation before precedes operation successor in revision order, but was
-// called after successor returned. Both are history indices.
-func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
+// formatRealTimeViolation explains that firstOp precedes secondOp in revision order, but was called after secondOp
+// returned. Both are history indices.
+func (p *replayPlan) formatRealTimeViolation(firstOp, secondOp int) string {
 	h := p.history
-	if h[before].Response.At() == h[successor].Response.At() {
+	if h[firstOp].Response.At() == h[secondOp].Response.At() {
 		return fmt.Sprintf("%s returned before %s was called, although the latter created that revision",
-			p.describe(successor), p.describe(before))
+			p.describe(secondOp), p.describe(firstOp))
 	}
 	return fmt.Sprintf("%s was called after %s had returned, but has an older revision",
-		p.describe(before), p.describe(successor))
+		p.describe(firstOp), p.describe(secondOp))
 }
 
 // formatTooFewWrites explains that there are too few writes to reach the revision that operation i observed. gap is
@@ -51,7 +51,7 @@ func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) str
 		a, p.history[i].Response.At(), maxGaps)
 }
 
-// violation explains a failed replay by the wrong response that is latest in revision order among all attempts.
+// violation explains why the replay failed. It blames the response at which the furthest-reaching attempt got stuck.
 func (rp *replayer) violation() *violation {
 	s := rp.mismatch
 	f := &violation{rule: linearize.RuleResponse, conflict: []int{s.op}}

@@ -57,9 +57,9 @@ type gapFiller interface {
 	takeConflictKeys() *keySet
 }
 
-// newReplayer returns a replayer for p on an empty store, which charges its steps to b. The log applied, which may be
-// nil, suggests the order of compactions and lease requests.
-func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEntry) *replayer {
+// newReplayer returns a replayer that executes p on an empty store, and charges its steps to b. If appliedLog is not
+// nil, it suggests the order of compactions and lease requests.
+func newReplayer(p *replayPlan, b *budget.Budget, appliedLog []linearize.AppliedEntry) *replayer {
 	rp := &replayer{
 		replayPlan:   p,
 		Budget:       b,
@@ -68,8 +68,8 @@ func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEnt
 		earlyRevokes: map[int32]bool{},
 	}
 	if p.hasRevisionless {
-		rp.logIndices = make(map[int32]uint64, len(applied))
-		for _, a := range applied {
+		rp.logIndices = make(map[int32]uint64, len(appliedLog))
+		for _, a := range appliedLog {
 			if a.Op >= 0 {
 				rp.logIndices[int32(a.Op)] = a.Index
 			}
@@ -88,21 +88,22 @@ func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
 	}
 }
 
-// useLogFiller makes rp look up the writes of unacknowledged revisions in applied. It returns false if that log lacks
-// one of these revisions.
-func (rp *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
-	f := newLogFiller(rp, applied)
+// useLogFiller makes rp look up in appliedLog which write created each revision that no response accounts for. It
+// returns false if the log lacks one of these revisions.
+func (rp *replayer) useLogFiller(appliedLog []linearize.AppliedEntry) bool {
+	f := newLogFiller(rp, appliedLog)
 	if f != nil {
 		rp.filler = f
 	}
 	return f != nil
 }
 
-// useSearchFiller makes rp search for the writes of unacknowledged revisions, guided by the watch events in watched.
-func (rp *replayer) useSearchFiller(watched []kv.Event) {
+// useSearchFiller makes rp search for the write that created each revision that no response accounts for. watchEvents
+// narrow the search.
+func (rp *replayer) useSearchFiller(watchEvents []kv.Event) {
 	if len(rp.gaps) > 0 {
 		rp.store.SetJournaling(true)
-		rp.filler = newSearchFiller(rp, watched)
+		rp.filler = newSearchFiller(rp, watchEvents)
 	}
 }
 
@@ -177,10 +178,10 @@ func (rp *replayer) linearizeOp(pos int) bool {
 	return true
 }
 
-// replay executes op on the specification and reports whether its response matches. until is the latest time at which
-// op can take effect, which limits the timed-out lease grants that may precede it.
-func (rp *replayer) replay(op *linearize.Operation, until int64) bool {
-	rp.store.SetGrantDeadline(until)
+// replay executes op on the reference store and reports whether its response matches. deadline is the latest time at
+// which op can take effect. Timed-out lease grants that were called after deadline can't precede op.
+func (rp *replayer) replay(op *linearize.Operation, deadline int64) bool {
+	rp.store.SetGrantDeadline(deadline)
 	rp.err = nil
 	if rp.hasRevisionless && spec.IsLeaseRequest(op.Request) {
 		return rp.store.ApplyLease(op.Request, op.Response)
@@ -229,13 +230,13 @@ func (rp *replayer) failedKeys(pos int) *keySet {
 	return keys
 }
 
-// backtrack tries another write for an earlier unacknowledged revision that could affect keys. It returns the index
-// in rp.order at which to continue, or −1 if no alternative is left.
-func (rp *replayer) backtrack(keys *keySet) int {
+// backtrack revises an earlier guess about which write created an unacknowledged revision, in a way that could affect
+// conflictKeys. It returns the index in rp.order at which to continue, or −1 if no alternative is left.
+func (rp *replayer) backtrack(conflictKeys *keySet) int {
 	if rp.filler == nil {
 		return -1
 	}
-	return rp.filler.backtrack(keys)
+	return rp.filler.backtrack(conflictKeys)
 }
 
 // linearization returns the linearization so far, as indices of the history.

@@ -75,8 +75,9 @@ type slotSearch struct {
 	remaining, order []int32
 	// nextReturn is the earliest return time among the operations with a higher revision.
 	nextReturn int64
-	// best is the valid order with the highest leaseScore so far, bestScore. No order can exceed maxScore.
-	best                []int32
+	// best is the valid order of operations that, among those found so far, keeps the most useful leases alive.
+	best []int32
+	// bestScore is the highest weighted count of live leases that an order has reached. maxScore is its upper bound.
 	bestScore, maxScore int
 	// needed holds the leases that later responses show to be alive.
 	needed map[kv.LeaseID]bool
@@ -131,8 +132,9 @@ func (g *slotSearch) run() bool {
 	return false
 }
 
-// maxLeaseScore returns an upper bound on the weighted number of live leases after ops (history indices), in any
-// order. A lease that ops only observe also counts, because it may come from a grant with an unknown outcome.
+// maxLeaseScore returns an upper bound on the total leaseWeight of the leases left alive by any order of ops (history
+// indices). The search stops early when an order reaches the bound. A lease that ops only observe also counts, because
+// a timed-out grant may have created it.
 func (g *slotSearch) maxLeaseScore(ops []int32) int {
 	mayBeAlive, granted := map[kv.LeaseID]bool{}, map[kv.LeaseID]bool{}
 	for id := range g.store.LiveLeases() {

@@ -44,7 +44,7 @@ type Stream struct {
 	done      bool
 }
 
-// clientState holds the return time of a client's latest operation, and that operation's rank in revision order.
+// clientState holds the return time of a client's latest operation, and the revision that it created or observed.
 type clientState struct {
 	returned    int64
 	slot        slot
@@ -79,8 +79,8 @@ func NewStream(opts linearize.Options) *Stream {
 	return s
 }
 
-// Add checks op, the next operation in call order. more is false once the verdict is known. It returns an error if op
-// is malformed (see History.Validate) or out of order (ErrNotInCallOrder).
+// Add checks op, the next operation in call order, and reports whether further operations can still change the
+// verdict. It returns an error if op is malformed (see History.Validate) or out of order (ErrNotInCallOrder).
 func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	if s.done {
 		return false, nil
@@ -139,7 +139,7 @@ func (s *Stream) enqueue(op linearize.Operation) {
 	s.pending, s.historyIndices = append(s.pending, op), append(s.historyIndices, number)
 }
 
-// Finish checks the remaining operations and returns the verdict, which has no Order.
+// Finish checks the remaining operations and returns the verdict, which includes no linearization (Verdict.Order).
 func (s *Stream) Finish() linearize.Verdict {
 	if !s.done {
 		s.checkBelow(math.MaxUint64)
@@ -152,21 +152,21 @@ func (s *Stream) Finish() linearize.Verdict {
 	return s.verdict
 }
 
-// checkBelow checks and drops the buffered operations whose rank in revision order is less than below.
-func (s *Stream) checkBelow(below slot) {
+// checkBelow sorts the buffered operations by revision, then checks and drops those that sort before upperBound.
+func (s *Stream) checkBelow(upperBound slot) {
 	var counts linearize.Verdict
 	p := newReplayPlan(s.pending, &counts)
 	p.historyIndices, p.readsPast = s.historyIndices, true
-	end, _ := slices.BinarySearch(p.slots, below)
+	end, _ := slices.BinarySearch(p.slots, upperBound)
 	if found := s.checkRevisions(p); found != nil {
 		s.reportViolation(p, found)
 		return
 	}
-	if end == 0 && below != math.MaxUint64 {
+	if end == 0 && upperBound != math.MaxUint64 {
 		s.threshold *= 2 // an operation has been in flight for a long time
 		return
 	}
-	if below != math.MaxUint64 {
+	if upperBound != math.MaxUint64 {
 		// Responses that return after the latest call may show writes that the stream has not received yet. Ignore
 		// these responses for now, or their values would be attributed to the wrong writes.
 		n := len(p.order)
@@ -181,7 +181,7 @@ func (s *Stream) checkBelow(below slot) {
 	}
 	rp := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
 	rp.useSearchFiller(s.opts.WatchEvents)
-	if f, ok := rp.filler.(*searchFiller); ok && below != math.MaxUint64 {
+	if f, ok := rp.filler.(*searchFiller); ok && upperBound != math.MaxUint64 {
 		f.mayDelete = func(string) bool { return true } // later operations may delete any key
 	}
 	ok := rp.runTo(end)

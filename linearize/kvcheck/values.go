@@ -56,7 +56,8 @@ func valuesModel(p *replayPlan) (linearize.Model[*stateNode, int, struct{}], []l
 	return m, events, indices
 }
 
-// findValuesCore implements FindCore for a violation that CheckValues found.
+// findValuesCore returns operations of h whose responses contradict each other, for a violation v that CheckValues
+// found.
 func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if grantsLeases(h) {
 		return linearize.Contradiction{Operations: v.Conflict}

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// bankState contains what is known about the balances. The initial balances need not be
-// given: the first read shows them. Transfers before it are remembered as differences.
+// bankState holds what is known about the account balances. Until the first read reveals them, it holds only the net
+// effect of the transfers on each account.
 type bankState struct {
 	known bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Guess chooses a model for a history from its function names and result types. If the choice is not certain, why
-// gives the reason. Guess returns an error if no model fits or if several do.
+// Guess chooses a model for a history from its function names and result types. It returns the model's name and, if
+// the choice is not certain, the reason for it. It returns an error if no model fits or if several do.
 func Guess(entries []history.Entry) (name, why string, err error) {
 	if len(entries) == 0 {
 		return "register", "it has no operations", nil

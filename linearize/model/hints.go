@@ -56,8 +56,8 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// check returns the verdict for entries, starting from initial. It is undecided if the step budget for hints is used
-// up or the model rejects the input.
+// check checks entries, a modified copy of the history, from the given initial state. The verdict is undecided if the
+// step budget is used up or the model rejects the input.
 func (t *hintSearch) check(entries []history.Entry, initial Initial) linearize.Verdict {
 	if t.stepsLeft <= 0 {
 		return linearize.Verdict{}
@@ -169,11 +169,11 @@ func (t *hintSearch) failedOpHints() []string {
 		t.subject, strings.Join(names, " and "))}
 }
 
-// passesIfUnknown reports whether the history becomes linearizable if the operations at the indices in failed get an
-// unknown outcome.
-func (t *hintSearch) passesIfUnknown(failed []int) bool {
+// passesIfUnknown reports whether the history becomes linearizable if the operations at failedIndices, which are
+// recorded as failed, may have taken effect after all.
+func (t *hintSearch) passesIfUnknown(failedIndices []int) bool {
 	entries := slices.Clone(t.entries)
-	for _, i := range failed {
+	for _, i := range failedIndices {
 		entries[i].Outcome = linearize.Unknown
 	}
 	return t.isLinearizable(entries, t.options.Initial)

@@ -160,15 +160,16 @@ func (s initialValue) list() ([]any, error) {
 // errNotObservable is returned by models whose initial state can't be inferred from a response.
 var errNotObservable = errors.New("the responses can't show the initial state: give the value")
 
-// firstObserverFunc returns a predicate that reports whether an operation called at time call may be the first to
-// reveal key's initial value, because none of ops on that key had returned yet. touched returns an operation's keys.
+// firstObserverFunc returns a predicate on a call time and a key, which is true if none of ops on that key had
+// returned before that time. An operation called then may be the first to reveal the key's initial value. keysOf
+// returns the keys that an operation accesses.
 func firstObserverFunc[I, O any](
-	ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string,
+	ops []linearize.Event[I, O], keysOf func(*linearize.Event[I, O]) []string,
 ) func(call int64, key string) bool {
 	settled := map[string]int64{}
 	for i := range ops {
 		if op := &ops[i]; op.Outcome == linearize.Completed {
-			for _, key := range touched(op) {
+			for _, key := range keysOf(op) {
 				if at, ok := settled[key]; !ok || op.Return < at {
 					settled[key] = op.Return
 				}
@@ -181,8 +182,8 @@ func firstObserverFunc[I, O any](
 	}
 }
 
-// unknownValue is an initial value that no response has revealed yet. excluded lists the values that failed
-// compare-and-swaps have ruled out, as sorted lines, so that states can be compared with ==.
+// unknownValue is an initial value that no response has revealed yet. It lists the values that failed
+// compare-and-swaps have ruled out. The list is a string of sorted lines, so that states can be compared with ==.
 type unknownValue struct{ excluded string }
 
 // encode formats v, with its type, as one line of the list of ruled-out values, u.excluded.

@@ -29,7 +29,7 @@ func (s lockState) String() string {
 	return fmt.Sprintf("held by %s %d times", s.owner, s.count)
 }
 
-// lockInput is an acquisition or a release of the lock named key by owner.
+// lockInput is an operation in which a client acquires or releases a named lock.
 type lockInput struct {
 	acquire    bool
 	key, owner string
@@ -163,7 +163,7 @@ type semaphoreState struct {
 // String returns text such as `1 free`.
 func (p semaphoreState) String() string { return fmt.Sprintf("%d free", p.free) }
 
-// semaphoreInput is an acquisition or a release, by owner, of permits of the semaphore named key.
+// semaphoreInput is an operation in which a client acquires or releases permits of a named semaphore.
 type semaphoreInput struct {
 	acquire    bool
 	key, owner string

@@ -264,6 +264,7 @@ func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
 	return linearize.CheckModel(p.model, p.ops, opts)
 }
 
+// Porcupine implements Prepared. It returns a checker for p's history that uses only the porcupine library.
 func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 	return crosscheck.ForModel(p.model, p.ops)
 }
@@ -283,4 +284,5 @@ func (p *prepared[S, I, O]) modelForSubset() linearize.Model[S, I, O] {
 	return m
 }
 
+// Describe implements Prepared. It formats operation i of the history with its response.
 func (p *prepared[S, I, O]) Describe(i int) string { return p.model.DescribeEvent(&p.ops[i]) }

@@ -134,7 +134,7 @@ func (l queueState) equal(m queueState) bool {
 // String returns text such as `[1 2 3]`, with the head first.
 func (l queueState) String() string { return formatList(l.list()) }
 
-// collectionInput is an operation on a queue or stack. It adds value if put is set, and removes a value otherwise.
+// collectionInput is an operation on a queue or stack, which either adds a given value or removes the next one.
 type collectionInput struct {
 	f, key string
 	put    bool

@@ -77,18 +77,18 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	},
 }
 
-// step is Model.Step for a read or compare-and-swap on a register whose initial value is still unknown. It returns
-// the next state, using what out reveals about the value, and whether out is possible.
-func (u unknownValue) step(in *registerInput, out *registerOutput) (any, bool) {
+// step applies a read or compare-and-swap to a register whose initial value is still unknown. It returns the next
+// state, which includes what output reveals about the value, and whether output is possible.
+func (u unknownValue) step(input *registerInput, output *registerOutput) (any, bool) {
 	switch {
-	case in.f == read && out == nil:
+	case input.f == read && output == nil:
 		return u, true
-	case in.f == read:
-		return out.value, u.mayBe(out.value)
-	case out == nil || out.ok:
-		return in.value, u.mayBe(in.old)
+	case input.f == read:
+		return output.value, u.mayBe(output.value)
+	case output == nil || output.ok:
+		return input.value, u.mayBe(input.old)
 	}
-	return u.exclude(in.old), true
+	return u.exclude(input.old), true
 }
 
 func (in *registerInput) describeCall() string {

@@ -104,8 +104,8 @@ func (e bitSet) format(names []any) string {
 	return "{" + strings.Join(desc, " ") + "}"
 }
 
-// setState is the state of a set. If partial is set, the initial elements are unknown, so an element that is in
-// neither present nor absent may or may not be in the set.
+// setState is the state of a set. If the initial elements are unknown, it tracks which elements are known to be
+// present and which are known to be absent. Any other element may or may not be in the set.
 type setState struct {
 	present, absent bitSet
 	partial         bool
@@ -121,7 +121,8 @@ func (c setState) String() string {
 	return c.present.format(*c.names)
 }
 
-// setInput is an operation on a set. element is the index of its argument in *names.
+// setInput is a read, add, remove or contains operation on a set. Its element is an index into a shared table of
+// values.
 type setInput struct {
 	f       string // read, add, remove or contains
 	key     string
@@ -129,7 +130,7 @@ type setInput struct {
 	names   *[]any
 }
 
-// setOutput is the result of a set operation: all elements for "read", or the boolean has for "contains".
+// setOutput is the result of a set operation: all elements for "read", or a boolean for "contains".
 type setOutput struct {
 	all bitSet
 	has bool

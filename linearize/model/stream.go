@@ -27,6 +27,7 @@ type stream[S, I, O any] struct {
 	clients map[int]string
 }
 
+// Stream implements Prepared. It returns a checker that has consumed p's operations and accepts further ones.
 func (p *prepared[S, I, O]) Stream(opts linearize.Options) (Stream, error) {
 	m := p.modelForSubset()
 	s := &stream[S, I, O]{linearize.NewModelStream(m, opts), p.named, p.options.Guessed, m, p.parse, map[int]string{}}
@@ -38,6 +39,7 @@ func (p *prepared[S, I, O]) Stream(opts linearize.Options) (Stream, error) {
 	return s, nil
 }
 
+// Add implements Stream. It checks e, and reports whether further operations can still change the result.
 func (s *stream[S, I, O]) Add(e *history.Entry) (more bool, err error) {
 	if err := s.named.validateEntry(e, s.guessed); err != nil {
 		return false, err
@@ -49,7 +51,7 @@ func (s *stream[S, I, O]) Add(e *history.Entry) (more bool, err error) {
 	return s.add(e, op)
 }
 
-// add checks op, the parsed form of e. more is false once further operations can't change the result.
+// add checks op, the parsed form of e, and reports whether further operations can still change the result.
 func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more bool, err error) {
 	s.clients[e.Client] = e.Name
 	if more, err = s.ModelStream.Add(op); err != nil {
@@ -58,6 +60,7 @@ func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more 
 	return more, err
 }
 
+// AroundViolation implements Stream. It returns the operations shortly before and after a violation, in call order.
 func (s *stream[S, I, O]) AroundViolation() []linearize.CoreOperation {
 	var all []linearize.CoreOperation
 	for i, op := range s.ModelStream.AroundViolation() {

@@ -12,11 +12,11 @@ import (
 
 const pageStyle = ".picture { overflow-x: auto; border: 1px solid var(--line); border-radius: 6px; }"
 
-// HTML writes a self-contained page with the title name to out. It shows the explanation e and the timeline p, and
+// HTML writes a self-contained page with the given title to out. It shows the explanation e and the timeline p, and
 // embeds e as JSON. The page runs no script.
-func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error {
-	w := markup.NewPage(name, pageStyle)
-	w.Printf("<h1>%s</h1>\n", name)
+func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) error {
+	w := markup.NewPage(title, pageStyle)
+	w.Printf("<h1>%s</h1>\n", title)
 	detail := fmt.Sprintf("%d operations", e.Operations)
 	if e.Rationale != "" {
 		detail += fmt.Sprintf(" checked by %s, because %s", e.Algorithm, e.Rationale)
@@ -79,9 +79,10 @@ func capitalize(s string) string {
 	return string(bytes.ToUpper([]byte(s[:1]))) + s[1:]
 }
 
-// Model writes an HTML report with the title name to out, for the verdict v of linearize.CheckModel on m and history.
+// Model writes an HTML report with the given title to out. v must be the verdict of linearize.CheckModel on m and
+// history.
 func Model[S, I, O any](
-	out io.Writer, name string, m linearize.Model[S, I, O], history []linearize.Event[I, O], v linearize.Verdict,
+	out io.Writer, title string, m linearize.Model[S, I, O], history []linearize.Event[I, O], v linearize.Verdict,
 ) error {
 	e := linearize.ExplainModel(m, history, v, linearize.Options{})
 	p := &Picture{Order: v.Order}
@@ -95,5 +96,5 @@ func Model[S, I, O any](
 	for _, op := range e.Core {
 		p.Core = append(p.Core, op.Op)
 	}
-	return HTML(out, name, e, p)
+	return HTML(out, title, e, p)
 }

@@ -37,33 +37,33 @@ func Deleted(r kv.Revision, n int64) kv.Response {
 // NotFound returns an empty range response at revision r.
 func NotFound(r kv.Revision) kv.Response { return kv.RangeResponse{Header: Header(r)} }
 
-// Found returns a range response at revision r with one key, which was put version times in consecutive
-// revisions, starting at created.
-func Found(r kv.Revision, key, value string, created kv.Revision, version int64) kv.Response {
+// Found returns a range response at revision r with one key. The key's mod revision is createRevision+version-1, as if
+// all its puts had been consecutive.
+func Found(r kv.Revision, key, value string, createRevision kv.Revision, version int64) kv.Response {
 	return kv.RangeResponse{Header: Header(r), Count: 1, KVs: []kv.KeyValue{{
-		Key: key, Value: value, CreateRevision: created,
-		ModRevision: created + kv.Revision(version) - 1, Version: version,
+		Key: key, Value: value, CreateRevision: createRevision,
+		ModRevision: createRevision + kv.Revision(version) - 1, Version: version,
 	}}}
 }
 
-// Completed returns an operation in which client sent r at time call and received resp at time ret.
-func Completed(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
+// Completed returns an operation in which client sent r at callTime and received resp at returnTime.
+func Completed(client int, callTime, returnTime int64, r kv.Request, resp kv.Response) linearize.Operation {
 	return linearize.Operation{
-		Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Completed, Response: resp,
+		Client: client, Call: callTime, Return: returnTime, Request: r, Outcome: linearize.Completed, Response: resp,
 	}
 }
 
 // ErrTimeout is the error of operations with an unknown outcome.
 var ErrTimeout = errors.New("timed out")
 
-// Unknown returns an operation in which client sent r at time call and timed out.
-func Unknown(client int, call int64, r kv.Request) linearize.Operation {
-	return linearize.Operation{Client: client, Call: call, Request: r, Outcome: linearize.Unknown, Err: ErrTimeout}
+// Unknown returns an operation in which client sent r at callTime and timed out.
+func Unknown(client int, callTime int64, r kv.Request) linearize.Operation {
+	return linearize.Operation{Client: client, Call: callTime, Request: r, Outcome: linearize.Unknown, Err: ErrTimeout}
 }
 
-// Granted returns an operation, from time call to ret, in which client was granted lease id at revision 1.
-func Granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
-	return Completed(client, call, ret,
+// Granted returns a completed operation in which client was granted lease id at revision 1.
+func Granted(client int, callTime, returnTime int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
+	return Completed(client, callTime, returnTime,
 		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
 }
 

@@ -113,16 +113,16 @@ func Generate(choose Chooser, r Params) linearize.History {
 	return h
 }
 
-// injectFault corrupts op with bug f, and returns the store to continue with. before and after are the store's states
-// around op, and older is an earlier state for stale reads.
-func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveStore) *NaiveStore {
+// injectFault corrupts op with bug f, and returns the store to continue with. preOp and postOp are the store's states
+// before and after op. Stale reads are served from staleStore.
+func injectFault(f Fault, op *linearize.Operation, staleStore, preOp, postOp *NaiveStore) *NaiveStore {
 	switch f {
 	case StaleRead:
-		op.Response = older.Clone().Apply(op.Request)
+		op.Response = staleStore.Clone().Apply(op.Request)
 	case LostWrite:
-		return before
+		return preOp
 	case DoubledWrite:
-		after.Apply(op.Request)
+		postOp.Apply(op.Request)
 	case PhantomValue:
 		if get, ok := op.Response.(kv.RangeResponse); ok && len(get.KVs) > 0 {
 			get.KVs[0].Value += "?"
@@ -145,7 +145,7 @@ func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveSt
 	default:
 		panic("no such fault")
 	}
-	return after
+	return postOp
 }
 
 // freeClient returns a random client, if possible one that is idle at time now. Client c is idle from idleAt[c] on.

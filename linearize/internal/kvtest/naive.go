@@ -38,8 +38,8 @@ func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 	return resp
 }
 
-// run executes r on the working copy pairs, and sets *wrote if a key changes. It returns nil if r is rejected.
-func (n *NaiveStore) run(r kv.Request, pairs map[string]kv.KeyValue, wrote *bool) kv.Response {
+// run executes r on workingCopy, and sets *wrote if a key changes. It returns nil if r is rejected.
+func (n *NaiveStore) run(r kv.Request, workingCopy map[string]kv.KeyValue, wrote *bool) kv.Response {
 	at := func() kv.Header {
 		if *wrote {
 			return kv.Header{Revision: n.Revision() + 1}
@@ -49,23 +49,23 @@ func (n *NaiveStore) run(r kv.Request, pairs map[string]kv.KeyValue, wrote *bool
 	switch r := r.(type) {
 	case kv.PutRequest:
 		*wrote = true
-		p := pairs[r.Key]
+		p := workingCopy[r.Key]
 		p.Key, p.Value, p.ModRevision = r.Key, r.Value, at().Revision
 		p.Version++
 		if p.Version == 1 {
 			p.CreateRevision = p.ModRevision
 		}
-		pairs[r.Key] = p
+		workingCopy[r.Key] = p
 		return kv.PutResponse{Header: at()}
 	case kv.DeleteRangeRequest:
-		keys := keysIn(pairs, r.Span)
+		keys := keysIn(workingCopy, r.Span)
 		for _, k := range keys {
 			*wrote = true
-			delete(pairs, k)
+			delete(workingCopy, k)
 		}
 		return kv.DeleteRangeResponse{Header: at(), Deleted: int64(len(keys))}
 	case kv.RangeRequest:
-		from := pairs
+		from := workingCopy
 		if r.Revision > n.Revision() {
 			return nil
 		}
@@ -82,17 +82,17 @@ func (n *NaiveStore) run(r kv.Request, pairs map[string]kv.KeyValue, wrote *bool
 		}
 		return resp
 	case kv.TxnRequest:
-		return n.txn(r, pairs, wrote)
+		return n.txn(r, workingCopy, wrote)
 	}
 	panic("no such request")
 }
 
-// txn executes transaction r on the working copy pairs, and sets *wrote if a key changes. It returns nil if r is
-// rejected. Only equality comparisons of values and mod revisions are supported.
-func (n *NaiveStore) txn(r kv.TxnRequest, pairs map[string]kv.KeyValue, wrote *bool) kv.Response {
+// txn executes transaction r on workingCopy, and sets *wrote if a key changes. It returns nil if r is rejected. Only
+// equality comparisons of values and mod revisions are supported.
+func (n *NaiveStore) txn(r kv.TxnRequest, workingCopy map[string]kv.KeyValue, wrote *bool) kv.Response {
 	branch := r.Failure
 	resp := kv.TxnResponse{Succeeded: !slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
-		p, ok := pairs[c.Key]
+		p, ok := workingCopy[c.Key]
 		if c.Target == kv.TargetValue {
 			return !ok || p.Value != c.Value
 		}
@@ -102,7 +102,7 @@ func (n *NaiveStore) txn(r kv.TxnRequest, pairs map[string]kv.KeyValue, wrote *b
 		branch = r.Success
 	}
 	for _, op := range branch {
-		inner := n.run(op, pairs, wrote)
+		inner := n.run(op, workingCopy, wrote)
 		if inner == nil {
 			return nil
 		}

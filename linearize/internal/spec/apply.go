@@ -164,8 +164,8 @@ func (s *Store) txn(r kv.TxnRequest) error {
 type openEndedDeletes []kv.Span
 
 // checkTxn evaluates the comparisons of r and of its nested transactions into s.branchesTaken, and returns the first
-// error that the chosen operations would cause. cleared accumulates their unbounded range deletions.
-func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
+// error that the chosen operations would cause. It adds their range deletions without an upper bound to deletedRanges.
+func (s *Store) checkTxn(r kv.TxnRequest, deletedRanges *openEndedDeletes) error {
 	succeeded := true
 	for _, c := range r.Compare {
 		succeeded = succeeded && s.evalCompare(c)
@@ -179,7 +179,7 @@ func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
 		case kv.PutRequest:
 			err = s.checkPut(&op)
 			if err == nil && (op.IgnoreValue || op.IgnoreLease) {
-				for _, span := range *cleared {
+				for _, span := range *deletedRanges {
 					if SpanContains(span, op.Key) {
 						err = kv.ErrKeyNotFound
 					}
@@ -187,10 +187,10 @@ func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
 			}
 		case kv.DeleteRangeRequest:
 			if op.End == "\x00" {
-				*cleared = append(*cleared, op.Span)
+				*deletedRanges = append(*deletedRanges, op.Span)
 			}
 		case kv.TxnRequest:
-			err = s.checkTxn(op, cleared)
+			err = s.checkTxn(op, deletedRanges)
 		}
 		if err != nil {
 			return err

@@ -63,9 +63,9 @@ func (s *Store) Undo(mark int) {
 // ClearJournal discards the undo journal. Positions that Mark has returned become invalid.
 func (s *Store) ClearJournal() { s.journal = s.journal[:0] }
 
-// TrimJournal discards the undo records before position mark. The caller must subtract mark from the later positions
-// that it holds.
-func (s *Store) TrimJournal(mark int) { s.journal = slices.Delete(s.journal, 0, mark) }
+// TrimJournal discards the undo records before journalPos, a result of Mark. The caller must subtract journalPos from
+// the later positions that it holds.
+func (s *Store) TrimJournal(journalPos int) { s.journal = slices.Delete(s.journal, 0, journalPos) }
 
 // ChangedKeys returns the keys that the last request changed. The slice is valid until the next request.
 func (s *Store) ChangedKeys() []*KeyState { return s.touched }
@@ -95,10 +95,10 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 	return events
 }
 
-// pairAtMark returns the key-value pair that c had at position mark of the undo journal, or nil if the key was not
+// pairAtMark returns the key-value pair that c had when the undo journal was at journalPos, or nil if the key was not
 // live. c must have changed since then.
-func (s *Store) pairAtMark(c *KeyState, mark int) *kv.KeyValue {
-	for k := mark; k < len(s.journal); k++ {
+func (s *Store) pairAtMark(c *KeyState, journalPos int) *kv.KeyValue {
+	for k := journalPos; k < len(s.journal); k++ {
 		if s.journal[k].key == c {
 			if !s.journal[k].live {
 				return nil

@@ -60,6 +60,7 @@ func (s *Store) toggleLeaseDigest(l *lease) {
 	}
 }
 
+// attachToLease adds key c to its lease's set of keys, if c is live and has a lease.
 func (s *Store) attachToLease(c *KeyState) {
 	if !c.live || c.pair.Lease == 0 {
 		return
@@ -71,6 +72,7 @@ func (s *Store) attachToLease(c *KeyState) {
 	l.keys[c] = struct{}{}
 }
 
+// detachFromLease removes key c from its lease's set of keys, if c is live and has a lease.
 func (s *Store) detachFromLease(c *KeyState) {
 	if c.live && c.pair.Lease != 0 {
 		delete(s.ensureLease(c.pair.Lease).keys, c)
@@ -83,14 +85,14 @@ type unknownGrant struct {
 	call int64
 }
 
-// AddUnknownGrant records the lease grant r, which was sent at time call and has an unknown outcome. The store
-// creates the lease lazily, when another request needs it.
-func (s *Store) AddUnknownGrant(r kv.LeaseGrantRequest, call int64) {
-	s.unknownGrants = append(s.unknownGrants, unknownGrant{r.ID, call})
+// AddUnknownGrant records the lease grant r, which was sent at callTime and has an unknown outcome. The store creates
+// the lease lazily, when another request needs it.
+func (s *Store) AddUnknownGrant(r kv.LeaseGrantRequest, callTime int64) {
+	s.unknownGrants = append(s.unknownGrants, unknownGrant{r.ID, callTime})
 }
 
-// SetGrantDeadline sets which lease grants with an unknown outcome may have taken effect before the following
-// requests: those called no later than time t.
+// SetGrantDeadline limits which timed-out lease grants can explain a lease that later requests use. Only grants that
+// were called by time t may have taken effect.
 func (s *Store) SetGrantDeadline(t int64) { s.grantDeadline = t }
 
 // UsesLeases reports whether the store has held any lease, even one that has since ended or been undone.
@@ -155,7 +157,8 @@ func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	return l.ttl == ttl
 }
 
-// observeGone reports whether lease id is absent or, having no keys, can have expired unnoticed. If so, it ends it.
+// observeGone reports whether a response may claim that lease id does not exist. It may if the lease is absent, or has
+// no keys and so can have expired unnoticed. In the second case, the lease is removed.
 func (s *Store) observeGone(id kv.LeaseID) bool {
 	l := s.leases[id]
 	if l == nil || l.state == leaseAbsent {
@@ -214,24 +217,24 @@ func (l *lease) sortedKeys() []*KeyState {
 	return all
 }
 
-// ApplyLease executes the lease request r, and reports whether it can have had the response observed, which is nil if
+// ApplyLease executes the lease request r, and reports whether clientResp is a valid response. clientResp is nil if
 // the outcome is unknown. Any remaining TTL is accepted, because a history does not show clocks and elections.
-func (s *Store) ApplyLease(r kv.Request, observed kv.Response) bool {
+func (s *Store) ApplyLease(r kv.Request, clientResp kv.Response) bool {
 	s.beginRequest()
-	ok := s.executeLease(r, observed)
+	ok := s.executeLease(r, clientResp)
 	if ok {
 		s.commitRequest()
-		ok = observed == nil || s.valuesOnly || observed.At() == s.revision
+		ok = clientResp == nil || s.valuesOnly || clientResp.At() == s.revision
 	}
 	return ok
 }
 
-// executeLease executes the lease request r, and reports whether observed (nil if unknown) is a valid response, apart
-// from its header revision.
-func (s *Store) executeLease(r kv.Request, observed kv.Response) bool {
+// executeLease executes the lease request r, and reports whether clientResp (nil if unknown) is a valid response. It
+// does not check the header revision.
+func (s *Store) executeLease(r kv.Request, clientResp kv.Response) bool {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
-		return s.grant(r, observed)
+		return s.grant(r, clientResp)
 	case kv.LeaseRevokeRequest:
 		if !s.observeAlive(r.ID) {
 			return false
@@ -239,7 +242,7 @@ func (s *Store) executeLease(r kv.Request, observed kv.Response) bool {
 		s.revoke(s.leases[r.ID])
 		return true
 	case kv.LeaseKeepAliveRequest:
-		if resp, ok := observed.(kv.LeaseKeepAliveResponse); ok {
+		if resp, ok := clientResp.(kv.LeaseKeepAliveResponse); ok {
 			if resp.ID != r.ID {
 				return false
 			}
@@ -248,20 +251,20 @@ func (s *Store) executeLease(r kv.Request, observed kv.Response) bool {
 			}
 			return s.observeGone(r.ID)
 		}
-		return observed == nil
+		return clientResp == nil
 	case kv.LeaseTimeToLiveRequest:
-		return s.timeToLive(r, observed)
+		return s.timeToLive(r, clientResp)
 	case kv.LeaseListRequest:
-		return s.listLeases(observed)
+		return s.listLeases(clientResp)
 	}
 	return false
 }
 
-// grant creates the lease that r requests, and reports whether observed (nil if unknown) is a valid response. It
+// grant creates the lease that r requests, and reports whether clientResp (nil if unknown) is a valid response. It
 // takes the lease's ID from the response, because r may leave the choice to the store.
-func (s *Store) grant(r kv.LeaseGrantRequest, observed kv.Response) bool {
+func (s *Store) grant(r kv.LeaseGrantRequest, clientResp kv.Response) bool {
 	id, ttl := r.ID, r.TTL
-	if resp, ok := observed.(kv.LeaseGrantResponse); ok {
+	if resp, ok := clientResp.(kv.LeaseGrantResponse); ok {
 		if r.ID != 0 && resp.ID != r.ID || resp.TTL < r.TTL || resp.ID == 0 {
 			return false
 		}
@@ -274,11 +277,12 @@ func (s *Store) grant(r kv.LeaseGrantRequest, observed kv.Response) bool {
 	return true
 }
 
-// timeToLive reports whether observed (nil if unknown) is a valid response to r, and records what it reveals.
-func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, observed kv.Response) bool {
-	resp, ok := observed.(kv.LeaseTimeToLiveResponse)
+// timeToLive reports whether clientResp (nil if unknown) is a valid response to r. It updates the lease with what the
+// response reveals, such as the granted TTL.
+func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, clientResp kv.Response) bool {
+	resp, ok := clientResp.(kv.LeaseTimeToLiveResponse)
 	if !ok {
-		return observed == nil
+		return clientResp == nil
 	}
 	if resp.ID != r.ID {
 		return false
@@ -296,12 +300,12 @@ func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, observed kv.Response) bo
 	return slices.EqualFunc(cells, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
 }
 
-// listLeases reports whether observed is a valid LeaseList response: the listed leases can be alive, and all others
+// listLeases reports whether clientResp is a valid LeaseList response: the listed leases can be alive, and all others
 // can be gone. It updates the leases accordingly.
-func (s *Store) listLeases(observed kv.Response) bool {
-	resp, ok := observed.(kv.LeaseListResponse)
+func (s *Store) listLeases(clientResp kv.Response) bool {
+	resp, ok := clientResp.(kv.LeaseListResponse)
 	if !ok {
-		return observed == nil
+		return clientResp == nil
 	}
 	for _, id := range resp.Leases {
 		if !s.observeAlive(id) {

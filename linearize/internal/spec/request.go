@@ -118,7 +118,7 @@ func EachOp(r kv.Request, visit func(kv.Request)) {
 	}
 }
 
-// EachKey calls visit for each key that r names. complete is false if r may access other keys too, as a range does.
+// EachKey calls visit for each key that r names. It returns false if r may access other keys too, as a range does.
 func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 	complete = true
 	visitSpan := func(s kv.Span) {

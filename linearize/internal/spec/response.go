@@ -67,44 +67,46 @@ type matchOptions struct {
 	valuesOnly bool
 }
 
-// matches reports whether seen, the response to r that a client received, equals the expected response a. Key-value
+// matches reports whether clientResp, a client's response to r, equals the expected response in the buffer. Key-value
 // pairs that tie in the requested sort order can be in any order.
-func (a *responseBuffer) matches(r kv.Request, seen kv.Response, opts matchOptions) bool {
-	if !opts.valuesOnly && a.revision != seen.At() {
+func (a *responseBuffer) matches(r kv.Request, clientResp kv.Response, opts matchOptions) bool {
+	if !opts.valuesOnly && a.revision != clientResp.At() {
 		return false
 	}
-	switch seen := seen.(type) {
+	switch clientResp := clientResp.(type) {
 	case kv.RangeResponse:
-		return sameNumber(seen.Count, a.count) && a.more == seen.More && a.matchesSorted(seen.KVs, opts)
+		return sameNumber(clientResp.Count, a.count) && a.more == clientResp.More &&
+			a.matchesSorted(clientResp.KVs, opts)
 	case kv.PutResponse:
-		if !a.hasPrev || seen.PrevKV == nil {
-			return !a.hasPrev && seen.PrevKV == nil
+		if !a.hasPrev || clientResp.PrevKV == nil {
+			return !a.hasPrev && clientResp.PrevKV == nil
 		}
-		return matchPair(&a.prev, seen.PrevKV, opts)
+		return matchPair(&a.prev, clientResp.PrevKV, opts)
 	case kv.DeleteRangeResponse:
-		return a.count == seen.Deleted && matchPairs(a.kvs, seen.PrevKVs, opts)
+		return a.count == clientResp.Deleted && matchPairs(a.kvs, clientResp.PrevKVs, opts)
 	case kv.TxnResponse:
-		return a.matchesTxn(r.(kv.TxnRequest), &seen, opts)
+		return a.matchesTxn(r.(kv.TxnRequest), &clientResp, opts)
 	case kv.CompactResponse:
 		return true
 	}
 	return false
 }
 
-// matchesTxn reports whether seen, a client's response to r, has the expected branch and inner responses.
-func (a *responseBuffer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, opts matchOptions) bool {
-	if a.succeeded != seen.Succeeded || len(a.inner) != len(seen.Responses) {
+// matchesTxn reports whether clientResp, a client's response to r, has the expected branch and inner responses.
+func (a *responseBuffer) matchesTxn(r kv.TxnRequest, clientResp *kv.TxnResponse, opts matchOptions) bool {
+	if a.succeeded != clientResp.Succeeded || len(a.inner) != len(clientResp.Responses) {
 		return false
 	}
-	branch := branchOf(r, seen.Succeeded)
+	branch := branchOf(r, clientResp.Succeeded)
 	for i := range a.inner {
-		if !a.inner[i].matches(branch[i], seen.Responses[i], opts) {
+		if !a.inner[i].matches(branch[i], clientResp.Responses[i], opts) {
 			return false
 		}
 	}
 	return true
 }
 
+// matchPair reports whether a and b agree in all recorded fields. opts.valuesOnly excludes revisions and versions.
 func matchPair(a, b *kv.KeyValue, opts matchOptions) bool {
 	if opts.valuesOnly {
 		return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease)
@@ -133,14 +135,14 @@ func matchPairs(a, b []kv.KeyValue, opts matchOptions) bool {
 	return same
 }
 
-// matchesSorted reports whether seen holds the expected pairs a.kvs in a valid order. Pairs that tie in the sort
-// order can be permuted, because etcd's sort is not stable.
-func (a *responseBuffer) matchesSorted(seen []kv.KeyValue, opts matchOptions) bool {
-	if same := matchPairs(a.kvs, seen, opts); same || len(a.tieEnds) == 0 || len(seen) != len(a.kvs) {
+// matchesSorted reports whether clientKVs holds the expected pairs, a.kvs, in a valid order. Pairs that tie in the
+// sort order can be permuted, because etcd's sort is not stable.
+func (a *responseBuffer) matchesSorted(clientKVs []kv.KeyValue, opts matchOptions) bool {
+	if same := matchPairs(a.kvs, clientKVs, opts); same || len(a.tieEnds) == 0 || len(clientKVs) != len(a.kvs) {
 		return same
 	}
 	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
-	want, got, start := slices.Clone(a.kvs), slices.Clone(seen), 0
+	want, got, start := slices.Clone(a.kvs), slices.Clone(clientKVs), 0
 	for _, end := range a.tieEnds {
 		slices.SortFunc(want[start:end], byKey)
 		slices.SortFunc(got[start:end], byKey)

@@ -82,6 +82,7 @@ func checkPutShape(r *kv.PutRequest) error {
 	return nil
 }
 
+// checkKey returns kv.ErrEmptyKey if key is empty.
 func checkKey(key string) error {
 	if key == "" {
 		return kv.ErrEmptyKey
