@@ -46,20 +46,20 @@ func (c *Cluster) findViolation() error {
 	return nil
 }
 
-// renumberOps rewrites the operation numbers in log from the simulator's numbering to indexes into the program's
-// history, whose length is operations. Entries that the program did not request get -1.
-func (c *Cluster) renumberOps(log []linearize.AppliedEntry, operations int) {
+// renumberOps rewrites the operation numbers in appliedLog from the simulator's numbering to indexes into the tested
+// program's history, which has historyLen operations. Entries that the program did not request get -1.
+func (c *Cluster) renumberOps(appliedLog []linearize.AppliedEntry, historyLen int) {
 	calls := map[int]int{}
-	for i := range operations {
+	for i := range historyLen {
 		if op, ok := c.sim.OpForCall(strconv.Itoa(i)); ok {
 			calls[op] = i
 		}
 	}
-	for i := range log {
-		if call, ok := calls[log[i].Op]; ok {
-			log[i].Op = call
+	for i := range appliedLog {
+		if call, ok := calls[appliedLog[i].Op]; ok {
+			appliedLog[i].Op = call
 		} else {
-			log[i].Op = -1
+			appliedLog[i].Op = -1
 		}
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// historyRecorder records the program's calls. It runs in the clients, because only they know whether a response
-// arrived.
+// historyRecorder records the etcd requests of the program under test, for the linearizability check. It runs in the
+// clients, because only they know whether a response arrived.
 type historyRecorder struct {
 	mu      sync.Mutex
 	history linearize.History
@@ -74,7 +74,7 @@ func pprofLabels(ctx context.Context) string {
 }
 
 // recordCall appends request to the history as a pending operation, and returns the operation's index.
-func (r *historyRecorder) recordCall(request any) (number int) {
+func (r *historyRecorder) recordCall(request any) (opIndex int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	client := slices.Index(r.busy, false)
@@ -90,12 +90,12 @@ func (r *historyRecorder) recordCall(request any) (number int) {
 	return len(r.history) - 1
 }
 
-// recordReturn completes the history's operation at index number with reply or err. After an ambiguous error, such as
-// a timeout, its outcome stays unknown.
-func (r *historyRecorder) recordReturn(number int, reply any, err error) {
+// recordReturn stores reply or err as the result of the operation r.history[opIndex]. After an ambiguous error, such
+// as a timeout, the operation's outcome stays unknown.
+func (r *historyRecorder) recordReturn(opIndex int, reply any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	op := &r.history[number]
+	op := &r.history[opIndex]
 	r.logicalTime++
 	r.busy[op.Client], op.Return, op.Err = false, r.logicalTime, err
 	switch {

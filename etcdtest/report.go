@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// traceTail keeps the last significant events before the test fails.
+// traceTail keeps the last few cluster events, such as elections, crashes and responses, for a failed test's log.
 type traceTail struct {
 	testFailed func() bool
 
@@ -26,7 +26,7 @@ type traceTail struct {
 // maxTailEvents is how many of the cluster's last events are printed when a test fails.
 const maxTailEvents = 5
 
-// observe keeps e if it is significant and the test has not failed yet, evicting the oldest event if needed.
+// observe adds e to the recent events, unless the test has failed or e is routine, like a message or disk write.
 func (s *traceTail) observe(e *trace.Event) {
 	if _, significant := e.Sentence(); !significant || s.testFailed() {
 		return

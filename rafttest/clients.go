@@ -208,20 +208,22 @@ func (c *cluster) checkHistory() *trace.Finding {
 	return f
 }
 
-// explainStuckClient fills in the failure description f for the client request pending, which reached a member at
-// virtual time at and never got a reply.
-func (c *cluster) explainStuckClient(f *trace.Finding, pending *rpcCall, at time.Duration) {
-	name := clients.Name(pending.operation.Client)
+// explainStuckClient fills in the failure description f for stuckCall, a client request that reached a member at
+// arrivalTime and never got a reply.
+func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arrivalTime time.Duration) {
+	name := clients.Name(stuckCall.operation.Client)
 	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
 		name, recoveryTimeout.Seconds())
 	f.Steps = []trace.Step{{
-		At:     at,
-		Member: pending.to,
+		At:     arrivalTime,
+		Member: stuckCall.to,
 		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
-			name, pending.receiverTerm, pending.operation),
+			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}
-	if now := c.checker.Term(pending.to); now != pending.receiverTerm {
-		f.Steps = append(f.Steps, trace.Step{At: c.now(), Member: pending.to, Text: fmt.Sprintf("is in term %d", now)})
+	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm {
+		f.Steps = append(f.Steps, trace.Step{
+			At: c.now(), Member: stuckCall.to, Text: fmt.Sprintf("is in term %d", now),
+		})
 		clients.TermChanged.Explain(f)
 	}
 }

@@ -217,10 +217,10 @@ func (c *cluster) post(member int, fn func()) {
 	c.wakeLoop()
 }
 
-// after schedules do to be called on the event loop after d.
-func (c *cluster) after(d time.Duration, do func()) {
+// after schedules fn to be called on the event loop after d of virtual time.
+func (c *cluster) after(d time.Duration, fn func()) {
 	c.scheduledCount++
-	heap.Push(&c.queue, scheduledEvent{at: c.now() + max(d, 1), order: c.scheduledCount, do: do})
+	heap.Push(&c.queue, scheduledEvent{at: c.now() + max(d, 1), order: c.scheduledCount, do: fn})
 }
 
 // startDelay returns the delay before the i-th of several members starts, so that their timers don't fire together.

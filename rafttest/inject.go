@@ -54,7 +54,7 @@ func (c *cluster) electionTimeout() time.Duration {
 	return c.measuredTimeout
 }
 
-// fireTrigger injects the faults that are due and are waiting for an event of this kind.
+// fireTrigger injects the faults that are waiting for this kind of protocol event, such as a granted vote.
 func (c *cluster) fireTrigger(event triggerEvent) {
 	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
 		if f.When != event.kind {
@@ -127,7 +127,7 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	}
 }
 
-// inject starts fault f, whose targets are chosen relative to the event trigger, and schedules its end.
+// inject starts fault f and schedules its end. The triggering event determines which members f affects.
 func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	if c.recovery.start > 0 {
 		return
@@ -269,10 +269,11 @@ func (c *cluster) partitioned(from, to int) bool {
 	})
 }
 
-// route decides the latency of call's request, or of its reply if reply is set, and whether that message is dropped.
-func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay time.Duration, dropped bool) {
+// route decides the latency of one message of an RPC, and whether the message is dropped. isReply selects the reply
+// rather than the request. rng returns numbers in [0, 1).
+func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay time.Duration, dropped bool) {
 	from, to := call.from, call.to
-	if reply {
+	if isReply {
 		from, to = to, from
 	}
 	delay = 300*time.Microsecond + time.Duration(rng()*float64(time.Millisecond))
@@ -280,9 +281,9 @@ func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay ti
 	vote := call.request.Class == trace.RequestVote
 	for _, a := range c.network.activeFaults {
 		switch {
-		case a.Action == faults.DelayRequests && !reply,
-			a.Action == faults.DelayReplies && reply,
-			a.Action == faults.DelayVoteRequests && vote && !reply:
+		case a.Action == faults.DelayRequests && !isReply,
+			a.Action == faults.DelayReplies && isReply,
+			a.Action == faults.DelayVoteRequests && vote && !isReply:
 			if rng() < 0.7 {
 				delay += time.Duration(rng() * a.Strength * float64(c.electionTimeout()))
 			}

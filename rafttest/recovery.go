@@ -31,7 +31,8 @@ const (
 	recoveryTimeout    = 20 * time.Second
 )
 
-// startRecovery ends all faults. With faults.ReplayStale, it crashes the leader, which the others must then replace.
+// startRecovery ends all faults, restarts crashed members, and sets a deadline for the cluster to make progress. If
+// the run redelivers stale requests (faults.ReplayStale), it also crashes the leader to force an election.
 func (c *cluster) startRecovery() {
 	c.recovery = recoveryPhase{
 		start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{},
@@ -135,12 +136,13 @@ func (c *cluster) replayStaleRequests() {
 	c.after(c.electionTimeouts(0.2), c.replayStaleRequests)
 }
 
-// keepForReplay saves sent for replayStaleRequests, if it is the first request of its RPC type to its receiver.
-func (c *cluster) keepForReplay(sent *rpcCall) {
-	same := func(old *rpcCall) bool { return old.to == sent.to && old.request.Class == sent.request.Class }
-	eligible := c.replayStale && c.recovery.start == 0 && sent.request.Readable
+// keepForReplay saves sentCall so that it can be redelivered later as a stale request. Only the first request of each
+// RPC type to each receiver is kept.
+func (c *cluster) keepForReplay(sentCall *rpcCall) {
+	same := func(old *rpcCall) bool { return old.to == sentCall.to && old.request.Class == sentCall.request.Class }
+	eligible := c.replayStale && c.recovery.start == 0 && sentCall.request.Readable
 	if eligible && !slices.ContainsFunc(c.network.staleRequests, same) {
-		c.network.staleRequests = append(c.network.staleRequests, sent)
+		c.network.staleRequests = append(c.network.staleRequests, sentCall)
 	}
 }
 

@@ -102,11 +102,11 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 	return b.String()
 }
 
-// formatLastMessages returns one line each for the last maxReportedMessages messages and applied entries up to virtual
-// time end.
-func formatLastMessages(run *trace.Run, end time.Duration) (list []string) {
+// formatLastMessages returns one line each for the last maxReportedMessages messages and applied entries up to
+// endTime.
+func formatLastMessages(run *trace.Run, endTime time.Duration) (list []string) {
 	for _, e := range slices.Backward(run.Events) {
-		if e.At > end || e.Kind != trace.RequestSent && e.Kind != trace.ReplySent && e.Kind != trace.Applied {
+		if e.At > endTime || e.Kind != trace.RequestSent && e.Kind != trace.ReplySent && e.Kind != trace.Applied {
 			continue
 		}
 		list = append(list, fmt.Sprintf("  %9s  member %d %s\n", formatTime(e.At), e.Member, e.Text))

@@ -158,14 +158,14 @@ func (s *seedSearch) newResultFile() string {
 	return filepath.Join(s.dir, fmt.Sprint(s.fileCount))
 }
 
-// shrink reruns the failed run found with fewer and fewer faults, and returns the smallest run that still violates the
-// same property.
-func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
-	plan := faults.Generate(found.Seed, s.settings.members)
-	best := found
-	stream := len(found.Events) == 0
+// shrink repeats failedRun with fewer and fewer faults, and returns the smallest run that still violates the same
+// property.
+func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
+	plan := faults.Generate(failedRun.Seed, s.settings.members)
+	best := failedRun
+	stream := len(failedRun.Events) == 0
 	if stream {
-		best = cmp.Or(s.rerun(found.Seed, &plan, true), found)
+		best = cmp.Or(s.rerun(failedRun.Seed, &plan, true), failedRun)
 	}
 	// Start with only the faults that the failing run injected. The rest of the plan may have been disabled by
 	// NoReentrancy, and would change the run.
@@ -173,9 +173,9 @@ func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 		return !slices.ContainsFunc(best.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
 	})
 	fails := func(list []faults.Fault) bool {
-		run := s.rerun(found.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
-		same := run != nil && run.Finding.Property == found.Finding.Property &&
-			run.Finding.DeviationOnly == found.Finding.DeviationOnly
+		run := s.rerun(failedRun.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
+		same := run != nil && run.Finding.Property == failedRun.Finding.Property &&
+			run.Finding.DeviationOnly == failedRun.Finding.DeviationOnly
 		if same {
 			best, needed = run, list
 		}
@@ -211,14 +211,15 @@ func (s *seedSearch) rerun(seed uint64, plan *faults.Plan, stream bool) *trace.R
 
 var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
 
-// writeJSON appends the test's result to the file that -castaway.json names, if any. found is the failed run, or nil.
-func (s *seedSearch) writeJSON(found *trace.Run) {
+// writeJSON appends the test's result to the file that -castaway.json names, if any. failedRun is nil if all seeds
+// passed.
+func (s *seedSearch) writeJSON(failedRun *trace.Run) {
 	if *jsonFlag == "" {
 		return
 	}
 	r := trace.Result{Test: s.t.Name(), Runs: s.runs, SetupError: s.setupError}
-	if found != nil {
-		run := *found
+	if failedRun != nil {
+		run := *failedRun
 		run.Events = nil
 		r.Failure = &run
 	}

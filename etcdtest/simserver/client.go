@@ -25,12 +25,13 @@ type clientSlots struct {
 	free []int
 }
 
-// slotName returns the name of the number-th simulated client that acts for the real client: "c1", "c1/2", "c1/3".
-func slotName(client string, number int) string {
-	if number == 1 {
+// slotName returns the name of one of the simulated clients that act for a real client. For client "c1", slotNumber 1
+// gives "c1", and slotNumber 2 gives "c1/2".
+func slotName(client string, slotNumber int) string {
+	if slotNumber == 1 {
 		return client
 	}
-	return fmt.Sprintf("%s/%d", client, number)
+	return fmt.Sprintf("%s/%d", client, slotNumber)
 }
 
 // Join adds the named client to the simulation, so that faults can target it before its first request.
@@ -55,20 +56,22 @@ func (c *Cluster) Join(client string) error {
 	}
 }
 
-// acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client name, adding one if
-// all are busy. It returns the slot's number, from 1.
-func (c *Cluster) acquireSlot(name string) (int, error) {
-	x := c.clients[name]
+// acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client clientName. It adds
+// a slot if all are busy. It returns the slot's number, counted from 1.
+func (c *Cluster) acquireSlot(clientName string) (int, error) {
+	x := c.clients[clientName]
 	if x == nil {
 		x = &clientSlots{}
-		c.clients[name] = x
+		c.clients[clientName] = x
 	}
 	if len(x.free) > 0 {
 		number := x.free[0]
 		x.free = x.free[1:]
 		return number, nil
 	}
-	err := c.world.AddClient(raftsim.Client{Name: slotName(name, x.count+1), Manual: true, Timeout: c.requestTimeout})
+	err := c.world.AddClient(raftsim.Client{
+		Name: slotName(clientName, x.count+1), Manual: true, Timeout: c.requestTimeout,
+	})
 	if err != nil {
 		return 0, err
 	}
@@ -105,17 +108,17 @@ func (c *Cluster) slotNames(client string) []string {
 	return list
 }
 
-// startInSlot reserves an idle simulated client (slot) for the real client, schedules command(name) for it at time at,
-// and routes its events to sub. It returns the simulated client's name.
+// startInSlot starts a request or watch of a real client on an idle simulated client (slot), and returns the slot's
+// name. It schedules the action command(name) at startTime, and routes the slot's events to sub.
 func (c *Cluster) startInSlot(
-	client string, at unit.Time, sub subscriber, command func(name string) action.Action,
+	client string, startTime unit.Time, sub subscriber, command func(name string) action.Action,
 ) (string, error) {
 	number, err := c.acquireSlot(client)
 	if err != nil {
 		return "", err
 	}
 	name := slotName(client, number)
-	if err := c.world.Schedule(action.Scheduled{At: at, Action: command(name)}); err != nil {
+	if err := c.world.Schedule(action.Scheduled{At: startTime, Action: command(name)}); err != nil {
 		c.releaseSlot(client, number)
 		return "", err
 	}
@@ -155,17 +158,17 @@ const (
 	CallKey = "castaway-call"
 )
 
-// OpForCall returns the simulator's operation number for the request whose CallKey metadata was call. It returns false
-// if that request never reached the cluster.
-func (c *Cluster) OpForCall(call string) (int, bool) {
+// OpForCall returns the simulator's operation number for the request that carried callID in its gRPC metadata (see
+// CallKey). It returns false if that request never reached the cluster.
+func (c *Cluster) OpForCall(callID string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	op, ok := c.opsByCallID[call]
+	op, ok := c.opsByCallID[callID]
 	return op, ok
 }
 
-// identifyClient returns the name of the client that sent a gRPC request, and the request's ordering label (see
-// LabelKey).
+// identifyClient returns the name of the client that sent a gRPC request. label is a sort key that orders the client's
+// simultaneous requests deterministically.
 func identifyClient(ctx context.Context) (client, label string) {
 	client = metadataValue(ctx, server.ClientKey)
 	if p, ok := peer.FromContext(ctx); ok && client == "" {

@@ -91,7 +91,8 @@ func (c *Cluster) Close() {
 	<-c.done
 }
 
-// Observe calls f with the world in its current state. f must neither modify the world nor call the cluster.
+// Observe calls f with the simulation in its current state. f must neither modify the simulation nor call the
+// Cluster's methods.
 func (c *Cluster) Observe(f func(*raftsim.World)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

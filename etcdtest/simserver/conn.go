@@ -50,6 +50,7 @@ func (x *serverConn) Write(b []byte) (int, error) {
 	return x.Conn.Write(b)
 }
 
+// isSevered reports whether the member's end of the connection has been closed, for example by a crash.
 func (x *serverConn) isSevered() bool {
 	select {
 	case <-x.severed:
@@ -142,14 +143,14 @@ func (c *Cluster) updateConn(x *serverConn) {
 
 var errRefused = errors.New("connection refused")
 
-// accept wraps the named client's connection raw so that it is subject to crashes and pauses. If the member is down,
-// it closes raw and returns errRefused.
-func (m *Member) accept(raw net.Conn, client string) (*serverConn, error) {
-	x := &serverConn{Conn: raw, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
+// accept wraps rawConn, a connection from the named client, so that it is subject to crashes and pauses. If the member
+// is down, accept closes rawConn and returns errRefused.
+func (m *Member) accept(rawConn net.Conn, client string) (*serverConn, error) {
+	x := &serverConn{Conn: rawConn, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 	if m.cluster.world.Replica(m.id) == nil {
-		_ = raw.Close()
+		_ = rawConn.Close()
 		return nil, errRefused
 	}
 	m.cluster.conns[x] = struct{}{}

@@ -194,14 +194,14 @@ func (m *Member) Members() (list []server.Member) {
 	return list
 }
 
-// MoveLeader implements server.ClusterBackend. It transfers leadership from m to member to, and waits until that
+// MoveLeader implements server.ClusterBackend. It transfers leadership from m to member targetID, and waits until that
 // member leads.
-func (m *Member) MoveLeader(ctx context.Context, to uint64) error {
+func (m *Member) MoveLeader(ctx context.Context, targetID uint64) error {
 	if m.Status().Leader != uint64(m.id) {
 		return status.Error(codes.FailedPrecondition, "etcdserver: not leader")
 	}
-	if err := m.cluster.Do(action.Transfer{To: action.Target(to)}); err != nil {
+	if err := m.cluster.Do(action.Transfer{To: action.Target(targetID)}); err != nil {
 		return status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
 	}
-	return m.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Leader() == raft.ID(to) })
+	return m.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Leader() == raft.ID(targetID) })
 }

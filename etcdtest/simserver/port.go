@@ -17,8 +17,9 @@ type Port struct {
 	done   chan struct{}
 }
 
-// Open serves the member at an address such as 127.0.0.1:0. It calls name for the client name of each new connection.
-func (m *Member) Open(ctx context.Context, address string, name func() string) (*Port, error) {
+// Open serves the member's etcd API at a TCP address such as 127.0.0.1:0. It calls nextClientName to name the client
+// of each new connection.
+func (m *Member) Open(ctx context.Context, address string, nextClientName func() string) (*Port, error) {
 	var config net.ListenConfig
 	l, err := config.Listen(ctx, "tcp", address)
 	if err != nil {
@@ -33,7 +34,7 @@ func (m *Member) Open(ctx context.Context, address string, name func() string) (
 	}
 	go func() {
 		defer close(p.done)
-		_ = p.server.Serve(&tcpListener{l, m, name}, nil) // returns after Close
+		_ = p.server.Serve(&tcpListener{l, m, nextClientName}, nil) // returns after Close
 	}()
 	return p, nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Scenario returns a scenario that repeats the world's run so far without its real clients. It returns an error if
-// the scenario language can't express part of the run.
+// Scenario returns the text of a scenario file that repeats the simulation w so far, without its real clients. It
+// returns an error if the scenario language can't express part of the run.
 func Scenario(w *raftsim.World) (string, error) { return ScenarioSince(w, -1, "") }
 
 // ScenarioSince is like Scenario, but includes only the actions after the given time. It keeps all clients and all

@@ -62,14 +62,14 @@ func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	return s
 }
 
-// submit queues schedule to be called by the simulation's goroutine, unless the stream has ended by then. content is a
-// sort key that orders simultaneous requests.
-func (s *watchStream) submit(content string, schedule func(at unit.Time)) {
+// submit queues fn to be called by the simulation's goroutine, unless the stream has ended by then. sortKey orders
+// simultaneous requests.
+func (s *watchStream) submit(sortKey string, fn func(at unit.Time)) {
 	s.member.cluster.submit(input{
-		member: s.member.id, client: s.client, label: s.label, content: content,
+		member: s.member.id, client: s.client, label: s.label, content: sortKey,
 		schedule: func(at unit.Time) {
 			if !s.ended {
-				schedule(at)
+				fn(at)
 			}
 		},
 	})
@@ -127,8 +127,8 @@ func (s *watchStream) Create(r watch.CreateRequest) {
 	})
 }
 
-// create validates r, assigns a watch ID if r has none, and starts the simulated watch at virtual time at.
-func (s *watchStream) create(r watch.CreateRequest, at unit.Time) (err error) {
+// create validates r, assigns a watch ID if r has none, and starts the simulated watch at startTime.
+func (s *watchStream) create(r watch.CreateRequest, startTime unit.Time) (err error) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
 	}
@@ -145,7 +145,7 @@ func (s *watchStream) create(r watch.CreateRequest, at unit.Time) (err error) {
 		x.id = s.nextID
 		s.nextID++
 	}
-	x.slotName, err = s.member.cluster.startInSlot(s.client, at, x, func(name string) action.Action {
+	x.slotName, err = s.member.cluster.startInSlot(s.client, startTime, x, func(name string) action.Action {
 		return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
 			Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, RequireLeader: s.requireLeader, Once: true,
 		}}
@@ -166,10 +166,10 @@ func (s *watchStream) Cancel(id watch.ID) {
 	})
 }
 
-// stopWatcher removes x from the stream, and stops its simulated watch at virtual time at.
-func (s *watchStream) stopWatcher(x *watcher, at unit.Time) {
+// stopWatcher removes x from the stream, and stops its simulated watch at stopTime.
+func (s *watchStream) stopWatcher(x *watcher, stopTime unit.Time) {
 	delete(s.watchers, x.id)
-	s.schedule(at, action.StopWatch{Client: x.slotName})
+	s.schedule(stopTime, action.StopWatch{Client: x.slotName})
 }
 
 // revision returns the current revision of the member's store, or 0 if the member is down.
@@ -213,14 +213,15 @@ func (s *watchStream) sortedIDs() []watch.ID {
 	return slices.Sorted(maps.Keys(s.watchers))
 }
 
+// requestWatcherProgress schedules a request for a progress notification on x's simulated watch.
 func (s *watchStream) requestWatcherProgress(x *watcher, at unit.Time) {
 	s.schedule(at, action.RequestProgress{Client: x.slotName})
 }
 
-// schedule makes the simulation execute a at virtual time at. It ignores errors, which occur only after the
-// simulation, and so the stream, has ended.
-func (s *watchStream) schedule(at unit.Time, a action.Action) {
-	_ = s.member.cluster.world.Schedule(action.Scheduled{At: at, Action: a})
+// schedule makes the simulation execute act at virtual time t. It ignores errors, because they occur only after the
+// simulation has ended.
+func (s *watchStream) schedule(t unit.Time, act action.Action) {
+	_ = s.member.cluster.world.Schedule(action.Scheduled{At: t, Action: act})
 }
 
 // Close implements server.WatchStream.
@@ -286,8 +287,8 @@ func (x *watcher) filterEvents(events []kv.Event) []kv.Event {
 	})
 }
 
-// forwardProgress sends a progress notification. For RequestProgress, it sends a single one with the revision of the
-// slowest watcher.
+// forwardProgress passes the progress notification r to the stream. If r answers a stream-wide RequestProgress, the
+// responses of all watchers are merged into one notification with their lowest revision.
 func (x *watcher) forwardProgress(r watch.Response) {
 	s := x.stream
 	if !x.progressPending {

@@ -26,15 +26,14 @@ type Reader struct {
 	err                 error
 }
 
-// NewReader returns a reader for in. The reader fails unless the stream's header has the format name kind and the
-// given version.
-func NewReader(in io.Reader, kind string, version byte) *Reader {
-	r := &Reader{in: in, kind: kind}
-	magic := make([]byte, len(kind)+2)
+// NewReader returns a Reader for src. The Reader fails unless the stream's header matches formatName and version.
+func NewReader(src io.Reader, formatName string, version byte) *Reader {
+	r := &Reader{in: src, kind: formatName}
+	magic := make([]byte, len(formatName)+2)
 	switch got := r.read(magic); {
 	case r.err != nil:
-	case string(magic[:len(kind)+1]) != kind+"\n":
-		r.Fail("begins with %q: this is not a %s", magic[:len(kind)+1], kind)
+	case string(magic[:len(formatName)+1]) != formatName+"\n":
+		r.Fail("begins with %q: this is not a %s", magic[:len(formatName)+1], formatName)
 	case magic[got-1] != version:
 		r.Fail("version %d of the format, want %d: read it with the program that wrote it", magic[got-1], version)
 	}

@@ -21,13 +21,13 @@ type Writer struct {
 // a simulated run are short.
 const initialCapacity = 512
 
-// NewWriter writes a header with the format name kind, such as "castaway store", and version to out, and returns a
-// writer for the contents.
-func NewWriter(out io.Writer, kind string, version byte) *Writer {
-	w := &Writer{out: out, block: make([]byte, headerSize, initialCapacity)}
-	magic := append([]byte(kind), '\n', version)
+// NewWriter writes a stream header to dst, and returns a Writer for the contents. The header holds version and
+// formatName, such as "castaway store".
+func NewWriter(dst io.Writer, formatName string, version byte) *Writer {
+	w := &Writer{out: dst, block: make([]byte, headerSize, initialCapacity)}
+	magic := append([]byte(formatName), '\n', version)
 	w.crc = crc32.Checksum(magic, castagnoli)
-	_, w.err = out.Write(magic)
+	_, w.err = dst.Write(magic)
 	return w
 }
 

@@ -54,11 +54,10 @@ func (m Map[K, V]) All() iter.Seq2[K, V] {
 	}
 }
 
-// From iterates over the keys at or after first, in order. The map must not be changed
-// during the iteration.
-func (m Map[K, V]) From(first K) iter.Seq2[K, V] {
+// From iterates in order over the keys at or after startKey. The map must not be changed during the iteration.
+func (m Map[K, V]) From(startKey K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		m.tree.AscendGreaterOrEqual(pair[K, V]{key: first}, func(p pair[K, V]) bool { return yield(p.key, p.value) })
+		m.tree.AscendGreaterOrEqual(pair[K, V]{key: startKey}, func(p pair[K, V]) bool { return yield(p.key, p.value) })
 	}
 }
 

@@ -22,7 +22,8 @@ func NewPage(title, style string) *Writer {
 	return w
 }
 
-// Verdict writes the badge of a result, which is "linearizable", "violation" or "undecided", followed by a detail.
+// Verdict writes a colored badge with the text label, followed by the text detail. result selects the badge's color
+// and icon: it is "linearizable", "violation" or "undecided".
 func (w *Writer) Verdict(result, label, detail string) {
 	sign := cmp.Or(map[string]string{"linearizable": "✓", "violation": "✗"}[result], "?")
 	w.Printf(`<p><span class="chip %s">%s %s</span> <span class="soft">%s</span></p>`+"\n", result, sign, label, detail)

@@ -30,15 +30,14 @@ func SingleSeed() (seed uint64, ok bool) {
 	return *seedFlag, ok
 }
 
-// Members returns the cluster size to test: the value of -castaway.members if that is set, and otherwise the argument
-// configured.
-func Members(configured int) int { return cmp.Or(max(*membersFlag, 0), configured) }
+// Members returns the cluster size to test: the value of -castaway.members, or defaultSize if that flag is not set.
+func Members(defaultSize int) int { return cmp.Or(max(*membersFlag, 0), defaultSize) }
 
-// FaultEnabled reports whether the fault with the given number, from 1, should be injected in seed's run. It is false
-// only if -castaway.seed selects seed and -castaway.faults omits number.
-func FaultEnabled(seed uint64, number int) bool {
+// FaultEnabled reports whether a fault should be injected in the run of the given seed. Faults are numbered from 1.
+// The result is false only if -castaway.seed selects this seed and -castaway.faults omits faultNumber.
+func FaultEnabled(seed uint64, faultNumber int) bool {
 	selected, ok := SingleSeed()
-	return !ok || selected != seed || faultsFlag == nil || slices.Contains(faultsFlag, number)
+	return !ok || selected != seed || faultsFlag == nil || slices.Contains(faultsFlag, faultNumber)
 }
 
 // SeedFlag returns the flag that selects a single seed.
@@ -60,6 +59,7 @@ func (f *faultNumbers) String() string {
 	return strings.Join(fields, ",")
 }
 
+// Set implements flag.Value. It parses a comma-separated list such as "2,5".
 func (f *faultNumbers) Set(value string) error {
 	*f = nil
 	if value == "" {

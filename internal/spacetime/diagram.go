@@ -42,7 +42,7 @@ const (
 	maxLanes = 16
 )
 
-// stripRenderer renders one strip: the SVG image of a diagram's time range from..to.
+// stripRenderer renders one time range of a space-time diagram as an SVG image (strip).
 type stripRenderer struct {
 	*Diagram
 	*markup.Writer
@@ -53,7 +53,7 @@ type stripRenderer struct {
 	labels      []label
 }
 
-// label is the caption of a fault, in one of the rows above the lanes. The fault spans the x coordinates x to until.
+// label is the caption of a fault, with the fault's horizontal extent. It is drawn above the members' timelines.
 type label struct {
 	x, until, row int
 	text          string

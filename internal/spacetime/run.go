@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/markup"
 )
 
-// Member is a member of the cluster, with a lane of its own.
+// Member is a cluster member in a space-time diagram, where it is drawn as a horizontal timeline (lane).
 type Member struct {
 	ID   int
 	Name string
@@ -158,7 +158,8 @@ func (o *Operation) title() string {
 	return text
 }
 
-// label returns the text inside a bar: the place in the linearization order, and the request.
+// label returns the text inside the operation's bar in the diagram: its position in the linearization, and its
+// request.
 func (o *Operation) label() string {
 	sign := ""
 	if o.Conflict {

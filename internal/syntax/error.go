@@ -48,13 +48,13 @@ func Quote(s string) string {
 	return strconv.Quote(s[:end]) + "…"
 }
 
-// UnknownWord returns the error for a word that is not in valid. It suggests the closest valid word, or else lists them
-// all. kind names what was expected, such as "action".
-func UnknownWord(kind, found string, valid []string) error {
-	if near := Nearest(found, valid); near != "" {
-		return fmt.Errorf("unknown %s %s: did you mean %q?", kind, Quote(found), near)
+// UnknownWord returns the error for a word that is not in validWords. The error suggests the closest valid word, or
+// else lists them all. kind names what was expected, such as "action".
+func UnknownWord(kind, word string, validWords []string) error {
+	if near := Nearest(word, validWords); near != "" {
+		return fmt.Errorf("unknown %s %s: did you mean %q?", kind, Quote(word), near)
 	}
-	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(found), OneOf(valid))
+	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(word), OneOf(validWords))
 }
 
 // OneOf joins words as alternatives for an error message: "a, b or c".
@@ -66,20 +66,19 @@ func OneOf(words []string) string {
 	return strings.Join(words[:last], ", ") + " or " + words[last]
 }
 
-// Nearest returns the word in valid with the smallest edit distance to the misspelled word found, or "" if none is
-// close.
-func Nearest(found string, valid []string) string {
+// Nearest returns the element of validWords with the smallest edit distance to typo, or "" if none is close.
+func Nearest(typo string, validWords []string) string {
 	const maxLength = 32
-	if len(found) > maxLength {
+	if len(typo) > maxLength {
 		return ""
 	}
 	best, bestDistance := "", 0
-	for _, candidate := range valid {
+	for _, candidate := range validWords {
 		maxDistance := max(1, len(candidate)/3)
-		if len(candidate)-len(found) > maxDistance || len(found)-len(candidate) > maxDistance {
+		if len(candidate)-len(typo) > maxDistance || len(typo)-len(candidate) > maxDistance {
 			continue
 		}
-		d := spell.Distance(strings.ToLower(found), strings.ToLower(candidate))
+		d := spell.Distance(strings.ToLower(typo), strings.ToLower(candidate))
 		if d <= maxDistance && (best == "" || d < bestDistance) {
 			best, bestDistance = candidate, d
 		}

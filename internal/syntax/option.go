@@ -56,10 +56,10 @@ func (x *OptionSet) isArgument(w Word) bool {
 	return w.Literal || len(w.Text) < 2 || w.Text[0] != '-' || x.Dashes && w.Text[1] != '-'
 }
 
-// takeOption applies the option that the word text names, reading its value from r if needed. seen tracks the options
-// given so far, to reject duplicates.
-func takeOption(text string, options []Option, seen map[string]bool, r *Reader) error {
-	name, value, hasValue := strings.Cut(text, "=")
+// takeOption applies the option in arg, such as "--limit=3", and reads its value from r if needed. The set seen holds
+// the options given so far, so that duplicates are rejected.
+func takeOption(arg string, options []Option, seen map[string]bool, r *Reader) error {
+	name, value, hasValue := strings.Cut(arg, "=")
 	o, err := findOption(name, options)
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func takeOption(text string, options []Option, seen map[string]bool, r *Reader) 
 	seen[name] = true
 	if o.Flag != nil {
 		if hasValue {
-			return fmt.Errorf("%s takes no value, found %s", name, Quote(text))
+			return fmt.Errorf("%s takes no value, found %s", name, Quote(arg))
 		}
 		*o.Flag = true
 		return nil

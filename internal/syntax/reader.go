@@ -74,19 +74,19 @@ func (r *Reader) ExpectEnd() error {
 	return fmt.Errorf("unexpected %s: expected the end of the line", Quote(r.Peek()))
 }
 
-// Choice reads one word, which must be in valid. kind names it in errors, such as "action".
-func (r *Reader) Choice(kind string, valid ...string) (string, error) {
+// Choice reads one word, which must be in validWords. kind describes the word in errors, such as "action".
+func (r *Reader) Choice(kind string, validWords ...string) (string, error) {
 	if r.Done() {
-		return r.Next(OneOf(valid))
+		return r.Next(OneOf(validWords))
 	}
 	text, _ := r.Next("")
-	if slices.Contains(valid, text) {
+	if slices.Contains(validWords, text) {
 		return text, nil
 	}
-	if keyword, ok := r.Aliases[text]; ok && slices.Contains(valid, keyword) {
+	if keyword, ok := r.Aliases[text]; ok && slices.Contains(validWords, keyword) {
 		return keyword, nil
 	}
-	return "", UnknownWord(kind, text, valid)
+	return "", UnknownWord(kind, text, validWords)
 }
 
 // NonEmpty reads one word, which must not be empty. expected describes it in errors, such as "a key".

@@ -20,15 +20,15 @@ type Reader struct {
 	err       error
 }
 
-// NewReader returns a Reader for data. Its errors wrap the sentinel error malformed and include the byte offset.
-func NewReader(data []byte, malformed error) Reader {
-	return Reader{data: data, malformed: malformed}
+// NewReader returns a Reader for data. Its errors wrap errMalformed and include the byte offset.
+func NewReader(data []byte, errMalformed error) Reader {
+	return Reader{data: data, malformed: errMalformed}
 }
 
 // NewStringReader is like NewReader, but reads a string. A long value that makes up most of data shares its memory.
 // Other values are copied, so that they don't keep all of data alive.
-func NewStringReader(data string, malformed error) Reader {
-	return Reader{data: []byte(data), source: data, malformed: malformed}
+func NewStringReader(data string, errMalformed error) Reader {
+	return Reader{data: []byte(data), source: data, malformed: errMalformed}
 }
 
 // minSharedLen is the minimum length in bytes at which a decoded string may share the input's memory instead of being

@@ -25,18 +25,18 @@ func archiveSuffix(path string) string {
 	return ""
 }
 
-// unpack extracts the regular files of the archive called name into dir. It skips links and special files.
-func unpack(name, dir string) error {
+// unpack extracts the regular files of the archive at archivePath into dir. It skips links and special files.
+func unpack(archivePath, dir string) error {
 	root, err := os.OpenRoot(dir) // prevents path traversal
 	if err != nil {
 		return err
 	}
 	defer root.Close() //nolint:errcheck // nothing to flush
 	u := unpacker{root, maxUnpackedBytes}
-	if archiveSuffix(name) == ".zip" {
-		return u.extractZip(name)
+	if archiveSuffix(archivePath) == ".zip" {
+		return u.extractZip(archivePath)
 	}
-	return u.extractTar(name)
+	return u.extractTar(archivePath)
 }
 
 // unpacker extracts an archive below root, and fails once the files exceed remainingBytes.

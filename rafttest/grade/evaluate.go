@@ -132,10 +132,10 @@ func failureRow(r trace.Result) row {
 	return x
 }
 
-// buildFailure returns the outcome of a submission that can't be built or started. sentence summarizes why, and output
-// is the compiler's output, if any.
-func buildFailure(sentence, output string) outcome {
-	return fallbackOutcome(resultBuildFailed, 0, &trace.Finding{Summary: sentence}, []byte(output))
+// buildFailure returns the outcome of a submission that can't be built or started. summary gives the reason in one
+// sentence, and output is the compiler's output, if any.
+func buildFailure(summary, output string) outcome {
+	return fallbackOutcome(resultBuildFailed, 0, &trace.Finding{Summary: summary}, []byte(output))
 }
 
 // timeoutOutcome returns the outcome of a submission that timed out. output holds the test's goroutine dump, or is nil

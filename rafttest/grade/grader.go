@@ -77,8 +77,8 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 // printf prints progress. It ignores errors, because the results are in files.
 func (g *grader) printf(format string, args ...any) { _, _ = fmt.Fprintf(g.stdout, format, args...) }
 
-// gradeOne tests a submission and records the result. todo is the total number of submissions, for the progress line.
-func (g *grader) gradeOne(ctx context.Context, s submission, todo int) error {
+// gradeOne tests a submission and records the result. total is the number of submissions, for the progress line.
+func (g *grader) gradeOne(ctx context.Context, s submission, total int) error {
 	began := time.Now()
 	dir, remove, err := makeTempDir()
 	if err != nil {
@@ -101,20 +101,20 @@ func (g *grader) gradeOne(ctx context.Context, s submission, todo int) error {
 			return err
 		}
 	}
-	return g.recordRow(o.row, todo)
+	return g.recordRow(o.row, total)
 }
 
-// recordRow appends r to results.csv, rewrites index.html and prints a progress line. todo is the total number of
+// recordRow appends r to results.csv, rewrites index.html and prints a progress line. total is the number of
 // submissions to grade.
-func (g *grader) recordRow(r row, todo int) error {
+func (g *grader) recordRow(r row, total int) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.table.add(r); err != nil {
 		return err
 	}
 	g.done++
-	left := time.Since(g.started) / time.Duration(g.done) * time.Duration(todo-g.done)
+	left := time.Since(g.started) / time.Duration(g.done) * time.Duration(total-g.done)
 	g.printf("%*d of %d, %v left: %s: %s\n",
-		len(fmt.Sprint(todo)), g.done, todo, left.Round(time.Second), r.ID, r.formatResult())
+		len(fmt.Sprint(total)), g.done, total, left.Round(time.Second), r.ID, r.formatResult())
 	return writeIndex(filepath.Join(g.out, "index.html"), g.table.rows)
 }

@@ -60,17 +60,17 @@ func (c *Checker) reportReapplied(m *memberModel, index int) {
 	}
 }
 
-// checkSkipped checks that m was allowed to apply entry index without applying the earlier entry skipped. Only entries
-// without a command, such as no-ops, may be skipped.
-func (c *Checker) checkSkipped(m *memberModel, skipped, index int) {
-	_, applied := c.committed[skipped]
-	e, ok := m.log.entries[skipped]
+// checkSkipped checks that m was allowed to apply the entry at index without applying the entry at skippedIndex first.
+// Only entries without a command, such as no-ops, may be skipped.
+func (c *Checker) checkSkipped(m *memberModel, skippedIndex, index int) {
+	_, applied := c.committed[skippedIndex]
+	e, ok := m.log.entries[skippedIndex]
 	if applied || ok && c.logIsKnown(m) && c.isProposed(e.Command) {
 		c.violate("ApplyOrder",
 			fmt.Sprintf("After entry %d, member %d has applied entry %d. Entry %d is missing.",
-				m.nextApply-1, m.id, index, skipped))
+				m.nextApply-1, m.id, index, skippedIndex))
 	}
-	c.skippedBy[skipped] = m.id
+	c.skippedBy[skippedIndex] = m.id
 }
 
 // isProposed reports whether text is a command that the test proposed, and not an internal or re-encoded one.

@@ -140,8 +140,8 @@ func (c *Checker) Deviation() *trace.Finding {
 	return &c.deviations[i].Finding
 }
 
-// likelyCause returns the recorded deviation from Figure 2 that best explains a violation: the first certain one, or
-// else the first hint, or nil.
+// likelyCause returns the recorded deviation from the Raft paper's Figure 2 that best explains a violation, or nil. It
+// prefers the first proven deviation to the first suspected one.
 func (c *Checker) likelyCause() *trace.Finding {
 	if len(c.deviations) == 0 {
 		return nil
@@ -207,8 +207,8 @@ func (c *Checker) hint(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, true})
 }
 
-// keepBestDeviation stores d as the example of mistake m, unless a better example is stored. A certain deviation beats
-// a hint; then the longer explanation wins, then the more recent.
+// keepBestDeviation stores d as the evidence to report for mistake m, unless better evidence is stored. A proven
+// deviation from Figure 2 beats a suspected one. Ties go to the longer explanation, and then to d.
 func (c *Checker) keepBestDeviation(m Mistake, d deviation) {
 	d.Property, d.DeviationOnly = "Figure 2", true
 	m.Explain(&d.Finding)
@@ -223,12 +223,12 @@ func (c *Checker) keepBestDeviation(m Mistake, d deviation) {
 	}
 }
 
-// hasDeviation reports whether a deviation with this mistake has been recorded.
+// hasDeviation reports whether a deviation from the Raft paper's Figure 2 has been attributed to mistake m.
 func (c *Checker) hasDeviation(m Mistake) bool {
 	return slices.ContainsFunc(c.deviations, func(d deviation) bool { return d.Mistake == mistakeTexts[m].diagnosis })
 }
 
-// step returns one line of a failure's explanation: what member did at virtual time at.
-func step(at time.Duration, member int, format string, args ...any) trace.Step {
-	return trace.Step{At: at, Member: member, Text: fmt.Sprintf(format, args...)}
+// step returns one line of a failure's explanation, which says what the given member did at virtual time t.
+func step(t time.Duration, member int, format string, args ...any) trace.Step {
+	return trace.Step{At: t, Member: member, Text: fmt.Sprintf(format, args...)}
 }

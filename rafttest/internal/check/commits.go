@@ -12,23 +12,22 @@ func (c *Checker) maxCommittable(m *memberModel) int {
 	return reached
 }
 
-// checkCommit records that leader m has advanced its commit index to commit, and checks that the commit rule allows
-// it.
-func (c *Checker) checkCommit(m *memberModel, commit int) {
-	if commit <= m.commit {
+// checkCommit records that leader m has committed up to commitIndex, and checks that Raft's commit rule allows it.
+func (c *Checker) checkCommit(m *memberModel, commitIndex int) {
+	if commitIndex <= m.commit {
 		return
 	}
-	if commit > c.maxCommittable(m) {
-		c.reportEarlyCommit(m, commit)
+	if commitIndex > c.maxCommittable(m) {
+		c.reportEarlyCommit(m, commitIndex)
 	}
-	m.commit = commit
+	m.commit = commitIndex
 }
 
-// reportEarlyCommit records why leader m was not allowed to commit index commit: the entry is not on a majority, or is
-// of an earlier term.
-func (c *Checker) reportEarlyCommit(m *memberModel, commit int) {
-	e := m.log.entries[commit]
-	p := position{commit, e.Term}
+// reportEarlyCommit records why leader m was not allowed to commit the entry at commitIndex: the entry is not on a
+// majority, or is of an earlier term.
+func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
+	e := m.log.entries[commitIndex]
+	p := position{commitIndex, e.Term}
 	copies := c.countReplicas(m, p)
 	switch {
 	case e.Term == 0: // the entry was seen in no message

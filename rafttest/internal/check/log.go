@@ -107,11 +107,11 @@ func (l *logModel) mayContain(p position) bool {
 	return p.index < l.snapshotIndex || p.index <= l.last && (!ok || e.Term == p.term)
 }
 
-// restart models a member's restart. snapshot is the last index of its persisted snapshot, or noIndex. Entries after
-// commit that it wrote as leader are removed, since it need not have persisted them.
-func (l *logModel) restart(snapshot, commit int) {
-	l.snapshotIndex = snapshot
-	for i := max(commit, l.snapshotIndex) + 1; i <= l.last; i++ {
+// restart models a member's restart. snapshotIndex is the last index of its persisted snapshot, or noIndex. Entries
+// after commitIndex that the member wrote as leader are removed, since it need not have persisted them.
+func (l *logModel) restart(snapshotIndex, commitIndex int) {
+	l.snapshotIndex = snapshotIndex
+	for i := max(commitIndex, l.snapshotIndex) + 1; i <= l.last; i++ {
 		if l.entries[i].writtenAsLeader {
 			l.truncate(i)
 		}

@@ -42,6 +42,7 @@ func (m Mistake) Explain(f *trace.Finding) {
 	f.Consequence, f.RelatedBug = text.consequence, text.relatedBug
 }
 
+// mistakeTexts holds the sentences with which a failure report explains each common Raft bug.
 var mistakeTexts = map[Mistake]mistakeText{
 	VoteNotSaved: {
 		diagnosis:   "the vote is not saved",

@@ -7,13 +7,14 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// RequestSent checks request r against the model of member from, at the moment that member sends it.
-func (c *Checker) RequestSent(from int, r *message.Message) {
+// RequestSent checks that request r, which member senderID is sending now, is consistent with that member's inferred
+// term, vote and log.
+func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	if !r.Readable {
 		c.logsUnreadable = c.logsUnreadable || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
 		return
 	}
-	m := c.members[from]
+	m := c.members[senderID]
 	c.alignIndices(r)
 	switch r.Class {
 	case trace.RequestVote:
@@ -139,18 +140,18 @@ func (c *Checker) checkLogMatching(m *memberModel, p position, command string, p
 	}
 }
 
-// reportIncompleteLeader records a violation of Leader Completeness: m leads term without the entry missing, which was
-// committed at index. evidence is a phrase for what m has at that index instead.
-func (c *Checker) reportIncompleteLeader(m *memberModel, index, term int, missing committedEntry, evidence string) {
+// reportIncompleteLeader records a violation of Leader Completeness: m leads the given term but lacks lostEntry, which
+// was committed at index. evidence is a phrase for what m has at that index instead.
+func (c *Checker) reportIncompleteLeader(m *memberModel, index, term int, lostEntry committedEntry, evidence string) {
 	e, ok := m.log.entries[index]
-	if ok && index <= m.log.last && e.Term == missing.Term && e.Term != 0 && m.restartedAt > e.at {
+	if ok && index <= m.log.last && e.Term == lostEntry.Term && e.Term != 0 && m.restartedAt > e.at {
 		c.deviate(LogNotSaved, "A member has forgotten entries.",
 			step(e.at, m.id, "has entry %d of term %d",
 				index, e.Term), step(m.restartedAt, m.id, "restarts with what it has saved"))
 	}
 	c.violate("LeaderCompleteness", fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.",
 		m.id, term, index),
-		step(missing.at, missing.member, "applies entry %d: “%s”", index, missing.Command),
+		step(lostEntry.at, lostEntry.member, "applies entry %d: “%s”", index, lostEntry.Command),
 		step(c.now, m.id, "leads term %d, and %s", term, evidence))
 }
 

@@ -33,9 +33,9 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	}
 }
 
-// RequestHandled checks the reply of member id to request r, whose sender is from. saved is set if the member's
-// persisted state has changed since r arrived.
-func (c *Checker) RequestHandled(id, from int, r, reply *message.Message, saved bool) {
+// RequestHandled checks the reply of member id to request r from member senderID. saved is true if the replying
+// member's persisted state has changed since r arrived.
+func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, saved bool) {
 	m := c.members[id]
 	c.replyDelayed = m.pendingRequests[r] < c.now
 	defer func() { c.replyDelayed = false }()
@@ -51,13 +51,13 @@ func (c *Checker) RequestHandled(id, from int, r, reply *message.Message, saved 
 	c.checkReplyTerm(m, r, reply)
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
-		c.checkVoteGranted(m, from, r, saved)
+		c.checkVoteGranted(m, senderID, r, saved)
 	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !m.hasApplied(r.Index):
 		m.log.installSnapshot(r.Index, r.EntryTerm, c.now)
 		m.commit = max(m.commit, r.Index)
 	case r.Class != trace.AppendEntries && r.Class != trace.Heartbeat:
 	case reply.OK:
-		c.checkAppendAccepted(m, from, r, saved)
+		c.checkAppendAccepted(m, senderID, r, saved)
 	default:
 		c.checkAppendRejected(m, r, reply)
 	}
@@ -79,20 +79,20 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 	}
 }
 
-// checkAppendAccepted checks that m was allowed to accept the AppendEntries r, whose sender is from, and updates the
-// model of m's log. saved is set if m wrote to disk before replying.
-func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Message, saved bool) {
+// checkAppendAccepted checks that m was allowed to accept the AppendEntries r from leaderID, and updates the model of
+// m's log. saved is true if m wrote to disk before replying.
+func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.Message, saved bool) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, "A member has accepted a request from the leader of a stale term.",
 			step(c.now, m.id, "accepts AppendEntries of term %d from member %d, although it knows term %d",
-				r.Term, from, m.term))
+				r.Term, leaderID, m.term))
 		return
 	}
 	inLog := c.logIsKnown(m) && r.Index > m.log.snapshotIndex && r.Index <= m.log.last
 	if e, ok := m.log.entries[r.Index]; ok && inLog && e.Term != r.EntryTerm && len(r.Entries) > 0 {
 		c.deviate(PreviousNotCompared, "A member has accepted entries that don't match its log.",
 			step(e.at, m.id, "has entry %d of term %d", r.Index, e.Term),
-			step(c.now, from, "sends entries that follow entry %d of term %d", r.Index, r.EntryTerm),
+			step(c.now, leaderID, "sends entries that follow entry %d of term %d", r.Index, r.EntryTerm),
 			step(c.now, m.id, "accepts them"))
 	}
 	before := m.log.writeCount
@@ -100,7 +100,7 @@ func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Messa
 	if m.log.writeCount > before && !saved && c.logIsKnown(m) {
 		c.hint(LogNotSaved, "A member has accepted entries without saving them.",
 			step(c.now, m.id, "accepts entries up to %d from member %d, and has not written them to its disk",
-				r.Index+len(r.Entries), from))
+				r.Index+len(r.Entries), leaderID))
 	}
 }
 
@@ -124,8 +124,8 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 	}
 }
 
-// ReplyArrived records that member id has received member from's reply to its request r.
-func (c *Checker) ReplyArrived(id, from int, r, reply *message.Message) {
+// ReplyArrived records that member id has received the reply to the request r that it sent to peerID.
+func (c *Checker) ReplyArrived(id, peerID int, r, reply *message.Message) {
 	if !r.Readable {
 		return
 	}
@@ -136,7 +136,7 @@ func (c *Checker) ReplyArrived(id, from int, r, reply *message.Message) {
 		if m.votesReceived[r.Term] == nil {
 			m.votesReceived[r.Term] = map[int]bool{}
 		}
-		m.votesReceived[r.Term][from] = true
+		m.votesReceived[r.Term][peerID] = true
 	case m.leader:
 		m.commit = c.maxCommittable(m)
 	}

@@ -71,15 +71,15 @@ func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *
 // byReturn orders operations by their return time.
 func byReturn(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) }
 
-// historyAt returns the history ops as of time now: operations called later are omitted, and operations in flight are
+// historyAt returns the history ops as of time t: operations called later are omitted, and operations in flight are
 // marked Pending.
-func historyAt(ops []*Operation, now time.Duration) []*Operation {
+func historyAt(ops []*Operation, t time.Duration) []*Operation {
 	var known []*Operation
 	for _, o := range ops {
-		if o.Call > now {
+		if o.Call > t {
 			continue
 		}
-		if o.Return > now {
+		if o.Return > t {
 			o = modifiedCopy(o, func(o *Operation) { o.Outcome = Pending })
 		}
 		known = append(known, o)

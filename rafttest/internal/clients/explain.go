@@ -8,36 +8,36 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// formatViolation describes in one sentence why the response of the operation violating is not linearizable. cause and
-// affected are the results of diagnose.
-func formatViolation(cause Cause, affected, violating *Operation, conflicting []*Operation) string {
-	name := Name(violating.Client)
-	if violating.Kind == Get {
-		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affected.Kind == Append {
+// formatViolation describes in one sentence why the response of badOp is not linearizable. cause is the suspected bug,
+// and affectedOp is the operation that it hit, such as a write that was applied twice.
+func formatViolation(cause Cause, affectedOp, badOp *Operation, conflicting []*Operation) string {
+	name := Name(badOp.Client)
+	if badOp.Kind == Get {
+		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affectedOp.Kind == Append {
 			return fmt.Sprintf("Client %s has read %s, and %s is there twice. Client %s has appended it once.",
-				name, violating.Key, formatValue(affected.Value), Name(affected.Client))
+				name, badOp.Key, formatValue(affectedOp.Value), Name(affectedOp.Client))
 		}
-		if cause == resultOfOtherEntry && affected.Key != violating.Key {
+		if cause == resultOfOtherEntry && affectedOp.Key != badOp.Key {
 			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.",
-				name, violating.Key, affected.Key)
+				name, badOp.Key, affectedOp.Key)
 		}
 		for _, o := range slices.Backward(conflicting) {
-			earlierWrite := o.Kind != Get && o.Outcome == Completed && o.Return < violating.Call
-			if earlierWrite && !strings.Contains(violating.Response.Value, o.Value) {
+			earlierWrite := o.Kind != Get && o.Outcome == Completed && o.Return < badOp.Call
+			if earlierWrite && !strings.Contains(badOp.Response.Value, o.Value) {
 				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.",
-					name, violating.Key, formatValue(o.Value), Name(o.Client))
+					name, badOp.Key, formatValue(o.Value), Name(o.Client))
 			}
 		}
 		for _, o := range conflicting {
-			if cause == readsWithoutLog && o.Kind == Get && o.Return < violating.Call &&
-				o.Response != violating.Response {
+			if cause == readsWithoutLog && o.Kind == Get && o.Return < badOp.Call &&
+				o.Response != badOp.Response {
 				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.",
-					name, violating.Key, Name(o.Client))
+					name, badOp.Key, Name(o.Client))
 			}
 		}
 	}
 	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.",
-		name, violating, violating.FormatResult())
+		name, badOp, badOp.FormatResult())
 }
 
 // operationStep describes o and its response, if any, as one line of a failure's explanation.

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// diagnose returns the mistake that best explains the non-linearizable response of the operation violating, and the
+// diagnose returns the mistake that best explains the non-linearizable response of badOp. It also returns the
 // operation that the mistake affected, such as a write that was applied twice.
-func diagnose(ops []*Operation, violating *Operation) (Cause, *Operation) {
+func diagnose(ops []*Operation, badOp *Operation) (Cause, *Operation) {
 	for _, o := range ops {
-		if o.Kind != Get && strings.Count(violating.Response.Value, o.Value) > 1 {
+		if o.Kind != Get && strings.Count(badOp.Response.Value, o.Value) > 1 {
 			return appliedTwice, o
 		}
 	}
-	if o := findWriteToOtherKey(ops, violating); o != nil {
+	if o := findWriteToOtherKey(ops, badOp); o != nil {
 		return resultOfOtherEntry, o
 	}
 	isLocalRead := func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }
@@ -22,12 +22,12 @@ func diagnose(ops []*Operation, violating *Operation) (Cause, *Operation) {
 	if o := findByRelaxing(ops, isLocalRead, allowStale); o != nil {
 		return readsWithoutLog, o
 	}
-	lost := findLostAppend(ops, violating)
+	lost := findLostAppend(ops, badOp)
 	if lost != nil && lost.RepliedLocally {
 		return ackBeforeCommit, lost
 	}
 	for _, o := range ops {
-		retriedWrite := o.Kind != Get && o.Key == violating.Key && o.Attempts > 1
+		retriedWrite := o.Kind != Get && o.Key == badOp.Key && o.Attempts > 1
 		duplicate := modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate })
 		if retriedWrite && isClearlyLinearizable(append(slices.Clip(ops), duplicate)) {
 			return appliedTwice, o
@@ -36,15 +36,15 @@ func diagnose(ops []*Operation, violating *Operation) (Cause, *Operation) {
 	if lost != nil {
 		return resultOfOtherEntry, lost
 	}
-	return unknownCause, violating
+	return unknownCause, badOp
 }
 
-// findLostAppend returns an append that completed before read began but is missing from read's result, although no put
-// can have overwritten it. It returns nil if there is none.
-func findLostAppend(ops []*Operation, read *Operation) *Operation {
+// findLostAppend returns an append that completed before readOp began but is missing from readOp's result, although no
+// put can have overwritten it. It returns nil if there is none.
+func findLostAppend(ops []*Operation, readOp *Operation) *Operation {
 	var put time.Duration // when the last put returned
 	for _, o := range ops {
-		if o.Kind == Put && o.Key == read.Key {
+		if o.Kind == Put && o.Key == readOp.Key {
 			put = max(put, o.Return)
 			if o.Outcome != Completed {
 				return nil
@@ -52,17 +52,17 @@ func findLostAppend(ops []*Operation, read *Operation) *Operation {
 		}
 	}
 	for _, o := range ops {
-		mustBeVisible := o.Key == read.Key && o.Outcome == Completed && o.Call > put && o.Return < read.Call
-		if o.Kind == Append && mustBeVisible && !strings.Contains(read.Response.Value, o.Value) {
+		mustBeVisible := o.Key == readOp.Key && o.Outcome == Completed && o.Call > put && o.Return < readOp.Call
+		if o.Kind == Append && mustBeVisible && !strings.Contains(readOp.Response.Value, o.Value) {
 			return o
 		}
 	}
 	return nil
 }
 
-// findByRelaxing tests a hypothesis: it weakens, with relax, copies of all operations that matches selects. If the
-// history becomes linearizable, it restores them one by one and returns the operation that brings the violation back.
-// Otherwise it returns nil.
+// findByRelaxing looks for an operation to blame for a non-linearizable history. For each o with matches(o), it calls
+// relax on a copy of o to loosen its constraints. If that makes the history linearizable, it restores the originals
+// one by one, and returns the first that brings the violation back. Otherwise it returns nil.
 func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(*Operation)) *Operation {
 	other := slices.Clone(ops)
 	for i, o := range ops {
@@ -81,11 +81,12 @@ func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(
 	return nil
 }
 
-// findWriteToOtherKey returns a write whose value appears in read's result although it was written to another key, or
-// nil.
-func findWriteToOtherKey(ops []*Operation, read *Operation) *Operation {
+// findWriteToOtherKey returns a write whose value appears in readOp's result although it was written to another key.
+// It returns nil if there is none.
+func findWriteToOtherKey(ops []*Operation, readOp *Operation) *Operation {
 	for _, o := range ops {
-		if read.Kind == Get && o.Kind != Get && o.Key != read.Key && strings.Contains(read.Response.Value, o.Value) {
+		if readOp.Kind == Get && o.Kind != Get && o.Key != readOp.Key &&
+			strings.Contains(readOp.Response.Value, o.Value) {
 			return o
 		}
 	}

@@ -34,6 +34,7 @@ const (
 	lockingAdviceSource = "not in Figure 2; raft-locking.txt of MIT's course 6.5840, rule 4"
 )
 
+// deadlockTexts holds the sentences with which a failure report explains each cause of a deadlock.
 var deadlockTexts = map[deadlockCause]deadlockText{
 	takenTwice: {
 		"%[1]s takes a lock that its own goroutine already holds, so it waits forever.",
@@ -111,9 +112,9 @@ func (b lockWait) explain(s *sourceCache) *trace.Finding {
 	return f
 }
 
-// explainLeak adds to f the function that returned without releasing the lock wanted, if the source reveals it. waiter
-// is the stack frame that is blocked on the lock.
-func (s *sourceCache) explainLeak(f *trace.Finding, wanted lockRef, waiter stackFrame) {
+// explainLeak searches the source code for a function that returns without unlocking wantedLock, and names it in the
+// failure description f. waiter is the stack frame that is blocked on wantedLock.
+func (s *sourceCache) explainLeak(f *trace.Finding, wantedLock lockRef, waiter stackFrame) {
 	if s.file(waiter.File) == nil { // without the source, a leak can't be told from an unknown holder
 		*f = trace.Finding{
 			Property:  f.Property,
@@ -122,7 +123,7 @@ func (s *sourceCache) explainLeak(f *trace.Finding, wanted lockRef, waiter stack
 		}
 		return
 	}
-	if leak, ok := s.findLeak(wanted, waiter); ok {
+	if leak, ok := s.findLeak(wantedLock, waiter); ok {
 		f.Summary = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.",
 			leak.displayName(), waiter.displayName())
 		f.Locations = append([]string{leak.String()}, f.Locations...)

@@ -21,14 +21,14 @@ type waiter struct {
 	wantedAddress uint64
 }
 
-// Deadlock looks in the goroutine dump stacks for a lock wait that has stalled virtual time, and diagnoses it. It
-// returns nil if no goroutine waits for a lock. certain is set if all goroutines of the synctest bubble are blocked,
-// so that the stall is permanent.
-func Deadlock(stacks []byte) (f *trace.Finding, certain bool) {
+// Deadlock searches stackDump for a lock wait that has stalled virtual time, and diagnoses it. It returns nil if no
+// goroutine waits for a lock. certain is true if all goroutines of the synctest bubble are blocked, so that the stall
+// is permanent.
+func Deadlock(stackDump []byte) (f *trace.Finding, certain bool) {
 	certain = true
 	src := newSourceCache()
 	var all []*waiter
-	for _, g := range inNewestBubble(parseStacks(stacks)) {
+	for _, g := range inNewestBubble(parseStacks(stackDump)) {
 		w := src.newWaiter(g)
 		certain = certain && (w.waitsForLock() || strings.HasSuffix(g.State, "(durable)"))
 		all = append(all, w)
@@ -100,11 +100,11 @@ func (w *waiter) ownerAddress(l lockRef) uint64 {
 	return 0
 }
 
-// findHolder returns the goroutine in all that most likely holds the lock that w waits for, and its acquisition of
-// that lock. holder is nil if there is none.
-func (w *waiter) findHolder(all []*waiter) (holder *waiter, held lockRef) {
+// findHolder returns the goroutine among waiters that most likely holds the lock that w waits for, and its acquisition
+// of that lock. holder is nil if there is none.
+func (w *waiter) findHolder(waiters []*waiter) (holder *waiter, held lockRef) {
 	best := uint64(math.MaxUint64)
-	for _, h := range all {
+	for _, h := range waiters {
 		for _, l := range h.held {
 			if d := w.holderDistance(h, l); d < best {
 				best, holder, held = d, h, l
@@ -181,10 +181,10 @@ func (s *sourceCache) followWaitChain(w *waiter, all []*waiter) lockWait {
 	}
 }
 
-// classifyHolder returns what w is blocked on while it holds the lock held, such as an RPC or a sleep. If w waits for
-// any lock, the result is takenTwice.
-func (s *sourceCache) classifyHolder(w *waiter, held lockRef) deadlockCause {
-	for _, f := range w.Frames[:held.frame] {
+// classifyHolder returns what goroutine w is blocked on while it holds heldLock, such as an RPC or a sleep. If w waits
+// for any lock, the result is takenTwice.
+func (s *sourceCache) classifyHolder(w *waiter, heldLock lockRef) deadlockCause {
+	for _, f := range w.Frames[:heldLock.frame] {
 		switch {
 		case strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply"):
 			return heldDuringApply

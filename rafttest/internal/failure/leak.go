@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// findLeak searches the package of the stack frame near for a function that returns without releasing the lock wanted.
-// It returns the location of that return, and whether it found one.
-func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, ok bool) {
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(near.File), "*.go"))
+// findLeak searches the package of waiterFrame for a function that returns without unlocking wantedLock. It returns
+// the location of that return, and whether it found one.
+func (s *sourceCache) findLeak(wantedLock lockRef, waiterFrame stackFrame) (f stackFrame, ok bool) {
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(waiterFrame.File), "*.go"))
 	for _, name := range files {
 		file := s.file(name)
 		if file == nil {
@@ -23,7 +23,7 @@ func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, o
 				continue
 			}
 			fn := newFuncSource(d)
-			if line := s.leakingReturn(fn, wanted); line > 0 {
+			if line := s.leakingReturn(fn, wantedLock); line > 0 {
 				name := "." + d.Name.Name
 				if fn.typ != "" {
 					name = ".(*" + fn.typ + ")" + name
@@ -35,8 +35,8 @@ func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, o
 	return f, false
 }
 
-// leakingReturn returns the first line at which f returns while still holding the lock wanted, or 0.
-func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
+// leakingReturn returns the first line at which f returns while still holding wantedLock, or 0 if there is none.
+func (s *sourceCache) leakingReturn(f funcSource, wantedLock lockRef) int {
 	ends := []int{s.line(f.body.Rbrace)}
 	released := false // whether a deferred call may release the lock
 	ast.Inspect(f.body, func(n ast.Node) bool {
@@ -62,11 +62,11 @@ func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
 	for _, line := range ends {
 		first := 0 // negative if f only releases its caller's lock temporarily
 		s.visitLockCalls(f, line, func(l lockRef, delta int) {
-			if first == 0 && l.mayAlias(wanted) {
+			if first == 0 && l.mayAlias(wantedLock) {
 				first = delta
 			}
 		})
-		if first > 0 && slices.ContainsFunc(s.locksHeldAt(f, line, 0, nil), wanted.mayAlias) {
+		if first > 0 && slices.ContainsFunc(s.locksHeldAt(f, line, 0, nil), wantedLock.mayAlias) {
 			return line
 		}
 	}

@@ -78,9 +78,9 @@ func (s *sourceCache) wantedLock(f stackFrame) (wanted lockRef) {
 	return wanted
 }
 
-// visitLockCalls calls do for each Lock (+1) and Unlock (-1) on the path from the start of f up to and including
-// line.
-func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, delta int)) {
+// visitLockCalls calls fn for each Lock (delta +1) and Unlock (delta -1) on the path from the start of f through the
+// given line.
+func (s *sourceCache) visitLockCalls(f funcSource, line int, fn func(l lockRef, delta int)) {
 	if f.body == nil {
 		return
 	}
@@ -99,7 +99,7 @@ func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, 
 				l.conditional = slices.ContainsFunc(stack, func(n ast.Node) bool {
 					return isBranch(n) && !s.containsLine(n, line)
 				})
-				do(l, lockDelta(sel.Sel.Name))
+				fn(l, lockDelta(sel.Sel.Name))
 			}
 		}
 		return true

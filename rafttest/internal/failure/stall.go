@@ -8,13 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// BusyLoop looks in the goroutine dump stacks for a loop that stalls virtual time by never blocking. It returns nil if
-// no running goroutine is in a loop. Correct programs run loops too, so call it only after a long time without
-// progress.
-func BusyLoop(stacks []byte) *trace.Finding {
+// BusyLoop searches stackDump for a loop that stalls virtual time by never blocking. It returns nil if no running
+// goroutine is in a loop. Correct programs run loops too, so call it only after a long time without progress.
+func BusyLoop(stackDump []byte) *trace.Finding {
 	src := newSourceCache()
 	var loops []stackFrame
-	for _, g := range inNewestBubble(parseStacks(stacks)) {
+	for _, g := range inNewestBubble(parseStacks(stackDump)) {
 		if g.State == "running" || g.State == "runnable" {
 			if f, ok := src.enclosingLoop(&g); ok {
 				loops = append(loops, f)
@@ -61,11 +60,11 @@ func (s *sourceCache) enclosingLoop(g *goroutine) (f stackFrame, ok bool) {
 	return f, false
 }
 
-// BlockedOnIO looks in the goroutine dump stacks for I/O or a system call that stalls virtual time. Such a stall may
-// end at any time. It returns nil if there is none, or if any goroutine is running.
-func BlockedOnIO(stacks []byte) *trace.Finding {
+// BlockedOnIO searches stackDump for I/O or a system call that stalls virtual time, perhaps only briefly. It returns
+// nil if there is none, or if any goroutine is running.
+func BlockedOnIO(stackDump []byte) *trace.Finding {
 	var found *trace.Finding
-	for _, g := range inNewestBubble(parseStacks(stacks)) {
+	for _, g := range inNewestBubble(parseStacks(stackDump)) {
 		switch g.State {
 		case "running", "runnable":
 			return nil

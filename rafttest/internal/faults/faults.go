@@ -20,7 +20,7 @@ type Fault struct {
 	Strength float64
 }
 
-// Trigger is a point in the protocol at which a fault is most likely to expose a mistake.
+// Trigger is the Raft event at which a fault is injected, such as a granted vote or a won election.
 type Trigger int
 
 // The events that can trigger a fault. Each occurs at one member, and most involve a second member, the peer.
@@ -37,7 +37,7 @@ const (
 	OnApply
 )
 
-// Action is the kind of a fault.
+// Action is what a fault does, such as isolating members or dropping messages.
 type Action int
 
 // The kinds of faults. Code relies on the partitions coming first, with IsolateExceptOne the last of them.

@@ -14,8 +14,8 @@ type Client interface {
 	Do(o *clients.Operation) (clients.Response, clients.Outcome)
 }
 
-// canMakeClerk reports whether the student's MakeClerk has a supported signature, and sets l.versioned. Until 2024,
-// MakeClerk takes a list of ClientEnds; since 2025, it takes a *Clnt and the names of the members.
+// canMakeClerk reports whether the student's client constructor, MakeClerk, has the signature of some year's MIT lab.
+// It also sets l.versioned if the client's Put takes the key's expected version.
 func (l *ServiceAdapter) canMakeClerk() bool {
 	t := l.makeClerk.Type()
 	if t.NumOut() != 1 {
@@ -49,8 +49,8 @@ func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
 	return ok && end.Type == reflect.PointerTo(l.clientEndType)
 }
 
-// isVersionedClerk reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and
-// Put(key, value, version) err.
+// isVersionedClerk reports whether t has the methods of the key-value client (Clerk) in MIT's labs since 2025:
+// Get(key) (value, version, err), and Put(key, value, version) err.
 func isVersionedClerk(t reflect.Type) bool {
 	get, ok := t.MethodByName("Get")
 	put, ok2 := t.MethodByName("Put")
@@ -94,7 +94,8 @@ func (l *ServiceAdapter) newClient(m *raftMember) Client {
 	return versionedClient{made.MethodByName("Get"), made.MethodByName("Put")}
 }
 
-// appendClerk has the methods of the lab's Clerk until 2024. It is the same as rafttest.Clerk.
+// appendClerk is the key-value client (Clerk) of MIT's labs until 2024, with Get, Put and Append. It is the same as
+// rafttest.Clerk.
 type appendClerk interface {
 	Get(key string) string
 	Put(key, value string)
@@ -104,6 +105,8 @@ type appendClerk interface {
 // appendClient implements Client for a Clerk with Get, Put and Append, as in MIT's labs until 2024.
 type appendClient struct{ appendClerk }
 
+// Do executes o with the Get, Put or Append method of the student's client. Those methods block until they succeed, so
+// the outcome is always Completed.
 func (c appendClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
 	switch o.Kind {
 	case clients.Get:
@@ -117,10 +120,12 @@ func (c appendClient) Do(o *clients.Operation) (response clients.Response, outco
 	return response, clients.Completed
 }
 
-// versionedClient implements Client for a Clerk with versioned Get and Put, as in MIT's labs since 2025. It calls
-// those methods by reflection.
+// versionedClient implements Client for a student's Clerk whose Put is a compare-and-swap on the key's version, as in
+// MIT's labs since 2025. It calls Get and Put by reflection.
 type versionedClient struct{ get, put reflect.Value }
 
+// Do executes o with the student's client: either a Get, or a Put that succeeds only if the key's version equals
+// o.Version. The outcome is Indeterminate if Put returns ErrMaybe.
 func (c versionedClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
 	if o.Kind == clients.Get {
 		out := c.get.Call([]reflect.Value{reflect.ValueOf(o.Key)})

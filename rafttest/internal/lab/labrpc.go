@@ -59,11 +59,11 @@ func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 	}
 }
 
-// forwardCall sends the labrpc request received to peer over the simulated network, and passes the result to the
-// request's reply channel.
-func (m *raftMember) forwardCall(peer int, received reflect.Value) {
-	request := reflect.New(received.Type()).Elem()
-	request.Set(received)
+// forwardCall sends reqMsg, a labrpc request, to the given peer over the simulated network. It passes the result to
+// the request's reply channel.
+func (m *raftMember) forwardCall(peer int, reqMsg reflect.Value) {
+	request := reflect.New(reqMsg.Type()).Elem()
+	request.Set(reqMsg)
 	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
 		unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {

@@ -72,6 +72,7 @@ func (m *raftMember) PersistedState() (state, snapshot []byte) {
 	return m.disk.ReadRaftState(), m.disk.ReadSnapshot()
 }
 
+// RPCReceivers returns the only value whose methods handle the member's RPCs: the student's Raft.
 func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
 // snapshotter is a student's Raft that supports log compaction.
@@ -85,11 +86,10 @@ type snapshottingMember struct {
 	snapshotter
 }
 
-// forwardApplied passes each ApplyMsg from applied, the Raft's applyCh, to the state machine, until the channel is
-// closed.
-func (m *raftMember) forwardApplied(applied reflect.Value) {
+// forwardApplied passes each ApplyMsg from applyCh to the state machine, until the channel is closed.
+func (m *raftMember) forwardApplied(applyCh reflect.Value) {
 	for {
-		message, open := applied.Recv()
+		message, open := applyCh.Recv()
 		if !open {
 			return
 		}

@@ -111,6 +111,7 @@ func servicesOf(result reflect.Value) []any {
 	return list
 }
 
+// RPCReceivers returns the values whose methods handle RPCs: the student's key-value server and its Raft.
 func (s *Server) RPCReceivers() []any { return s.services }
 
 // Stop kills the server and its Raft. It also drains applyCh, on which the Raft could block while it holds its lock.

@@ -37,8 +37,8 @@ func fieldPathsOf(t reflect.Type) *fieldPaths {
 	return f
 }
 
-// classify guesses from its type and its normalized name which Raft field, such as term or commit index, field is, and
-// stores its path in f. The first match for each Raft field wins.
+// classify guesses which Raft value a struct field holds, such as the term or the commit index, and stores the field's
+// path in f. The guess uses the field's type and normalized name. The first match for each Raft value wins.
 func (f *fieldPaths) classify(name string, field reflect.StructField) {
 	set := func(where *[]int) {
 		if *where == nil {

@@ -73,7 +73,7 @@ func Classify(method string, args any) trace.Class {
 	return trace.OtherRPC
 }
 
-// ReadRequest extracts Raft's standard fields from args, the arguments of an RPC of type class.
+// ReadRequest extracts Raft's standard fields from an RPC's arguments. class is the RPC's type, such as RequestVote.
 func ReadRequest(class trace.Class, args any) Message {
 	m, f := readMessage(class, args)
 	switch m.Class {
@@ -89,7 +89,7 @@ func ReadRequest(class trace.Class, args any) Message {
 	return m
 }
 
-// ReadReply extracts the term and the success flag from reply, the reply to an RPC of type class.
+// ReadReply extracts the term and the success flag from an RPC's reply. class is the RPC's type, such as RequestVote.
 func ReadReply(class trace.Class, reply any) Message {
 	m, f := readMessage(class, reply)
 	m.Readable = f.ok != nil || class == trace.InstallSnapshot
@@ -159,17 +159,17 @@ func FormatCommand(command any) string {
 	return fmt.Sprint(command)
 }
 
-// boolField returns the bool in struct v at the index path field, or false if field is nil.
-func boolField(v reflect.Value, field []int) bool {
-	return field != nil && v.FieldByIndex(field).Bool()
+// boolField returns the bool v.FieldByIndex(fieldPath), or false if fieldPath is nil.
+func boolField(v reflect.Value, fieldPath []int) bool {
+	return fieldPath != nil && v.FieldByIndex(fieldPath).Bool()
 }
 
-// intField returns the integer, of any type, in struct v at the index path field, or 0 if field is nil.
-func intField(v reflect.Value, field []int) int {
-	if field == nil {
+// intField returns v.FieldByIndex(fieldPath), which may have any integer type, or 0 if fieldPath is nil.
+func intField(v reflect.Value, fieldPath []int) int {
+	if fieldPath == nil {
 		return 0
 	}
-	f := v.FieldByIndex(field)
+	f := v.FieldByIndex(fieldPath)
 	if f.CanInt() {
 		return int(f.Int())
 	}

@@ -23,8 +23,8 @@ func UnexportedFields(receiver any) []string {
 	return s.found
 }
 
-// BlameUnexportedFields names fields, the unexported fields of RPC types, as the likely mistake behind failure f. It
-// replaces any other diagnosis, which is probably just a consequence.
+// BlameUnexportedFields attributes failure f to the given unexported fields of RPC types, which gob does not transmit.
+// It replaces any other diagnosis, which is probably just a consequence.
 func BlameUnexportedFields(f *trace.Finding, fields []string) {
 	if f.Mistake != "" {
 		f.Steps, f.Rule, f.RuleSource = nil, "", ""

@@ -216,16 +216,16 @@ func (f *figure) String() string {
 	return strings.Join(list, "; ")
 }
 
-// messagesAt returns up to three messages that member sent at time at or, if there are none, its messages that were
-// delivered at that time.
-func messagesAt(list []message, member int, at time.Duration) []message {
+// messagesAt returns up to three messages that the given member sent at time t. If there are none, it returns messages
+// to or from that member that were delivered at t.
+func messagesAt(list []message, member int, t time.Duration) []message {
 	const limit = 3
 	var sent, arrived []message
 	for i := range list {
 		switch m := &list[i]; {
-		case m.Sent == at && m.From == member:
+		case m.Sent == t && m.From == member:
 			sent = append(sent, *m)
-		case m.Status == spacetime.Delivered && m.Ended == at && (m.From == member || m.To == member):
+		case m.Status == spacetime.Delivered && m.Ended == t && (m.From == member || m.To == member):
 			arrived = append(arrived, *m)
 		}
 	}

@@ -32,14 +32,14 @@ func findingIndex(f *trace.Finding) int {
 	return firstMentionedIndex(sentences...)
 }
 
-// windowAround returns the range of log indexes to draw around the index highlighted. It is empty if highlighted is 0.
-func windowAround(highlighted int, c *cluster) logWindow {
+// windowAround returns the range of log indexes to draw around focusIndex. The range is empty if focusIndex is 0.
+func windowAround(focusIndex int, c *cluster) logWindow {
 	const before, columns = 5, 9
-	if highlighted == 0 {
+	if focusIndex == 0 {
 		return logWindow{}
 	}
-	from := max(firstIndex(c), highlighted-before)
-	return logWindow{from, from + columns, highlighted}
+	from := max(firstIndex(c), focusIndex-before)
+	return logWindow{from, from + columns, focusIndex}
 }
 
 // firstIndex returns the index at which the logs of the Raft under test start: 0 or 1.
@@ -52,9 +52,9 @@ func firstIndex(c *cluster) int {
 	return 1
 }
 
-// writeLogs writes the members' logs as an HTML table with a column per index. It shows the entries around the index
-// highlighted or, if that is 0, the last entries.
-func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
+// writeLogs writes the members' logs as an HTML table with a column per index. It shows the entries around focusIndex,
+// or the last entries if focusIndex is 0.
+func writeLogs(w *markup.Writer, c *cluster, focusIndex int) {
 	const columns = 16
 	last := 0
 	for id := range c.members {
@@ -64,8 +64,8 @@ func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
 		return
 	}
 	from := max(firstIndex(c), last-columns+1)
-	if highlighted > 0 {
-		from = max(firstIndex(c), min(from, highlighted-3))
+	if focusIndex > 0 {
+		from = max(firstIndex(c), min(from, focusIndex-3))
 	}
 	to := min(last, from+columns-1)
 	w.Printf(`<section><h2>The logs at that moment</h2><p class="soft">Reconstructed from the messages. ` +
@@ -82,7 +82,7 @@ func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
 		for i := from; i <= to; i++ {
 			if e, ok := m.log[i]; ok {
 				w.Printf(`<td class="%s"><b>%s</b>%s</td>`,
-					cellClass(m, i, i == highlighted), formatTerm(e), markup.Clip(e.Command, 12))
+					cellClass(m, i, i == focusIndex), formatTerm(e), markup.Clip(e.Command, 12))
 			} else {
 				w.Printf("<td></td>")
 			}

@@ -59,8 +59,8 @@ func collectMessages(run *trace.Run) []message {
 	return list
 }
 
-// diagramClass returns the diagram's drawing style for a request or reply of the RPC type class. Unknown RPCs are drawn
-// like heartbeats.
+// diagramClass returns the drawing style for a request or reply of the given RPC type. Unknown RPCs are drawn like
+// heartbeats.
 func diagramClass(class trace.Class, reply bool) spacetime.Class {
 	switch {
 	case class == trace.RequestVote:

@@ -56,7 +56,7 @@ func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 	return err
 }
 
-// writeHeader begins the page. It contains the arrowhead that all figures use.
+// writeHeader writes the report's header with the test's name and seed, and defines the SVG arrowhead for all figures.
 func writeHeader(w *markup.Writer, run *trace.Run) {
 	w.Printf(`<svg class="hidden" aria-hidden="true"><defs>` +
 		`<marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="7" markerHeight="7" orient="auto">` +
@@ -65,9 +65,9 @@ func writeHeader(w *markup.Writer, run *trace.Run) {
 		strconv.FormatUint(run.Seed, 10))
 }
 
-// writeFinding writes the top section of the report: the summary of failure f, beside its source locations or else
-// end, a drawing of the cluster at the failure.
-func writeFinding(w *markup.Writer, f *trace.Finding, end *figure) {
+// writeFinding writes the top section of the report: the summary of failure f and its source locations. If f has no
+// locations, it draws finalState, the cluster at the time of the failure.
+func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	headline, rest, _ := strings.Cut(f.Summary, "\n")
 	w.Printf(`<section class="top"><div>`)
 	switch {
@@ -91,8 +91,8 @@ func writeFinding(w *markup.Writer, f *trace.Finding, end *figure) {
 	w.Printf("</div>")
 	if len(f.Locations) > 0 {
 		writeStack(w, f.Locations)
-	} else if len(end.members) > 0 {
-		end.draw("the members at that moment", arcX-2)
+	} else if len(finalState.members) > 0 {
+		finalState.draw("the members at that moment", arcX-2)
 	}
 	w.Printf("</section>\n")
 }

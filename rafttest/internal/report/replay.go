@@ -31,11 +31,11 @@ type member struct {
 	applied int
 }
 
-// replay reconstructs the members' state at virtual time until from the events of run.
-func replay(run *trace.Run, until time.Duration) *cluster {
+// replay reconstructs the members' state at endTime from the run's events.
+func replay(run *trace.Run, endTime time.Duration) *cluster {
 	c := newCluster(run)
 	for _, e := range run.Events {
-		if e.At > until {
+		if e.At > endTime {
 			break
 		}
 		c.observe(e)

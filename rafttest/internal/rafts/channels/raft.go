@@ -62,7 +62,7 @@ type Raft struct {
 	next, match []int
 }
 
-// Start returns a function that starts members with the bug mistake injected, or correct members for rafts.None.
+// Start returns a function that starts members with the given bug injected. With rafts.None, they are correct.
 func Start(mistake rafts.Mistake) rafttest.Start {
 	return func(node *rafttest.Node) rafttest.Raft {
 		r := &Raft{

@@ -68,7 +68,7 @@ func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *mutex.Persist
 	return StartWithMistake(None)(servers, me, persister, maxraftstate)
 }
 
-// StartWithMistake returns a variant of StartKVServer that starts members with the bug mistake injected.
+// StartWithMistake returns a variant of StartKVServer that starts members with the given bug injected.
 func StartWithMistake(mistake Mistake) func([]*labrpc.ClientEnd, int, *mutex.Persister, int) *KVServer {
 	gob.Register(Op{})
 	return func(servers []*labrpc.ClientEnd, me int, persister *mutex.Persister, maxraftstate int) *KVServer {

@@ -27,7 +27,7 @@ func StartServices(servers []*labrpc.ClientEnd, _ group, me int, persister *mute
 	return []any{kv, kv.rf}
 }
 
-// VersionClerk is a client with conditional writes.
+// VersionClerk is a client whose Put succeeds only if the key has the expected version (number of writes).
 type VersionClerk struct{ *Clerk }
 
 // MakeVersionClerk returns a client that reaches the named servers through the connections of clnt.

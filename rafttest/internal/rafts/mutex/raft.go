@@ -82,7 +82,7 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan 
 	return MakeWithMistake(rafts.None)(peers, me, persister, applyCh)
 }
 
-// MakeWithMistake returns a variant of Make that starts members with the bug mistake injected.
+// MakeWithMistake returns a variant of Make that starts members with the given bug injected.
 func MakeWithMistake(mistake rafts.Mistake) func([]*labrpc.ClientEnd, int, *Persister, chan ApplyMsg) *Raft {
 	return func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft {
 		rf := &Raft{

@@ -83,7 +83,7 @@ type Raft struct {
 	changed *sync.Cond
 }
 
-// Start returns a function that starts members with the bug mistake injected, or correct members for rafts.None.
+// Start returns a function that starts members with the given bug injected. With rafts.None, they are correct.
 func Start(mistake rafts.Mistake) rafttest.Start {
 	return func(node *rafttest.Node) rafttest.Raft {
 		clients := make([]Client, node.Members())
@@ -166,13 +166,14 @@ func (r *Raft) apply() {
 	}
 }
 
-// withoutLock calls wait with r.mu released. If mistake is the injected bug, r.mu stays locked.
-func (r *Raft) withoutLock(mistake rafts.Mistake, wait func()) {
+// withoutLock calls fn with r.mu released. If r was started with the given mistake as its injected bug, r.mu
+// deliberately stays locked.
+func (r *Raft) withoutLock(mistake rafts.Mistake, fn func()) {
 	if r.Mistake != mistake {
 		r.mu.Unlock()
 		defer r.mu.Lock()
 	}
-	wait()
+	fn()
 }
 
 // call makes an RPC, and reports whether its reply came.

@@ -109,11 +109,11 @@ func (r *Raft) Stop() {
 	r.wake.Broadcast()
 }
 
-// withoutLock calls wait with r.mu released. The caller holds r.mu.
-func (r *Raft) withoutLock(wait func()) {
+// withoutLock calls fn with r.mu released. The caller holds r.mu.
+func (r *Raft) withoutLock(fn func()) {
 	r.mu.Unlock()
 	defer r.mu.Lock()
-	wait()
+	fn()
 }
 
 // writeLoop writes the persistent state to disk whenever it changes. Changes made during a write are batched into the

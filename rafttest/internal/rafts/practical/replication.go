@@ -57,8 +57,8 @@ func (r *Raft) broadcast() {
 	}
 }
 
-// replicate sends peer one AppendEntries, whose entries start at index next, and handles the reply.
-func (r *Raft) replicate(peer, next int, args AppendArgs) {
+// replicate sends peer one AppendEntries, whose entries start at firstIndex, and handles the reply.
+func (r *Raft) replicate(peer, firstIndex int, args AppendArgs) {
 	var reply AppendReply
 	ok := r.node.Call(peer, "AppendEntries", args, &reply)
 	r.mu.Lock()
@@ -69,16 +69,16 @@ func (r *Raft) replicate(peer, next int, args AppendArgs) {
 		r.becomeFollower(reply.Term)
 	case r.role != leader || r.Term != args.Term || reply.Term != 0:
 	case reply.Success:
-		r.recordMatch(peer, next+len(args.Entries))
+		r.recordMatch(peer, firstIndex+len(args.Entries))
 	default:
 		r.next[peer] = max(r.match[peer], min(r.next[peer], reply.NextIndex))
 	}
 }
 
-// recordMatch records that member has persisted the first length entries of the leader's log, and advances the commit
-// index if possible.
-func (r *Raft) recordMatch(member, length int) {
-	r.match[member] = max(r.match[member], length)
+// recordMatch records that the given member has persisted the first n entries of the leader's log, and advances the
+// commit index if possible.
+func (r *Raft) recordMatch(member, n int) {
+	r.match[member] = max(r.match[member], n)
 	r.next[member] = max(r.next[member], r.match[member])
 	lengths := slices.Sorted(slices.Values(r.match))
 	if n := lengths[(len(lengths)-1)/2]; n > r.commit && r.termBefore(n) == r.Term {
