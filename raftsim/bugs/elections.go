@@ -92,8 +92,8 @@ func electionBugs() []Bug {
 	}
 }
 
-// always is a replacement for a rule (a safety decision in raftsim.Rules) that makes it always true.
+// always returns true. A bug uses it to override one of the protocol's checks in raftsim.Rules.
 func always() bool { return true }
 
-// never is a replacement for a rule (a safety decision in raftsim.Rules) that makes it always false.
+// never returns false. A bug uses it to override one of the protocol's checks in raftsim.Rules.
 func never() bool { return false }

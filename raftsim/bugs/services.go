@@ -81,7 +81,7 @@ func unfence(c *raftsim.Config) {
 // unfencedLock is a lock workload that declares the Fencing invariant, but writes without comparing its token.
 type unfencedLock struct{ workload.Lock }
 
-// Next implements raftsim.Workload.
+// Next returns the lock workload's next request, but strips the fencing check from writes to the resource.
 func (l *unfencedLock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	r, more := l.Lock.Next(t)
 	if txn, ok := r.(kv.TxnRequest); ok {

@@ -2,7 +2,7 @@ package bugs
 
 import "strings"
 
-// Source is a place where a bug occurred or was reported.
+// Source cites a report of a bug in a real system, such as an issue or a paper.
 type Source struct {
 	Name string
 	// URL is empty if it is not known.

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// parsedAction is an action together with its canonical text, which is empty if it equals the action's String.
+// parsedAction is a fault or request from a scenario, with its normalized text if that differs from its String.
 type parsedAction struct {
 	action action.Action
 	text   string
@@ -73,10 +73,10 @@ func namesOf[T any](list []T, name func(T) string) []string {
 	return names
 }
 
-// ParseAction parses text as an action, such as `crash S2` or `client you@S1 get counter`, for a cluster of size
-// members. It does not check that a named client exists; Scenario.WithAction does.
-func ParseAction(text string, members int) (action.Action, error) {
-	sc := &Scenario{config: raftsim.DefaultConfig(members), anyClient: true}
+// ParseAction parses text as an action, such as `crash S2` or `client you@S1 get counter`, for a cluster with
+// numMembers members. It does not check that a named client exists; Scenario.WithAction does.
+func ParseAction(text string, numMembers int) (action.Action, error) {
+	sc := &Scenario{config: raftsim.DefaultConfig(numMembers), anyClient: true}
 	d, err := sc.parseAction(text)
 	if err != nil {
 		return nil, err
@@ -93,8 +93,8 @@ func (s *Scenario) parseAction(text string) (parsedAction, error) {
 	return d, nil
 }
 
-// readAction does the work of parseAction. On failure, at is the byte offset of the error in text.
-func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
+// readAction is like parseAction, but returns a plain error and its byte offset in text.
+func (s *Scenario) readAction(text string) (d parsedAction, errOffset int, err error) {
 	if err := syntax.CheckText(text); err != nil {
 		return parsedAction{}, syntax.OffsetOf(err, 0), err
 	}
@@ -230,7 +230,7 @@ func (s *atStatement) canonicalText() string {
 	return s.formatAtClause() + s.parsedAction.canonicalText()
 }
 
-func (s *atStatement) apply(sc *Scenario) error {
+func (s *atStatement) applyTo(sc *Scenario) error {
 	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.scheduledAt(), Action: s.action})
 	return nil
 }
@@ -245,7 +245,7 @@ func parseRunStatement(r *parser) (statement, error) {
 
 func (s runStatement) canonicalText() string { return "run " + unit.Time(s).String() }
 
-func (s runStatement) apply(sc *Scenario) error {
+func (s runStatement) applyTo(sc *Scenario) error {
 	sc.length = unit.Time(s)
 	return nil
 }

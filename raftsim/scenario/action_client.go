@@ -81,10 +81,10 @@ func parseDisconnect(r *parser) (action.Action, error) {
 	return action.Disconnect{Client: name}, err
 }
 
-// parseRequestFault reads the `[of CLIENT] [by TIME]` after `drop` or `delay` and `request` or `response`. response is
-// set if the fault hits the response.
-func parseRequestFault(r *parser, fault action.DeliveryFault, response bool) (action.Action, error) {
-	a := action.RequestFault{Fault: fault, Response: response}
+// parseRequestFault reads the rest of `drop request [of CLIENT]`, `delay response [of CLIENT] by TIME` and the like.
+// onResponse is set if the fault affects the response rather than the request.
+func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) (action.Action, error) {
+	a := action.RequestFault{Fault: fault, Response: onResponse}
 	var err error
 	if r.Accept("of") {
 		if a.Client, err = parseWord(r, "a client's name", r.sc.parseClientName); err != nil {

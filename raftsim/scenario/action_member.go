@@ -28,12 +28,12 @@ func multiMemberParser(newAction func(action.Target) action.Action) func(*parser
 	}
 }
 
-// forMembers wraps a so that it runs on each of members. If there is only one, a must already target it.
-func forMembers(members []action.Target, a action.Action) action.Action {
+// forMembers returns an action that repeats base for each member. With one member, it returns base unchanged.
+func forMembers(members []action.Target, base action.Action) action.Action {
 	if len(members) == 1 {
-		return a
+		return base
 	}
-	return action.Each{Action: a, Members: members}
+	return action.Each{Action: base, Members: members}
 }
 
 func parseCrash(r *parser) (action.Action, error) {

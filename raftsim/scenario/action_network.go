@@ -128,9 +128,9 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 	}
 }
 
-// parseMessage reads a Raft message's link and kind, as in `S1>S2 AppendEntries`. expected is used in errors.
-func parseMessage(r *parser, expected string) (action.MessageName, error) {
-	text, err := r.Next(expected)
+// parseMessage reads a Raft message such as `S1>S2 AppendEntries`. errorHint describes it if it is missing.
+func parseMessage(r *parser, errorHint string) (action.MessageName, error) {
+	text, err := r.Next(errorHint)
 	if err != nil {
 		return action.MessageName{}, err
 	}

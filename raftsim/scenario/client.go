@@ -48,7 +48,7 @@ func parseClient(r *parser) (statement, error) {
 	settings := s.workload.allSettings()
 	if s.workload.watches {
 		var err error
-		if s.watch, err = etcdctl.ReadWatch(&r.Reader, s.workload.watchStops()); err != nil {
+		if s.watch, err = etcdctl.ReadWatch(&r.Reader, s.workload.watchStopWords()); err != nil {
 			return nil, err
 		}
 	}
@@ -120,12 +120,12 @@ func (s *clientStatement) formatWorkload() string {
 		words.WriteString(" " + kv.Quote(arg))
 	}
 	if s.workload.watches {
-		words.WriteString(" " + etcdctl.FormatWatch(s.watch, s.workload.watchStops()))
+		words.WriteString(" " + etcdctl.FormatWatch(s.watch, s.workload.watchStopWords()))
 	}
 	return words.String()
 }
 
-func (s *clientStatement) apply(sc *Scenario) error {
+func (s *clientStatement) applyTo(sc *Scenario) error {
 	limit := raftsim.MaxClients
 	if !sc.hasClient(ConsoleClient) && !slices.Contains(s.names, ConsoleClient) {
 		limit--
@@ -162,6 +162,7 @@ func (s *clientStatement) client(name string) raftsim.Client {
 	return client
 }
 
+// newManualClient returns a client without a workload: it sends only requests that are scheduled or typed by the user.
 func newManualClient(name string) raftsim.Client {
 	return raftsim.Client{Name: name, Timeout: defaultTimeout, Manual: true}
 }
@@ -326,6 +327,7 @@ func parseEndpoint(r *parser) (string, func(*raftsim.Client), error) {
 	return t.String(), func(c *raftsim.Client) { c.Endpoint = t }, err
 }
 
+// allSettings returns every `NAME VALUE` option that a `client` line accepts for this kind of workload.
 func (w *clientKind) allSettings() []setting[raftsim.Client] {
 	switch w.keyword {
 	case "manual":
@@ -337,8 +339,8 @@ func (w *clientKind) allSettings() []setting[raftsim.Client] {
 	}
 }
 
-// watchStops returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
-func (w *clientKind) watchStops() []string {
+// watchStopWords returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
+func (w *clientKind) watchStopWords() []string {
 	return append(settingNames(w.allSettings()), endpointAlias)
 }
 

@@ -25,7 +25,7 @@ func parseMembers(r *parser) (statement, error) {
 
 func (s membersStatement) canonicalText() string { return "members " + strconv.Itoa(int(s)) }
 
-func (s membersStatement) apply(sc *Scenario) error {
+func (s membersStatement) applyTo(sc *Scenario) error {
 	sc.config.Members = int(s)
 	return nil
 }
@@ -33,6 +33,7 @@ func (s membersStatement) apply(sc *Scenario) error {
 // batchStatement is the line `batch N`, which limits the number of entries in one AppendEntries message.
 type batchStatement int
 
+// parseBatchStatement reads the N of `batch N`, the maximum number of entries per AppendEntries message.
 func parseBatchStatement(r *parser) (statement, error) {
 	n, err := r.Int("how many entries", 1, raftsim.MaxBatch)
 	return batchStatement(n), err
@@ -40,7 +41,7 @@ func parseBatchStatement(r *parser) (statement, error) {
 
 func (s batchStatement) canonicalText() string { return "batch " + strconv.Itoa(int(s)) }
 
-func (s batchStatement) apply(sc *Scenario) error {
+func (s batchStatement) applyTo(sc *Scenario) error {
 	sc.config.Batch = int(s)
 	return nil
 }
@@ -60,7 +61,7 @@ func (s quotaStatement) canonicalText() string {
 	return "quota-backend-bytes " + unit.FormatSize(int64(s))
 }
 
-func (s quotaStatement) apply(sc *Scenario) error {
+func (s quotaStatement) applyTo(sc *Scenario) error {
 	sc.config.Quota = int64(s)
 	return nil
 }
@@ -77,7 +78,7 @@ func (s corruptCheckStatement) canonicalText() string {
 	return "corrupt-check-time " + unit.Time(s).String()
 }
 
-func (s corruptCheckStatement) apply(sc *Scenario) error {
+func (s corruptCheckStatement) applyTo(sc *Scenario) error {
 	sc.config.CorruptCheckTime = unit.Time(s)
 	return nil
 }
@@ -92,7 +93,7 @@ func parseSeed(r *parser) (statement, error) {
 
 func (s seedStatement) canonicalText() string { return "seed " + strconv.FormatUint(uint64(s), 10) }
 
-func (s seedStatement) apply(sc *Scenario) error {
+func (s seedStatement) applyTo(sc *Scenario) error {
 	sc.config.Seed = uint64(s)
 	return nil
 }
@@ -127,6 +128,7 @@ var ruleOptions = []struct {
 
 const disableOptionPrefix = "no-"
 
+// parseRulesStatement reads the rest of a `rules` line: a preset of Raft options (etcd or paper), and overrides.
 func parseRulesStatement(r *parser) (statement, error) {
 	set, err := r.Choice("rules", rulesEtcd, rulesPaper)
 	s := rulesStatement{preset: set}
@@ -150,7 +152,8 @@ func (s rulesStatement) canonicalText() string {
 	return strings.Join(append([]string{"rules", s.preset}, s.options...), " ")
 }
 
-func (s rulesStatement) apply(sc *Scenario) error {
+// applyTo sets sc's Raft options to the statement's preset, with its overrides.
+func (s rulesStatement) applyTo(sc *Scenario) error {
 	sc.rules = s.preset
 	options := raft.EtcdOptions()
 	if s.preset == rulesPaper {
@@ -200,6 +203,7 @@ var snapshotsSettings = []setting[raftsim.Config]{
 		func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
 }
 
+// parseChunkSize parses the size of a snapshot chunk, such as 64KiB, and returns it in bytes.
 func parseChunkSize(text string) (int, error) {
 	n, err := unit.ParseSize(text)
 	if err == nil && (n < 1 || n > 1<<30) {
@@ -221,9 +225,9 @@ func clusterSettingsParser(word string, settings []setting[raftsim.Config]) func
 
 func (s *clusterStatement) canonicalText() string { return s.keyword + formatSettings(s.settings) }
 
-// apply stores the settings in sc.config, and returns an error if they contradict each other. It validates them in
+// applyTo stores the settings in sc.config, and returns an error if they contradict each other. It validates them in
 // isolation, because settings that constrain each other always share a statement.
-func (s *clusterStatement) apply(sc *Scenario) error {
+func (s *clusterStatement) applyTo(sc *Scenario) error {
 	alone := raftsim.DefaultConfig(1)
 	for _, c := range s.settings {
 		c.set(&alone)
@@ -238,11 +242,12 @@ func (s *clusterStatement) apply(sc *Scenario) error {
 // beyondModelStatement is the line `beyond-model`, which permits faults that even a correct Raft can't survive.
 type beyondModelStatement struct{}
 
+// parseBeyondModel parses the line `beyond-model`, which permits faults that Raft is not designed to survive.
 func parseBeyondModel(*parser) (statement, error) { return beyondModelStatement{}, nil }
 
 func (beyondModelStatement) canonicalText() string { return "beyond-model" }
 
-func (beyondModelStatement) apply(sc *Scenario) error {
+func (beyondModelStatement) applyTo(sc *Scenario) error {
 	sc.config.BeyondModel = true
 	return nil
 }
@@ -260,7 +265,7 @@ func parseCheckerStatement(r *parser) (statement, error) {
 
 func (s checkerStatement) canonicalText() string { return "checker steps " + strconv.Itoa(int(s)) }
 
-func (s checkerStatement) apply(sc *Scenario) error {
+func (s checkerStatement) applyTo(sc *Scenario) error {
 	sc.checkerSteps = int(s)
 	return nil
 }
@@ -333,7 +338,7 @@ func parseNetwork(r *parser) (statement, error) {
 
 func (s networkStatement) canonicalText() string { return "network" + formatSettings(s) }
 
-func (s networkStatement) apply(sc *Scenario) error {
+func (s networkStatement) applyTo(sc *Scenario) error {
 	for _, c := range s {
 		c.set(&sc.config.Network)
 	}

@@ -53,8 +53,8 @@ func parseCondition(r *parser) (condition, error) {
 }
 
 // simpleCondition returns the parser of a condition without arguments.
-func simpleCondition(holds func(*raftsim.World) bool) func(*parser) (condition, error) {
-	return func(*parser) (condition, error) { return condition{holds: holds}, nil }
+func simpleCondition(predicate func(*raftsim.World) bool) func(*parser) (condition, error) {
+	return func(*parser) (condition, error) { return condition{holds: predicate}, nil }
 }
 
 // countCondition returns a parser that reads a range such as 1..3. Its condition holds if count(w) is in the range.
@@ -65,15 +65,15 @@ func countCondition(count func(*raftsim.World) int) func(*parser) (condition, er
 	}
 }
 
-// clientCondition returns a parser that reads a client name. Its condition calls holds on that client's last
-// operation.
-func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
+// clientCondition returns a parser that reads a client name. The resulting condition applies predicate to that
+// client's last operation.
+func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
 	return func(r *parser) (condition, error) {
 		name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 		i := slices.Index(r.sc.clientNames(), name)
 		return condition{name, func(w *raftsim.World) bool {
 			op, ok := w.LastOp(i)
-			return ok && holds(w, &op)
+			return ok && predicate(w, &op)
 		}}, err
 	}
 }
@@ -107,12 +107,12 @@ func parseAbsentCondition(r *parser) (condition, error) {
 	return parseKeyCondition(r, key, kv.Quote(key), func(_ string, ok bool) bool { return !ok })
 }
 
-// parseKeyCondition reads `[at MEMBER]`, and returns a condition that calls matches on key's value at that member (by
-// default, the most up-to-date one). argsText is the canonical text of the arguments already read.
-func parseKeyCondition(r *parser, key, argsText string, matches func(value string, ok bool) bool) (condition, error) {
+// parseKeyCondition reads `[at MEMBER]`, and returns a condition that applies predicate to key's value at that member
+// (by default, the most up-to-date one). argsText is the canonical text of the arguments already read.
+func parseKeyCondition(r *parser, key, argsText string, predicate func(value string, ok bool) bool) (condition, error) {
 	if !r.Accept(atMember) {
 		return condition{argsText, func(w *raftsim.World) bool {
-			return matches(lookupValue(w.CommittedStore(), key))
+			return predicate(lookupValue(w.CommittedStore(), key))
 		}}, nil
 	}
 	t, err := r.numberedMember()
@@ -120,7 +120,7 @@ func parseKeyCondition(r *parser, key, argsText string, matches func(value strin
 		if !slices.Contains(w.MemberIDs(), raft.ID(t)) || w.Store(raft.ID(t)) == nil {
 			return false
 		}
-		return matches(lookupValue(w.Store(raft.ID(t)), key))
+		return predicate(lookupValue(w.Store(raft.ID(t)), key))
 	}}, err
 }
 

@@ -23,23 +23,23 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	return mustParse(lines)
 }
 
-// WithAction returns a copy of s in which the action text, such as `crash S2`, runs at time at, after the other
-// actions of that time. A shorter run is extended to the next full second. The error is an *Error; if text itself is
-// invalid, Line is 0 and Column refers to text.
-func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
-	act, err := s.parseAction(text)
+// WithAction returns a copy of s in which actionText, such as `crash S2`, runs at actionTime, after the other actions
+// of that time. A shorter run is extended to the next full second. The error is an *Error; if actionText itself is
+// invalid, Line is 0 and Column refers to actionText.
+func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenario, error) {
+	act, err := s.parseAction(actionText)
 	if err != nil {
 		return nil, err
 	}
-	if at < 0 || at > unit.MaxDuration {
-		return nil, &Error{Text: at.String() + " lies outside of every run"}
+	if actionTime < 0 || actionTime > unit.MaxDuration {
+		return nil, &Error{Text: actionTime.String() + " lies outside of every run"}
 	}
-	added := &atStatement{statementTime(at), act}
+	added := &atStatement{statementTime(actionTime), act}
 	lines := s.lines
-	if at > s.length {
-		lines = s.withLength(min(unit.MaxDuration, (at/unit.Second+1)*unit.Second))
+	if actionTime > s.length {
+		lines = s.withLength(min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second))
 	}
-	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.canonicalText())
+	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(actionTime), added.canonicalText())
 	next, err := Parse((&Scenario{lines: edited}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
@@ -47,12 +47,12 @@ func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
 	return next, err
 }
 
-// insertionIndex returns the index in s.lines at which to insert an action for time at, so that the `at` lines stay
-// sorted. The first action goes before `run`. Comments directly above a line stay with that line.
-func (s *Scenario) insertionIndex(at unit.Time) int {
+// insertionIndex returns where in s.lines to insert an action for actionTime, so that the `at` lines stay sorted. The
+// first action goes before `run`. Comments directly above a line stay with that line.
+func (s *Scenario) insertionIndex(actionTime unit.Time) int {
 	pos := -1
 	for i, l := range s.lines {
-		if a, ok := l.statement.(timedStatement); ok && a.scheduledAt() <= at {
+		if a, ok := l.statement.(timedStatement); ok && a.scheduledAt() <= actionTime {
 			pos = i + 1
 		}
 	}
@@ -130,7 +130,7 @@ func bugNames() []string {
 
 func (s bugStatement) canonicalText() string { return "bug " + string(s) }
 
-func (s bugStatement) apply(sc *Scenario) error {
+func (s bugStatement) applyTo(sc *Scenario) error {
 	sc.bug = string(s)
 	return nil
 }

@@ -53,7 +53,7 @@ type expectStatement struct{ expectation }
 
 func (e expectStatement) canonicalText() string { return "expect " + e.expectation.canonicalText() }
 
-func (e expectStatement) apply(sc *Scenario) error {
+func (e expectStatement) applyTo(sc *Scenario) error {
 	const maxExpectations = 100
 	if len(sc.expects) == maxExpectations {
 		return fmt.Errorf("too many expectations: expected at most %d", maxExpectations)
@@ -65,17 +65,17 @@ func (e expectStatement) apply(sc *Scenario) error {
 		sc.seenExpects = map[string]bool{}
 	}
 	sc.seenExpects[e.canonicalText()] = true
-	if err := e.expectation.apply(sc); err != nil {
+	if err := e.expectation.applyTo(sc); err != nil {
 		return err
 	}
 	sc.expects = append(sc.expects, e)
 	return nil
 }
 
-// alwaysValid provides a no-op apply method for expectations that are valid in every scenario.
+// alwaysValid provides a no-op applyTo method for expectations that are valid in every scenario.
 type alwaysValid struct{}
 
-func (alwaysValid) apply(*Scenario) error { return nil }
+func (alwaysValid) applyTo(*Scenario) error { return nil }
 
 // expectLeader is the assertion `expect leader [S2|any|none]` on who leads at the end of the run.
 type expectLeader struct {
@@ -139,7 +139,7 @@ func (e expectElections) check(r *Result) (actual string, met bool) {
 type expectCount struct {
 	action.Pattern
 	countRange
-	// index points to this expectation's index in Result.counts, which apply assigns.
+	// index points to this expectation's index in Result.counts, which applyTo assigns.
 	index *int
 }
 
@@ -156,7 +156,7 @@ func (e expectCount) canonicalText() string {
 	return "count " + e.Pattern.String() + " " + e.countRange.String()
 }
 
-func (e expectCount) apply(sc *Scenario) error {
+func (e expectCount) applyTo(sc *Scenario) error {
 	*e.index = len(sc.countPatterns)
 	sc.countPatterns = append(sc.countPatterns, e.Pattern)
 	return nil
@@ -172,13 +172,14 @@ type expectGoals struct{}
 
 func (expectGoals) canonicalText() string { return "goals" }
 
-func (expectGoals) apply(sc *Scenario) error {
+func (expectGoals) applyTo(sc *Scenario) error {
 	if sc.findLine("goal") < 0 {
 		return fmt.Errorf("goals: there is no goal")
 	}
 	return nil
 }
 
+// check reports whether the run completed every lesson task (`goal` line) of the scenario.
 func (expectGoals) check(r *Result) (actual string, met bool) {
 	n := 0
 	for _, g := range r.Goals {

@@ -15,10 +15,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// findWorkload returns the first client workload of type W that matches, or nil.
-func findWorkload[W any](sc *Scenario, matches func(*W) bool) *W {
+// findWorkload returns the first client workload of type W in sc that satisfies predicate, or nil.
+func findWorkload[W any](sc *Scenario, predicate func(*W) bool) *W {
 	for i := range sc.config.Clients {
-		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && matches(w) {
+		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && predicate(w) {
 			return w
 		}
 	}
@@ -28,6 +28,7 @@ func findWorkload[W any](sc *Scenario, matches func(*W) bool) *W {
 // expectIncrements is the assertion `expect increments KEY`: no increment of that counter is lost or duplicated.
 type expectIncrements string
 
+// parseExpectIncrements reads the KEY of `expect increments KEY`, a counter that some client must increment.
 func parseExpectIncrements(r *parser) (expectation, error) {
 	key, err := r.NonEmpty("the counter's key")
 	if err == nil && findWorkload(r.sc, func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
@@ -38,7 +39,7 @@ func parseExpectIncrements(r *parser) (expectation, error) {
 
 func (e expectIncrements) canonicalText() string { return "increments " + kv.Quote(string(e)) }
 
-func (expectIncrements) apply(*Scenario) error { return nil }
+func (expectIncrements) applyTo(*Scenario) error { return nil }
 
 // check requires the counter's final value to equal the number of acknowledged increments, plus the unacknowledged
 // ones that took effect.
@@ -60,6 +61,7 @@ type expectBank struct {
 	bank *workload.Bank
 }
 
+// parseExpectBank reads the key prefix of the accounts whose total balance `expect bank PREFIX` checks.
 func parseExpectBank(r *parser) (expectation, error) {
 	prefix, err := r.NonEmpty("the prefix of the accounts")
 	if err != nil {
@@ -74,6 +76,7 @@ func parseExpectBank(r *parser) (expectation, error) {
 
 func (e expectBank) canonicalText() string { return "bank " + kv.Quote(e.bank.Prefix) }
 
+// check reports whether every read of all bank accounts summed to the initial total.
 func (e expectBank) check(r *Result) (actual string, met bool) {
 	if err := e.bank.Check(r.History); err != nil {
 		return err.Error(), false

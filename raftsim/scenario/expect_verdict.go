@@ -104,8 +104,8 @@ func (e expectViolated) check(r *Result) (actual string, met bool) {
 	return r.findViolation(e.property)
 }
 
-// findGuarantee returns the result for the named guarantee, or nil if the name is not a guarantee. The invariant of a
-// workload that no client runs is reported as not checked.
+// findGuarantee returns the result for the named client-visible guarantee, such as Fencing, or nil if there is no such
+// guarantee. The invariant of a workload that no client runs is reported as not checked.
 func (r *Result) findGuarantee(name string) *linearize.Property {
 	for i := range r.Guarantees {
 		if string(r.Guarantees[i].Name) == name {
@@ -118,8 +118,8 @@ func (r *Result) findGuarantee(name string) *linearize.Property {
 	return nil
 }
 
-// findViolation describes the outcome for linearizability or a cluster property, and reports whether it was violated.
-// A run ends at the first violation of a cluster property.
+// findViolation returns an explanation, and whether the run violated the named property. The property is either
+// linearizability or a cluster invariant, such as election safety.
 func (r *Result) findViolation(property string) (string, bool) {
 	violation := r.World.Violation()
 	switch {
@@ -141,6 +141,7 @@ type expectSettled struct{ alwaysValid }
 
 func (expectSettled) canonicalText() string { return "settled" }
 
+// check reports whether the cluster recovered in the time that the `settle` action allowed.
 func (expectSettled) check(r *Result) (actual string, met bool) {
 	if r.SettledAt == 0 {
 		return "the cluster did not recover", false

@@ -80,7 +80,7 @@ func (s *goalStep) holds(w *raftsim.World) bool {
 	return !slices.ContainsFunc(s.state, func(c condition) bool { return !c.holds(w) })
 }
 
-// Goals returns the goals in the order of their lines.
+// Goals returns the tasks that the scenario sets for the reader of a lesson, in the order of its `goal` lines.
 func (s *Scenario) Goals() []Goal {
 	goals := slices.Clone(s.goals)
 	for i := range goals {
@@ -100,6 +100,7 @@ type goalStatement struct {
 	steps []goalStep
 }
 
+// parseGoal reads the rest of a `goal` line: a lesson's task, and the events or states that complete it.
 func parseGoal(r *parser) (statement, error) {
 	text, err := r.NonEmpty("a description in quotes")
 	s := goalStatement{text: text}
@@ -172,7 +173,7 @@ func (g *Goal) String() string {
 	return words
 }
 
-func (s goalStatement) apply(sc *Scenario) error {
+func (s goalStatement) applyTo(sc *Scenario) error {
 	if len(sc.goals) == maxGoals {
 		return fmt.Errorf("too many goals: expected at most %d", maxGoals)
 	}
@@ -190,7 +191,7 @@ func parseHint(r *parser) (statement, error) {
 
 func (s hintStatement) canonicalText() string { return "hint " + kv.Quote(string(s)) }
 
-func (s hintStatement) apply(sc *Scenario) error {
+func (s hintStatement) applyTo(sc *Scenario) error {
 	g := sc.lastGoal()
 	if g == nil {
 		return errors.New("there is no goal before it: expected a goal, and then its hints")
@@ -283,6 +284,7 @@ type offerStatement struct {
 	parsedAction
 }
 
+// parseOfferStatement reads the rest of `offer TEXT ACTION`, which adds a button labeled TEXT to a lesson.
 func parseOfferStatement(r *parser) (statement, error) {
 	text, err := r.NonEmpty("a button label in quotes")
 	if err != nil {
@@ -296,7 +298,8 @@ func (s offerStatement) canonicalText() string {
 	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.canonicalText()
 }
 
-func (s offerStatement) apply(sc *Scenario) error {
+// applyTo adds the suggested action to sc's most recent lesson goal.
+func (s offerStatement) applyTo(sc *Scenario) error {
 	g := sc.lastGoal()
 	switch {
 	case g == nil:

@@ -34,7 +34,7 @@ type Answer struct {
 	Right bool
 }
 
-// lesson contains the captions, marks and questions of a scenario. They don't affect the run.
+// lesson holds a scenario's captions, bookmarks and quiz questions. They don't affect the run.
 type lesson struct {
 	captions  []Caption
 	marks     []Mark
@@ -91,7 +91,7 @@ func parseSayStatement(r *parser, at statementTime) (timedStatement, error) {
 
 func (s *sayStatement) canonicalText() string { return s.formatAtClause() + "say " + kv.Quote(s.text) }
 
-func (s *sayStatement) apply(sc *Scenario) error {
+func (s *sayStatement) applyTo(sc *Scenario) error {
 	sc.lesson.captions = append(sc.lesson.captions, Caption{s.scheduledAt(), s.text})
 	return nil
 }
@@ -102,6 +102,7 @@ type markStatement struct {
 	name string
 }
 
+// parseMarkStatement reads the NAME of `at TIME mark NAME`, which bookmarks a point in the run.
 func parseMarkStatement(r *parser, at statementTime) (timedStatement, error) {
 	name, err := r.NonEmpty("a name for the moment")
 	return &markStatement{at, name}, err
@@ -111,7 +112,7 @@ func (s *markStatement) canonicalText() string {
 	return s.formatAtClause() + "mark " + kv.Quote(s.name)
 }
 
-func (s *markStatement) apply(sc *Scenario) error {
+func (s *markStatement) applyTo(sc *Scenario) error {
 	for _, m := range sc.lesson.marks {
 		if m.Name == s.name {
 			return fmt.Errorf("there is already a mark %s at %v", syntax.Quote(s.name), m.At)
@@ -171,7 +172,7 @@ func (s *askStatement) canonicalText() string {
 	return words
 }
 
-func (s *askStatement) apply(sc *Scenario) error {
+func (s *askStatement) applyTo(sc *Scenario) error {
 	sc.lesson.questions = append(sc.lesson.questions, Question{s.scheduledAt(), s.text, s.answers})
 	return nil
 }

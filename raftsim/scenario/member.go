@@ -32,11 +32,11 @@ func parseMemberID(text string) (action.Target, error) {
 // member reads the name of one of the scenario's members, such as S1, or the word `leader`.
 func (r *parser) member() (action.Target, error) { return parseWord(r, "a member", r.sc.parseMember) }
 
-// members reads one or more distinct member names, up to the end of the line or a word in ends.
-func (r *parser) members(ends ...string) ([]action.Target, error) {
+// members reads one or more distinct member names, up to the end of the line or one of stopWords.
+func (r *parser) members(stopWords ...string) ([]action.Target, error) {
 	var list []action.Target
-	for len(list) == 0 || !r.Done() && !slices.Contains(ends, r.Peek()) {
-		t, err := r.memberOrSuggest("a member", ends)
+	for len(list) == 0 || !r.Done() && !slices.Contains(stopWords, r.Peek()) {
+		t, err := r.memberOrSuggest("a member", stopWords)
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
 		}
@@ -88,16 +88,16 @@ func (s *Scenario) memberNames() []string {
 	return names
 }
 
-// groups reads the two sides of a network fault: `A…`, `A… | B…` or (oneWay) `A… > B…`. It stops at a word in ends.
-func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err error) {
+// groups reads the two sides of a network fault, up to one of stopWords: `A…`, `A… | B…` or one-way `A… > B…`.
+func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool, err error) {
 	group, sides := &a, 1
-	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(ends, r.Peek())) {
+	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(stopWords, r.Peek())) {
 		if r.Peek() == "|" || r.Peek() == ">" {
 			sign, _ := r.Next("")
 			group, sides, oneWay = &b, sides+1, sign == ">"
 			continue
 		}
-		member, err := r.memberOrSuggest("a member", ends)
+		member, err := r.memberOrSuggest("a member", stopWords)
 		if err != nil {
 			return nil, nil, false, err
 		}
@@ -112,10 +112,10 @@ func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err 
 	return a, b, oneWay, nil
 }
 
-// memberOrSuggest reads a member at a position where the keywords in others are also valid, and suggests one of
-// them for a misspelling.
-func (r *parser) memberOrSuggest(expected string, others []string) (action.Target, error) {
-	text, err := r.Next(expected)
+// memberOrSuggest reads a member name. If the word looks like a misspelling of one of otherKeywords, the error
+// suggests that keyword. errorHint describes the word if it is missing.
+func (r *parser) memberOrSuggest(errorHint string, otherKeywords []string) (action.Target, error) {
+	text, err := r.Next(errorHint)
 	if err != nil {
 		return 0, err
 	}
@@ -123,7 +123,7 @@ func (r *parser) memberOrSuggest(expected string, others []string) (action.Targe
 	if err == nil {
 		return member, nil
 	}
-	if near := syntax.Nearest(text, others); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
+	if near := syntax.Nearest(text, otherKeywords); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
 		return 0, fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
 	}
 	return member, err

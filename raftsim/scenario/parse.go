@@ -40,9 +40,9 @@ func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
 	return r
 }
 
-// parseWord reads the next word and converts it with parse. expected describes the word in the error if it is missing.
-func parseWord[T any](r *parser, expected string, parse func(string) (T, error)) (T, error) {
-	text, err := r.Next(expected)
+// parseWord converts the next word with parse. If there is none, the error says "expected " + errorHint.
+func parseWord[T any](r *parser, errorHint string, parse func(string) (T, error)) (T, error) {
+	text, err := r.Next(errorHint)
 	if err != nil {
 		var none T
 		return none, err
@@ -64,8 +64,8 @@ func keywordsOf[T any](table []keywordParser[T]) []string {
 type statement interface {
 	// canonicalText returns the statement in canonical form, which its parser can read.
 	canonicalText() string
-	// apply adds the statement to the scenario. It returns an error if they contradict each other.
-	apply(*Scenario) error
+	// applyTo adds the statement to the scenario. It returns an error if they contradict each other.
+	applyTo(*Scenario) error
 }
 
 // statementKind describes the statements that begin with one keyword.
@@ -164,10 +164,10 @@ func Parse(text string) (*Scenario, error) {
 	return s, s.build()
 }
 
-// errorInLine returns err as an *Error in the line with index i. at is the byte offset to use if err carries none.
-func (s *Scenario) errorInLine(i, at int, err error) error {
-	at = syntax.OffsetOf(err, at)
-	return &Error{Line: i + 1, Column: syntax.Column(s.lines[i].text, at), Text: err.Error()}
+// errorInLine returns err as an *Error in s.lines[i]. It uses byteOffset if err has no position of its own.
+func (s *Scenario) errorInLine(i, byteOffset int, err error) error {
+	byteOffset = syntax.OffsetOf(err, byteOffset)
+	return &Error{Line: i + 1, Column: syntax.Column(s.lines[i].text, byteOffset), Text: err.Error()}
 }
 
 // splitLine splits text into words and looks up its keyword. If first is set, text must be the version line.
@@ -227,7 +227,7 @@ func statementKeywords() []string {
 	return namesOf(statementKinds, func(x statementKind) string { return x.keyword })
 }
 
-// build parses and applies the statements in s.lines, in one pass per phase, and validates the result.
+// build parses s.lines into s and validates the result. It makes several passes, to allow forward references.
 func (s *Scenario) build() error {
 	if err := s.checkStatementCounts(); err != nil {
 		return err
@@ -279,7 +279,7 @@ func (s *Scenario) parseStatement(i int) error {
 	}
 	if err == nil {
 		l.statement = st
-		err = st.apply(s)
+		err = st.applyTo(s)
 	}
 	if err != nil {
 		return s.errorInLine(i, r.Offset(), fmt.Errorf("%s: %w", l.kind.keyword, err))

@@ -12,14 +12,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
-// benignStatement is the line `benign`: each random choice takes its harmless value, unless a `pin` line sets it.
+// benignStatement is the line `benign`, which makes every random choice default to its fault-free outcome.
 type benignStatement struct{}
 
+// parseBenignStatement parses the line `benign`, which makes every random choice default to its fault-free outcome.
 func parseBenignStatement(*parser) (statement, error) { return benignStatement{}, nil }
 
 func (benignStatement) canonicalText() string { return "benign" }
 
-func (benignStatement) apply(sc *Scenario) error {
+func (benignStatement) applyTo(sc *Scenario) error {
 	sc.config.Benign = true
 	return nil
 }
@@ -27,6 +28,7 @@ func (benignStatement) apply(sc *Scenario) error {
 // pinStatement is the line `pin KIND … VALUE`, which fixes the outcome of one random choice regardless of the seed.
 type pinStatement random.Choice
 
+// parsePinStatement reads the rest of a `pin` line, which fixes one random choice, such as a message's latency.
 func parsePinStatement(r *parser) (statement, error) {
 	kinds := random.Purposes()
 	names := syntax.Names(kinds)
@@ -89,7 +91,8 @@ func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 
 func (p pinStatement) canonicalText() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
 
-func (p pinStatement) apply(sc *Scenario) error {
+// applyTo records the fixed outcome of a random choice in sc. It fails if that choice is already fixed.
+func (p pinStatement) applyTo(sc *Scenario) error {
 	if sc.pinned[p.Key] {
 		return fmt.Errorf("there is already a pin for %v", p.Key)
 	}

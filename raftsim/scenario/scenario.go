@@ -88,7 +88,7 @@ func (s *Scenario) Lines() iter.Seq2[string, string] {
 	}
 }
 
-// Config returns the configuration of a world that runs the scenario. It shares no memory with the scenario.
+// Config returns the simulator configuration that runs s. It shares no memory with s.
 func (s *Scenario) Config() raftsim.Config {
 	c := s.config
 	c.Clients = slices.Clone(c.Clients)

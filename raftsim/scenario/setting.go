@@ -28,12 +28,12 @@ type parsedSetting[C any] struct {
 	set  func(*C)
 }
 
-// newSetting returns a setting whose one-word value is stored in field. expected describes the value in errors.
+// newSetting returns a `NAME VALUE` option that stores its value in field. errorHint describes a valid value.
 func newSetting[C any, T comparable](
-	name, expected string, parse func(string) (T, error), format func(T) string, field func(*C) *T,
+	name, errorHint string, parse func(string) (T, error), format func(T) string, field func(*C) *T,
 ) setting[C] {
 	return setting[C]{name, func(r *parser) (string, func(*C), error) {
-		v, err := parseWord(r, expected, parse)
+		v, err := parseWord(r, errorHint, parse)
 		if err != nil {
 			return "", nil, err
 		}
@@ -41,7 +41,7 @@ func newSetting[C any, T comparable](
 	}, fieldDiff(format, field)}
 }
 
-// fieldDiff returns the diff function of a setting that is stored in one field.
+// fieldDiff returns a function that formats a field of c, or returns false if the field equals that of defaults.
 func fieldDiff[C any, T comparable](format func(T) string, field func(*C) *T) func(defaults, c *C) (string, bool) {
 	return func(defaults, c *C) (string, bool) {
 		if *field(c) == *field(defaults) {

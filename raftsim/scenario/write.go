@@ -63,7 +63,7 @@ type printer struct {
 	unsupported string
 }
 
-// typeName returns the Go type of x, which a scenario can't express, and records it in w.unsupported after label.
+// typeName returns the Go type of x, a value with no scenario syntax, and notes "label type" in w.unsupported.
 func (w *printer) typeName(label string, x any) string {
 	name := fmt.Sprintf("%T", x)
 	w.unsupported = cmp.Or(w.unsupported, label+" "+name)

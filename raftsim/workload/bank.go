@@ -58,11 +58,11 @@ func (b *Bank) read() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix(b
 
 // afterRead returns the request that follows a read of all accounts: their creation if there are none, or else a
 // transfer. It returns false if no transfer is possible, which stops the client.
-func (b *Bank) afterRead(t *raftsim.Turn, all kv.RangeResponse) (kv.Request, bool) {
-	if len(all.KVs) == 0 {
+func (b *Bank) afterRead(t *raftsim.Turn, allAccounts kv.RangeResponse) (kv.Request, bool) {
+	if len(allAccounts.KVs) == 0 {
 		return b.createAccounts(), true
 	}
-	if request := b.transfer(t, all.KVs); request != nil {
+	if request := b.transfer(t, allAccounts.KVs); request != nil {
 		return request, true
 	}
 	return nil, false
@@ -137,7 +137,7 @@ func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b
 // BankKeepsMoney names the invariant that a read of all accounts misses none, and sums to the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
-// Invariant implements raftsim.CheckedWorkload.
+// Invariant returns the check that transfers never change the total balance. It implements raftsim.CheckedWorkload.
 func (b *Bank) Invariant() raftsim.Invariant {
 	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.checkTotal}
 }

@@ -75,12 +75,12 @@ func (c *CASCounter) Clone() raftsim.Workload {
 	return &clone
 }
 
-// increment returns a compare-and-swap from the value in read to that value plus 1. It returns false if the value is
+// increment returns a compare-and-swap that adds 1 to the counter value in lastRead. It returns false if the value is
 // not a number or would overflow.
-func (c *CASCounter) increment(read kv.RangeResponse) (kv.Request, bool) {
+func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
 	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, int64(0)
-	if len(read.KVs) > 0 {
-		value := read.KVs[0].Value
+	if len(lastRead.KVs) > 0 {
+		value := lastRead.KVs[0].Value
 		var err error
 		if n, err = strconv.ParseInt(value, 10, 64); err != nil || n == math.MaxInt64 {
 			return nil, false

@@ -94,8 +94,8 @@ func (e *Election) handleResult(t *raftsim.Turn) {
 	}
 }
 
-// handleTxn processes the response to a campaign, which yields the candidate key's create revision, or to a
-// proclamation, whose failure ends the candidacy.
+// handleTxn processes the response to a campaign or proclaim transaction. A campaign yields the create revision of the
+// client's candidate key. A failed proclaim ends the candidacy.
 func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	switch {
 	case e.step == electionCampaign && response.Succeeded:

@@ -99,8 +99,8 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 	}
 }
 
-// handleAcquire processes the result of an acquisition. An existing key may stem from an earlier attempt of this client
-// whose response was lost.
+// handleAcquire processes the response to an attempt to create the lock's key. The client also holds the lock if the
+// key already exists with its lease: an earlier attempt succeeded, but the response was lost.
 func (l *Lock) handleAcquire(t *raftsim.Turn, response kv.TxnResponse) {
 	if response.Succeeded {
 		l.markHeld(t, response.Revision)
@@ -121,7 +121,8 @@ func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
 	return kv.KeyValue{}, false
 }
 
-// markHeld records that the client has acquired the lock with the given fencing token, and declares it in t.Claim.
+// markHeld records that the client holds the lock with the given fencing token, and reports that to the simulator
+// through t.Claim.
 func (l *Lock) markHeld(t *raftsim.Turn, token kv.Revision) {
 	l.token, l.written, l.workDoneAt = token, 0, 0
 	l.rounds++
@@ -227,7 +228,8 @@ func (l *Lock) String() string {
 // the lock.
 const Fencing linearize.PropertyName = "Fencing"
 
-// Invariant implements raftsim.CheckedWorkload. Without Fenced, nothing is guaranteed.
+// Invariant returns the check that no former lock holder writes to the resource. If l.Fenced is unset, it returns the
+// zero Invariant, which checks nothing.
 func (l *Lock) Invariant() raftsim.Invariant {
 	if !l.Fenced {
 		return raftsim.Invariant{}
@@ -235,8 +237,8 @@ func (l *Lock) Invariant() raftsim.Invariant {
 	return l.Fencing()
 }
 
-// Fencing returns an invariant that flags writes to Resource with an outdated fencing token. Unlike Invariant, it does
-// so even if Fenced is unset, when such writes are expected.
+// Fencing returns an invariant that flags writes to l.Resource with an outdated fencing token. Unlike Lock.Invariant,
+// it ignores l.Fenced, so it can also show what goes wrong without fencing.
 func (l *Lock) Fencing() raftsim.Invariant {
 	newest := kv.Revision(0)
 	return raftsim.Invariant{Name: Fencing, Observe: func(r kv.Request, response kv.Response) string {

@@ -77,9 +77,9 @@ func (s *session) handleGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 	}
 }
 
-// resetIfExpired forgets the lease if it may have expired by now, the time on the client's clock.
-func (s *session) resetIfExpired(now unit.Time) {
-	if s.granted && now >= s.validUntil {
+// resetIfExpired forgets the lease if it may have expired by clientNow, the current time on the client's clock.
+func (s *session) resetIfExpired(clientNow unit.Time) {
+	if s.granted && clientNow >= s.validUntil {
 		s.reset()
 	}
 }

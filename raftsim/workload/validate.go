@@ -28,6 +28,7 @@ func checkProbability(field string, c unit.PerMillion) error {
 	return nil
 }
 
+// checkRange returns an error that names field if s is not a valid range of durations.
 func checkRange(field string, s unit.Range) error {
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("%s: %w", field, err)

@@ -12,15 +12,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Mismatch returns why run, a student's submission, is not a solution attempt for lesson, or "" if it is one. run must
-// have the lesson's cluster, clients, bug, seed, goals and actions. It may add actions, last longer, and be
-// translated.
-func Mismatch(lesson, run *scenario.Scenario) string {
-	if !slices.Equal(goalConditions(lesson), goalConditions(run)) {
+// Mismatch explains why submittedRun is not an attempt at lessonScenario, or returns "" if it is one. Both must have
+// the same cluster, clients, bug, seed, goals and actions. The student may add actions, run longer, and use a
+// translation.
+func Mismatch(lessonScenario, submittedRun *scenario.Scenario) string {
+	if !slices.Equal(goalConditions(lessonScenario), goalConditions(submittedRun)) {
 		return "its goals are not those of the lesson"
 	}
-	wanted, actions := canonicalLines(lesson)
-	found, done := canonicalLines(run)
+	wanted, actions := canonicalLines(lessonScenario)
+	found, done := canonicalLines(submittedRun)
 	for _, line := range wanted {
 		if !slices.Contains(found, line) {
 			return fmt.Sprintf("the lesson has %q, but this run %s", line, describeCounterpart(found, line))

@@ -69,8 +69,8 @@ func All(language string) ([]*Lesson, error) {
 }
 
 // lessonNames returns the names of all lessons of a language, in order.
-func lessonNames(from fs.FS, language string) ([]string, error) {
-	list, err := fs.ReadDir(from, language)
+func lessonNames(fsys fs.FS, language string) ([]string, error) {
+	list, err := fs.ReadDir(fsys, language)
 	if err != nil {
 		return nil, fmt.Errorf("lessons: there is no language %q", language)
 	}
@@ -85,21 +85,21 @@ func lessonNames(from fs.FS, language string) ([]string, error) {
 }
 
 // readLesson loads the scenario and the Markdown text of the lesson called name. Its errors begin with the file name.
-func readLesson(from fs.FS, language, name string) (*Lesson, error) {
-	sc, err := readScenario(from, path.Join(language, name+scenarioSuffix))
+func readLesson(fsys fs.FS, language, name string) (*Lesson, error) {
+	sc, err := readScenario(fsys, path.Join(language, name+scenarioSuffix))
 	if err != nil {
 		return nil, err
 	}
 	file := path.Join(language, name+pageSuffix)
-	text, err := fs.ReadFile(from, file)
+	text, err := fs.ReadFile(fsys, file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: the lesson has a scenario but no page: write this file", file)
 	}
 	return &Lesson{Name: name, Scenario: sc, Markdown: text}, nil
 }
 
-func readScenario(from fs.FS, file string) (*scenario.Scenario, error) {
-	text, err := fs.ReadFile(from, file)
+func readScenario(fsys fs.FS, file string) (*scenario.Scenario, error) {
+	text, err := fs.ReadFile(fsys, file)
 	if err != nil {
 		return nil, err
 	}

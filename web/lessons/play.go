@@ -16,10 +16,10 @@ import (
 // reached.
 const goalTimeout = 30 * unit.Second
 
-// Play simulates a reader who only follows the suggested actions (offers) of lesson sc. Starting at the quiz question,
-// it performs each unreached goal's actions, pause apart, and stops at the first goal that stays unreached. It returns
-// the final state of all goals. observe, if not nil, is called for every event.
-func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([]scenario.GoalResult, error) {
+// Play simulates a reader who only clicks the suggested actions of lesson sc. From the time of the quiz question, it
+// performs each unreached goal's actions, and waits actionInterval after each. It stops at the first goal that stays
+// unreached, and returns the final state of all goals. onEvent, if not nil, is called for every event.
+func Play(sc *scenario.Scenario, actionInterval unit.Time, onEvent func(*trace.Event)) ([]scenario.GoalResult, error) {
 	w, err := raftsim.New(sc.Config())
 	if err != nil {
 		return nil, err
@@ -33,8 +33,8 @@ func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([
 			}
 			w.Step()
 			for i := range w.Events() {
-				if observe != nil {
-					observe(&w.Events()[i])
+				if onEvent != nil {
+					onEvent(&w.Events()[i])
 				}
 			}
 		}
@@ -48,7 +48,7 @@ func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([
 			if sc.GoalsAt(w)[i].Reached || w.Schedule(action.Scheduled{At: w.Now() + 1, Action: offer.Action}) != nil {
 				break
 			}
-			runUntil(w.Now()+pause, -1)
+			runUntil(w.Now()+actionInterval, -1)
 		}
 		if runUntil(w.Now()+goalTimeout, i); !sc.GoalsAt(w)[i].Reached {
 			break

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Narrative explains in three steps how a bug violates a property. Its source has this form:
+// Narrative explains in three steps how a known Raft bug leads to a violation. Its Markdown source has this form:
 //
 //	# Title
 //

@@ -14,7 +14,8 @@ import (
 // commands lists the supported etcdctl commands. compact is short for compaction.
 var commands = []string{"put", "get", "del", "txn", "compaction", "compact", "lease", "alarm", "watch"}
 
-// Command is a parsed etcdctl command line: a request, possibly with a follow-up request, or a watch.
+// Command is a parsed etcdctl command line. It holds a watch or a request. A few commands, such as `alarm disarm`,
+// also hold a second request to send afterwards.
 type Command struct {
 	// Request to send; nil for a watch.
 	Request kv.Request
@@ -54,8 +55,8 @@ func ParseRequest(text string) (kv.Request, error) {
 	return c.Request, nil
 }
 
-// Parse parses any command: those that [ParseRequest] accepts, and also watches and commands with a follow-up
-// request.
+// Parse parses any etcdctl command. Unlike [ParseRequest], it also accepts watches, and commands that need a second
+// request, such as `alarm disarm`.
 func Parse(text string) (Command, error) {
 	if err := syntax.CheckText(text); err != nil {
 		return Command{}, syntax.WithoutOffset(err)
@@ -119,15 +120,15 @@ func (c *Command) writeOutOption() syntax.Option {
 	}}
 }
 
-// parsePut reads the arguments of `put`. output is the --write-out option, which it accepts besides its own.
-func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
+// parsePut reads the arguments of `put`. It also accepts writeOut, the shared --write-out option.
+func parsePut(r *syntax.Reader, writeOut syntax.Option) (kv.Request, error) {
 	var put kv.PutRequest
 	args, err := (&syntax.OptionSet{Options: []syntax.Option{
 		{Name: "lease", Set: leaseIDSetter(&put.Lease)},
 		{Name: "prev-kv", Flag: &put.PrevKV},
 		{Name: "ignore-value", Flag: &put.IgnoreValue},
 		{Name: "ignore-lease", Flag: &put.IgnoreLease},
-		output,
+		writeOut,
 	}}).Parse(r)
 	if err != nil {
 		return nil, err
@@ -142,17 +143,17 @@ func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
 	return put, nil
 }
 
-// parseDel reads the arguments of `del`. output is the --write-out option. ranged is set if a prefix range was written
-// as a start and an end key.
-func parseDel(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
+// parseDel reads the arguments of `del`, including writeOut, the shared --write-out option. explicitEnd reports that
+// the user spelled a prefix range as two keys, as in `del a b`, instead of using --prefix.
+func parseDel(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, explicitEnd bool, err error) {
 	var del kv.DeleteRangeRequest
 	var span spanOptions
-	set := syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, output)}
+	set := syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, writeOut)}
 	args, err := set.Parse(r)
 	if err == nil {
 		del.Span, err = span.span(args)
 	}
-	return del, isRanged(del.Span, args), err
+	return del, isPrefixWithExplicitEnd(del.Span, args), err
 }
 
 func parseCompaction(r *syntax.Reader) (kv.Request, error) {
@@ -197,8 +198,9 @@ func formatWordCount(args []string) string {
 	return strconv.Itoa(len(args)) + " words"
 }
 
-// isRanged reports whether args spell span as a start and an end key, although --prefix would select the same keys.
-func isRanged(span kv.Span, args []string) bool {
+// isPrefixWithExplicitEnd reports whether args spell span as a start and an end key, although --prefix would select
+// the same keys.
+func isPrefixWithExplicitEnd(span kv.Span, args []string) bool {
 	return len(args) == 2 && span == kv.Prefix(args[0])
 }
 
@@ -207,12 +209,12 @@ type spanOptions struct {
 	prefix, fromKey bool
 }
 
-// options returns the definitions of --prefix and --from-key, bound to o, followed by more.
-func (o *spanOptions) options(more ...syntax.Option) []syntax.Option {
+// options returns the definitions of --prefix and --from-key, which set o's fields, followed by extraOptions.
+func (o *spanOptions) options(extraOptions ...syntax.Option) []syntax.Option {
 	return append([]syntax.Option{
 		{Name: "prefix", Flag: &o.prefix},
 		{Name: "from-key", Flag: &o.fromKey},
-	}, more...)
+	}, extraOptions...)
 }
 
 // span returns the key range that the positional arguments args select, given the flags in o.

@@ -133,15 +133,15 @@ func cutOperator(s string) (kv.Operator, string, error) {
 	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", syntax.Quote(s))
 }
 
-// cutOperand splits a possibly quoted operand off the start of s. An unquoted operand ends at the first character in
-// stops, or at the end of s.
-func cutOperand(s, stops string) (operand, rest string, err error) {
+// cutOperand splits a possibly quoted operand off the start of s. An unquoted operand ends at the first of stopChars,
+// or at the end of s.
+func cutOperand(s, stopChars string) (operand, rest string, err error) {
 	s = strings.TrimSpace(s)
 	if s != "" && (s[0] == '"' || s[0] == '\'') {
 		operand, rest, err = syntax.CutPiece(s)
 		return operand, strings.TrimSpace(rest), err
 	}
-	end := strings.IndexAny(s, stops)
+	end := strings.IndexAny(s, stopChars)
 	if end < 0 {
 		end = len(s)
 	}

@@ -17,9 +17,9 @@ var (
 	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
 )
 
-// parseGet reads the arguments of `get`. output is the --write-out option. ranged is set if a prefix range was written
-// as a start and an end key.
-func parseGet(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
+// parseGet reads the arguments of `get`, including writeOut, the shared --write-out option. explicitEnd reports that
+// the user spelled a prefix range as two keys, as in `get a b`, instead of using --prefix.
+func parseGet(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, explicitEnd bool, err error) {
 	var get kv.RangeRequest
 	var span spanOptions
 	args, err := (&syntax.OptionSet{Options: span.options(
@@ -40,12 +40,12 @@ func parseGet(r *syntax.Reader, output syntax.Option) (request kv.Request, range
 			get.Serializable = text == "s"
 			return nil
 		}},
-		output,
+		writeOut,
 	)}).Parse(r)
 	if err == nil {
 		get.Span, err = span.span(args)
 	}
-	return get, isRanged(get.Span, args), err
+	return get, isPrefixWithExplicitEnd(get.Span, args), err
 }
 
 // enumSetter returns an option setter that looks up its argument among the names of values, ignoring case, and stores
@@ -65,11 +65,11 @@ func enumSetter[T interface {
 	}
 }
 
-// ReadWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stops.
-func ReadWatch(r *syntax.Reader, stops []string) (action.Watch, error) {
+// ReadWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stopWords.
+func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	var watch action.Watch
 	var span spanOptions
-	args, err := (&syntax.OptionSet{Stops: stops, Options: span.options(
+	args, err := (&syntax.OptionSet{Stops: stopWords, Options: span.options(
 		syntax.Option{Name: "rev", Set: intSetter(&watch.Start)},
 		syntax.Option{Name: "prev-kv", Flag: &watch.PrevKV},
 		syntax.Option{Name: "require-leader", Flag: &watch.RequireLeader},
@@ -91,9 +91,9 @@ func ReadWatch(r *syntax.Reader, stops []string) (action.Watch, error) {
 	return watch, nil
 }
 
-// FormatWatch returns the arguments of a watch command, such that [ReadWatch] with the same stops reads them back.
-func FormatWatch(watch action.Watch, stops []string) string {
-	if !slices.Contains(stops, watch.End) {
+// FormatWatch returns the arguments of a watch command, such that [ReadWatch] with the same stopWords parses them.
+func FormatWatch(watch action.Watch, stopWords []string) string {
+	if !slices.Contains(stopWords, watch.End) {
 		return watch.String()
 	}
 	// If the end of the range is one of the words in stops, it needs quotes.

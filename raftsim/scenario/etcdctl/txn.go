@@ -57,14 +57,14 @@ func parseTxn(r *syntax.Reader, depth int) (Command, error) {
 }
 
 // branchSetter returns the setter of --then or --else, which parses a command and appends it to ops.
-func (t *txnBuilder) branchSetter(ops *[]kv.Request, name string) func(string) error {
+func (t *txnBuilder) branchSetter(ops *[]kv.Request, flagName string) func(string) error {
 	return func(text string) error {
 		op, err := parseTxnOp(text, t.depth+1)
 		if err == nil {
 			*ops = append(*ops, op)
 		}
 		if err == nil && t.depth == 0 {
-			t.canonical.WriteString(" " + name + " " + kv.Quote(kv.Command(op)))
+			t.canonical.WriteString(" " + flagName + " " + kv.Quote(kv.Command(op)))
 		}
 		return err
 	}

@@ -37,11 +37,11 @@ type Mark struct {
 	Hash uint32
 }
 
-// Make runs s to its end and returns a link to that run. engine is the Castaway version to record, at most MaxEngine
-// bytes long.
-func Make(s *scenario.Scenario, engine string) (*Link, error) {
-	if len(engine) > MaxEngine {
-		return nil, fmt.Errorf("link: a version of %d bytes is longer than %d", len(engine), MaxEngine)
+// Make runs s to its end and returns a shareable link to that run. The link records engineVersion, the Castaway
+// version, which must be at most MaxEngine bytes long.
+func Make(s *scenario.Scenario, engineVersion string) (*Link, error) {
+	if len(engineVersion) > MaxEngine {
+		return nil, fmt.Errorf("link: a version of %d bytes is longer than %d", len(engineVersion), MaxEngine)
 	}
 	w, err := raftsim.New(s.Config())
 	if err != nil {
@@ -52,7 +52,7 @@ func Make(s *scenario.Scenario, engine string) (*Link, error) {
 		w.Step()
 		m.Observe(w)
 	}
-	return &Link{Scenario: s, Engine: engine, Marks: m.Marks}, nil
+	return &Link{Scenario: s, Engine: engineVersion, Marks: m.Marks}, nil
 }
 
 // Marker records the hashes (marks) of a run in progress, for inclusion in a Link.
@@ -63,7 +63,7 @@ type Marker struct {
 	times []unit.Time
 }
 
-// NewMarker returns a Marker that records a run of the scenario at its MarkTimes.
+// NewMarker returns a Marker that records the event hash of a run of s at each time in MarkTimes(s).
 func NewMarker(s *scenario.Scenario) *Marker { return &Marker{times: MarkTimes(s)} }
 
 // MarkTimes returns the sorted times at which a link records hashes: the end of each eighth of the run, and the

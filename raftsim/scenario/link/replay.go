@@ -37,8 +37,8 @@ func (r *Replay) Observe(w *raftsim.World) {
 	}
 }
 
-// Describe tells the user whether the replay matched the shared run. engine is the running Castaway version.
-func (r *Replay) Describe(engine string) string {
+// Describe tells the user whether the replay matched the shared run. engineVersion is the running Castaway version.
+func (r *Replay) Describe(engineVersion string) string {
 	switch {
 	case len(r.link.Marks) == 0:
 		return "the link has no hashes in the current format, so this run was not compared with the one that was shared"
@@ -49,7 +49,8 @@ func (r *Replay) Describe(engine string) string {
 	if r.link.Engine == "" {
 		return text
 	}
-	return fmt.Sprintf("%s. The link was made by castaway %s, and this is %s", text, printable(r.link.Engine), engine)
+	return fmt.Sprintf("%s. The link was made by castaway %s, and this is %s",
+		text, printable(r.link.Engine), engineVersion)
 }
 
 // formatSeconds formats a time in seconds with nine decimals.

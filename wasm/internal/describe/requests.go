@@ -68,8 +68,8 @@ func Request(r kv.Request) string {
 	return Truncate(out.String(), 3*MaxText)
 }
 
-// ExpandTxn finds the short form of transaction r in text, and replaces it with a one-line "if … then … else …"
-// description. If r is not a transaction, it returns text unchanged.
+// ExpandTxn returns text with the abbreviated description of transaction r replaced by a full one, of the form "if …
+// then … else …". If r is not a transaction, it returns text unchanged.
 func ExpandTxn(text string, r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); !ok {
 		return text

@@ -42,18 +42,18 @@ type userAction struct {
 // currentBranch returns the scenario and undo history of the timeline branch that is being shown.
 func (s *Session) currentBranch() *branch { return s.branches[s.timeline.Branch()] }
 
-// act executes the user's action text, such as "crash S2", right after the playhead, and clears the redo stack.
-func (s *Session) act(text string) error {
-	if err := s.scheduleAction(text); err != nil {
+// act executes actionText, such as "crash S2", just after the current playback position. It clears the redo stack.
+func (s *Session) act(actionText string) error {
+	if err := s.scheduleAction(actionText); err != nil {
 		return err
 	}
 	s.currentBranch().undone = nil
 	return nil
 }
 
-// scheduleAction adds the action text to the scenario right after the playhead, and executes it. If the user has
-// rewound, it forks a branch, which drops the user's later actions but keeps the rest of the scenario.
-func (s *Session) scheduleAction(text string) error {
+// scheduleAction adds actionText, such as "crash S2", to the scenario just after the playback position, and executes
+// it. If the user has rewound, it forks a branch. The new branch omits the user's later actions.
+func (s *Session) scheduleAction(actionText string) error {
 	br, at := s.currentBranch(), s.timeline.World().Now()+1
 	keep := sort.Search(len(br.actions), func(i int) bool { return br.actions[i].at > at })
 	if keep >= maxActions {
@@ -63,16 +63,16 @@ func (s *Session) scheduleAction(text string) error {
 	if keep < len(br.actions) {
 		before = br.actions[keep].before
 	}
-	next, err := before.WithAction(at, text)
+	next, err := before.WithAction(at, actionText)
 	if err != nil {
 		return err
 	}
-	actions := append(slices.Clone(br.actions[:keep]), userAction{at, text, before})
+	actions := append(slices.Clone(br.actions[:keep]), userAction{at, actionText, before})
 	if s.atHead() {
 		br.actions, br.scenario = actions, next
 		s.timeline.Reschedule(next.Config().Schedule)
 	} else {
-		label := describe.Truncate(text, maxLabelLength)
+		label := describe.Truncate(actionText, maxLabelLength)
 		forked := &branch{scenario: next, label: label, actions: actions, numInherited: keep, forkedByAction: true}
 		if err := s.fork(forked); err != nil {
 			return err
@@ -82,7 +82,8 @@ func (s *Session) scheduleAction(text string) error {
 	return nil
 }
 
-// atHead reports whether nothing beyond the playhead was simulated.
+// atHead reports whether the playback position is at the end of what has been simulated, i.e. the user has not
+// rewound.
 func (s *Session) atHead() bool {
 	w := s.timeline.World()
 	return w.Now() == s.timeline.Head() && w.Steps() == s.timeline.NumEvents()
@@ -100,8 +101,8 @@ func (s *Session) fork(br *branch) error {
 	return err
 }
 
-// undo removes the last action of the branch. If this action created the branch, undo removes
-// the branch too.
+// undo removes the user's last action, such as a crash, from the current timeline branch. If that action forked the
+// branch, undo deletes the branch too.
 func (s *Session) undo() error {
 	br := s.currentBranch()
 	if !br.canUndo() {
@@ -118,15 +119,16 @@ func (s *Session) undo() error {
 	return nil
 }
 
-// undoFork undoes last, the action that forked the current branch br: it switches to the parent and deletes br.
-func (s *Session) undoFork(br *branch, last userAction) error {
+// undoFork undoes forkAction, the user action that forked the current branch br. It switches to the parent branch and
+// deletes br.
+func (s *Session) undoFork(br *branch, forkAction userAction) error {
 	id := s.timeline.Branch()
 	parent := s.timelineBranch(id).Parent
-	s.timeline.Seek(last.at-1, maxEvents)
+	s.timeline.Seek(forkAction.at-1, maxEvents)
 	if err := s.timeline.Switch(parent, maxEvents); err != nil {
 		return err
 	}
-	s.currentBranch().undone = append(slices.Clone(br.undone), last)
+	s.currentBranch().undone = append(slices.Clone(br.undone), forkAction)
 	return s.dropBranch(id)
 }
 

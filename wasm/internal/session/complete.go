@@ -134,17 +134,17 @@ func (s *Session) complete(text string) []protocol.Completion {
 	return out
 }
 
-// suggestFlags calls emit for each flag of command that may still follow arguments. If partial, the word being typed,
-// starts with --lease=, it suggests the existing lease IDs instead.
-func (s *Session) suggestFlags(command, partial string, arguments []string, emit func(suggestion)) {
-	if strings.HasPrefix(partial, "--lease=") {
+// suggestFlags calls emit for each flag of an etcdctl command that may follow typedArgs. If partialWord, the word
+// being typed, starts with --lease=, it suggests the existing lease IDs instead.
+func (s *Session) suggestFlags(command, partialWord string, typedArgs []string, emit func(suggestion)) {
+	if strings.HasPrefix(partialWord, "--lease=") {
 		for _, h := range s.suggestLeases() {
 			emit(suggestion{"--lease=" + h.word, h.hint})
 		}
 		return
 	}
 	for _, h := range flagSuggestions[command] {
-		if command == "txn" || !slices.Contains(arguments, h.word) {
+		if command == "txn" || !slices.Contains(typedArgs, h.word) {
 			emit(h)
 		}
 	}

@@ -59,18 +59,18 @@ func sameCluster(a, b *scenario.Scenario) bool {
 	return words(a) == words(b)
 }
 
-// sameScheduleUntil reports whether a and b schedule the same actions at or before time until.
-func sameScheduleUntil(a, b []action.Scheduled, until unit.Time) bool {
-	return slices.Equal(formatSchedule(a, until), formatSchedule(b, until))
+// sameScheduleUntil reports whether a and b schedule the same actions at or before endTime.
+func sameScheduleUntil(a, b []action.Scheduled, endTime unit.Time) bool {
+	return slices.Equal(formatSchedule(a, endTime), formatSchedule(b, endTime))
 }
 
-// formatSchedule returns one line for each action in list at or before time until, sorted by time.
-func formatSchedule(list []action.Scheduled, until unit.Time) []string {
+// formatSchedule returns one line for each action in list at or before endTime, sorted by time.
+func formatSchedule(list []action.Scheduled, endTime unit.Time) []string {
 	var words []string
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, x := range list {
-		if x.At <= until {
+		if x.At <= endTime {
 			words = append(words, x.At.String()+" "+fmt.Sprint(x.Action))
 		}
 	}

@@ -46,8 +46,8 @@ func (s *Session) find(kind protocol.MarkKind, n int) error {
 	return nil
 }
 
-// markStepper returns a function that moves the playhead to the next or previous event of the given kind, and
-// simulates at most budget events to get there. It returns false if kind is unknown.
+// markStepper returns a function that moves the playhead to the next or previous event of the given kind, such as an
+// election. The function's budget argument limits the events simulated. The bool is false if kind is unknown.
 func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget int64) findResult, bool) {
 	if kind == protocol.MarkCaption {
 		return s.stepToCaption, true
@@ -75,9 +75,9 @@ func (s *Session) hasMoreEvents() bool {
 	return ok && next <= s.timeLimit()
 }
 
-// stepToCaption moves the playhead to the scenario's next or previous caption or bookmark. It simulates at most budget
-// new events.
-func (s *Session) stepToCaption(forward bool, budget int64) findResult {
+// stepToCaption moves the playhead to the scenario's next or previous caption or bookmark. It simulates at most
+// eventBudget new events.
+func (s *Session) stepToCaption(forward bool, eventBudget int64) findResult {
 	now := s.timeline.World().Now()
 	marks := view.Marks(s.currentBranch().scenario)
 	if !forward {
@@ -88,7 +88,7 @@ func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 		if forward && at <= now || !forward && at >= now {
 			continue
 		}
-		if s.timeline.Seek(at, budget); s.timeline.World().Now() == at {
+		if s.timeline.Seek(at, eventBudget); s.timeline.World().Now() == at {
 			return markReached
 		}
 		return budgetExhausted

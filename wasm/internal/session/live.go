@@ -14,7 +14,7 @@ import (
 )
 
 // liveRun is the state of mirroring a cluster that runs outside the browser (castaway cluster). Runs are
-// deterministic, so the session needs only the cluster's inputs. They arrive in parts, each a scenario.
+// deterministic, so the session only replays that cluster's inputs, which arrive in batches of scenario text.
 type liveRun struct {
 	// until is the time up to which the mirrored cluster's inputs have been received. hash is that cluster's hash of
 	// all events up to then.
@@ -61,7 +61,7 @@ func (s *Session) extend(c *protocol.Command) error {
 		if err != nil {
 			return err
 		}
-		if err := s.appendPart(part); err != nil {
+		if err := s.appendInputs(part); err != nil {
 			return err
 		}
 		s.live.until, s.live.hash = part.Length(), c.Hash
@@ -69,10 +69,11 @@ func (s *Session) extend(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// appendPart adds to the timeline the new clients and actions in part, an update from the mirrored cluster.
-func (s *Session) appendPart(part *scenario.Scenario) error {
-	config, known := part.Config(), s.timeline.World().Config()
-	if config.Members != known.Members || config.Seed != known.Seed || part.Length() < s.live.until {
+// appendInputs adds the clients and actions in newInputs to the timeline. They come from the external cluster that the
+// session mirrors.
+func (s *Session) appendInputs(newInputs *scenario.Scenario) error {
+	config, known := newInputs.Config(), s.timeline.World().Config()
+	if config.Members != known.Members || config.Seed != known.Seed || newInputs.Length() < s.live.until {
 		return errors.New("this part does not belong to the run")
 	}
 	clients := slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool {
@@ -132,7 +133,8 @@ func (s *Session) regenerateScenario(config *raftsim.Config, length unit.Time) e
 	return nil
 }
 
-// timeLimit returns the time beyond which the run must not be simulated.
+// timeLimit returns how far the run may be simulated. When mirroring an external cluster, that is the time up to which
+// its inputs have arrived. Otherwise it is unit.MaxDuration.
 func (s *Session) timeLimit() unit.Time {
 	if s.live != nil {
 		return s.live.until

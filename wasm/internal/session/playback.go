@@ -11,36 +11,37 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
-// seekAndCheck moves the playhead towards time to, but holds it just short until the history has been checked that
-// far. It then sets s.seeking, so that an expensive check is spread over repeated UI commands.
-func (s *Session) seekAndCheck(to unit.Time) {
-	to = min(to, s.timeLimit())
-	if now := s.timeline.World().Now(); to > 0 && to != now {
-		if s.seek(to - 1); s.seeking {
+// seekAndCheck moves the playhead towards targetTime, but stops just short until the client history has been checked
+// that far. Meanwhile it sets s.seeking, so that an expensive check is spread over several UI commands.
+func (s *Session) seekAndCheck(targetTime unit.Time) {
+	targetTime = min(targetTime, s.timeLimit())
+	if now := s.timeline.World().Now(); targetTime > 0 && targetTime != now {
+		if s.seek(targetTime - 1); s.seeking {
 			return
 		}
 		w := s.timeline.World()
-		if w.Now() == to-1 && !s.builder.PrepareVerdict() {
+		if w.Now() == targetTime-1 && !s.builder.PrepareVerdict() {
 			s.seeking = true
 			return
 		}
 	}
-	s.seek(to)
+	s.seek(targetTime)
 }
 
-// seek moves the playhead towards time to, simulating at most maxEvents events. It sets s.seeking if it falls short.
-func (s *Session) seek(to unit.Time) {
-	to = min(to, s.timeLimit())
-	s.timeline.Seek(to, maxEvents)
-	s.seeking = s.timeline.World().Now() < to && s.hasMoreEvents()
+// seek moves the playhead towards targetTime, simulating at most maxEvents events. It sets s.seeking if it does not
+// get there.
+func (s *Session) seek(targetTime unit.Time) {
+	targetTime = min(targetTime, s.timeLimit())
+	s.timeline.Seek(targetTime, maxEvents)
+	s.seeking = s.timeline.World().Now() < targetTime && s.hasMoreEvents()
 }
 
-// advanceWhileIdle executes the events up to time to, and reports whether all were routine, such as heartbeats. It
+// advanceWhileIdle executes the events up to targetTime, and reports whether all were routine, such as heartbeats. It
 // stops early and returns false at the first other activity, or after maxEvents events.
-func (s *Session) advanceWhileIdle(to unit.Time) bool {
+func (s *Session) advanceWhileIdle(targetTime unit.Time) bool {
 	for range maxEvents {
 		w := s.timeline.World()
-		if next, ok := w.NextStepTime(); !ok || next > to {
+		if next, ok := w.NextStepTime(); !ok || next > targetTime {
 			return true
 		}
 		s.timeline.Step(1)

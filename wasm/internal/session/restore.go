@@ -169,13 +169,13 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 	return nil
 }
 
-// savedHead returns how far branch i of n had been simulated, according to the restore command c. If c does not have
-// that information, it returns playhead.
-func savedHead(c *protocol.Command, i, n int, playhead position) position {
+// savedHead returns how far timeline branch i had been simulated when the session was saved. It returns defaultPos
+// unless the restore command c lists that position for all numBranches branches.
+func savedHead(c *protocol.Command, i, numBranches int, defaultPos position) position {
 	switch {
-	case len(c.Heads) != n: // only the current branch was saved
-		return playhead
-	case len(c.Counts) != n:
+	case len(c.Heads) != numBranches: // only the current branch was saved
+		return defaultPos
+	case len(c.Counts) != numBranches:
 		return newPosition(c.Heads[i], math.MaxInt64)
 	}
 	return newPosition(c.Heads[i], c.Counts[i])
@@ -209,18 +209,18 @@ func (r *restoreJob) switchTo(i int) error {
 	return err
 }
 
-// moveTowards moves the playhead a bounded distance towards to, and reports whether it must be called again.
-func (r *restoreJob) moveTowards(to position) bool {
+// moveTowards moves the playhead a bounded distance towards targetPos, and reports whether it must be called again.
+func (r *restoreJob) moveTowards(targetPos position) bool {
 	t := r.session.timeline
-	if t.World().Now() < to.time-1 {
-		if r.session.seek(to.time - 1); r.session.seeking {
+	if t.World().Now() < targetPos.time-1 {
+		if r.session.seek(targetPos.time - 1); r.session.seeking {
 			return !r.session.isFull()
 		}
 	}
 	for last := t.NumEvents() + maxEvents; t.World().Steps() < last; t.Step(1) {
-		if next, ok := t.World().NextStepTime(); !ok || next > to.time || t.World().Steps() >= to.events {
-			if t.World().Now() < to.time {
-				t.Seek(to.time, maxEvents)
+		if next, ok := t.World().NextStepTime(); !ok || next > targetPos.time || t.World().Steps() >= targetPos.events {
+			if t.World().Now() < targetPos.time {
+				t.Seek(targetPos.time, maxEvents)
 			}
 			return false
 		}

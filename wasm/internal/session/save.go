@@ -70,13 +70,13 @@ func (br *branch) baseScenario() string {
 	return br.scenario.String()
 }
 
-// writeBranch appends br, which forked at time at from the branch with index parent. br's scenario text (without user
-// actions) is omitted if it equals the parent's, parentBase.
-func (w *saveWriter) writeBranch(br *branch, parent int, at unit.Time, parentBase string) {
-	w.writeInt(parent)
-	w.writeInt(int(at))
+// writeBranch serializes br, which forked at forkTime from the branch at parentIndex. It omits br's scenario text
+// (without user actions) if that equals parentText.
+func (w *saveWriter) writeBranch(br *branch, parentIndex int, forkTime unit.Time, parentText string) {
+	w.writeInt(parentIndex)
+	w.writeInt(int(forkTime))
 	w.writeString(br.label)
-	if base := br.baseScenario(); base != parentBase {
+	if base := br.baseScenario(); base != parentText {
 		w.writeString(base)
 	} else {
 		w.writeString("")

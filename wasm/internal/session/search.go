@@ -86,12 +86,12 @@ func (s *bugSearch) fuzzOnce() error {
 	return nil
 }
 
-// shrink makes up to tries attempts to minimize the failing run. When done, it stores the result in s.scenario.
-func (s *bugSearch) shrink(tries int) {
+// shrink makes up to maxTries attempts to minimize the failing run. When done, it stores the result in s.scenario.
+func (s *bugSearch) shrink(maxTries int) {
 	if s.shrinker == nil || s.done {
 		return
 	}
-	for ; tries > 0; tries-- {
+	for ; maxTries > 0; maxTries-- {
 		if _, more := s.next(); !more {
 			s.scenario, s.done = s.shrinker.Best.Annotated(), true
 			return

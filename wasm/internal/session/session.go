@@ -28,7 +28,7 @@ const (
 	maxLandmarks = 600_000
 )
 
-// Engine is the version that is recorded in shared links. The Makefile sets it to that of `castaway version`.
+// Engine is the Castaway version that is recorded in share links. The Makefile sets it at build time.
 var Engine = "(devel)"
 
 // Session is the playground engine's state: the open run with its timeline branches, undo history and view options.
@@ -203,7 +203,8 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 	return nil
 }
 
-// isFull reports whether the playhead is at the end of a run that has reached its maximum size.
+// isFull reports whether playback can't advance, because it has reached the end of a run that has hit the limit on
+// recorded events (maxLandmarks).
 func (s *Session) isFull() bool { return s.timeline.NumLandmarks() >= maxLandmarks && s.atHead() }
 
 // opensRun reports whether a command replaces the current run.
@@ -299,7 +300,7 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 	return nil
 }
 
-// close stops the coroutines of a run that is about to be replaced.
+// close cancels the current run's unfinished history checks, and any restore of a saved session.
 func (s *Session) close() {
 	for id := range s.branches {
 		s.builder.Invalidate(id)

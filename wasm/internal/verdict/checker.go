@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// Checker computes the verdicts for one branch of a run, at any position of the playhead. Every world passed to its
-// methods must belong to that branch.
+// Checker checks the client history of one timeline branch for linearizability and other guarantees, up to any
+// playback position. Every raftsim.World passed to its methods must be a state of that branch.
 type Checker struct {
 	// end is the simulated time at which the scenario ends. endLogicalTime is the logical time of the last client
 	// call or return before then, or 0 if it is not known yet.
@@ -37,7 +37,7 @@ type Checker struct {
 	crossCheck *cachedCrossCheck
 }
 
-// NewChecker returns a Checker for a branch whose scenario ends at the given time.
+// NewChecker returns a history checker for a run whose scenario ends at the given simulated time.
 func NewChecker(end unit.Time) *Checker {
 	c := &Checker{end: end, incremental: check.NewIncremental()}
 	c.incremental.OnOpEnd = c.coverage.add
@@ -94,8 +94,8 @@ func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	return c.last
 }
 
-// gridStep returns the interval, in logical time, between full history checks around logicalTime. It is 1 below 1,024.
-// After that, there are 32 checks each time the history doubles in length.
+// gridStep returns the interval between non-incremental checks of a history that has reached logicalTime. The interval
+// is 1 below 1,024. After that, it grows so that 32 checks run each time the history doubles.
 func gridStep(logicalTime int64) int64 {
 	if logicalTime < 1024 {
 		return 1
@@ -106,9 +106,9 @@ func gridStep(logicalTime int64) int64 {
 // roundToGrid rounds logicalTime down to a multiple of gridStep, the interval at which full history checks run.
 func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gridStep(logicalTime) }
 
-// fullCheckHorizon returns the logical time up to which the full checker must check w's history, or 0 if the
-// incremental checker suspects no violation. In a long run, the result lags behind the present and advances in steps,
-// so that checks can be reused. A short run, or one stopped by a safety violation, is checked completely.
+// fullCheckHorizon returns the logical time up to which w's history must be rechecked from scratch, or 0 if the
+// incremental checker suspects no violation. In a long run, the time is rounded down so that results can be reused. A
+// short run, or one stopped by a safety violation, is checked completely.
 func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	suspectedAt, _ := c.incremental.SuspectedViolation()
 	if suspectedAt == 0 || w.Record().LogicalTime() < suspectedAt {
@@ -129,16 +129,16 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	return max(logicalTime, c.endLogicalTime)
 }
 
-// lastLogicalTime returns the logical time of the last call or return of w's first n operations, ignoring those after
-// simulated time until. The result is at least 1.
-func lastLogicalTime(w *raftsim.World, n int, until unit.Time) int64 {
+// lastLogicalTime returns the logical time of the last call or return of w's first n operations. It ignores calls and
+// returns after endTime, a simulated time. The result is at least 1.
+func lastLogicalTime(w *raftsim.World, n int, endTime unit.Time) int64 {
 	last := int64(1)
 	for i := range n {
 		op := w.Op(i)
-		if op.Called <= until {
+		if op.Called <= endTime {
 			last = max(last, op.Call)
 		}
-		if op.Ended && op.Returned <= until {
+		if op.Ended && op.Returned <= endTime {
 			last = max(last, op.Return)
 		}
 	}
@@ -181,7 +181,8 @@ func (c *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.
 	}
 }
 
-// checkInvariants records the first violated invariant of the workloads.
+// checkInvariants records the first violation of a workload's invariant, such as the bank's constant total. It does
+// nothing if a violation is already known.
 func (c *Checker) checkInvariants(w *raftsim.World) {
 	if c.violation != nil {
 		return
@@ -205,7 +206,8 @@ func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
 	}
 }
 
-// Prefetch advances the next full history check ahead of need. Call it once per UI frame, so that no frame stalls.
+// Prefetch does a little of the next non-incremental check of w's history before its result is needed. Call it once
+// per UI frame, so that no single frame has to do all the work.
 func (c *Checker) Prefetch(w *raftsim.World) {
 	now := w.Record().LogicalTime()
 	logicalTime, step := roundToGrid(now), gridStep(now)
@@ -230,7 +232,8 @@ func (c *Checker) estimateSteps(logicalTime int64) int64 {
 	return 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
 }
 
-// startFullCheck sets c.pending to a check of w's history up to logicalTime, unless it already is that check.
+// startFullCheck starts a non-incremental check of w's history up to logicalTime, and stores it in c.pending. It does
+// nothing if the same check is already pending.
 func (c *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
 	if c.pending == nil || c.pending.logicalTime != logicalTime {
 		c.Stop()

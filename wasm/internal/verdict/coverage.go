@@ -35,10 +35,10 @@ func (c *coverage) add(op *record.Op) {
 	c.markExercised(guarantee.Durability, op.Return, succeeded && linearize.Wrote(op.Response))
 }
 
-// markExercised records logicalTime as the first time that the guarantee name was put to the test. It does nothing if
-// applies is false or a time is already recorded.
-func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, applies bool) {
-	if !applies {
+// markExercised records logicalTime as the first time that an operation tested the named guarantee. It does nothing if
+// isTested is false or a time is already recorded.
+func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, isTested bool) {
+	if !isTested {
 		return
 	}
 	if c.firstExercised == nil {

@@ -46,14 +46,14 @@ func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.
 	return check.CrossCheck(w, logicalTime, main)
 }
 
-// withCrossCheck returns v with c added, porcupine's report on the history up to time until. If the checkers disagree,
-// linearizability becomes undecided, and so does the whole verdict unless another property is violated.
-func withCrossCheck(v protocol.Verdict, c crosscheck.Report, until unit.Time) protocol.Verdict {
+// withCrossCheck returns v with porcupine's report c added, which covers the history up to endTime. If the checkers
+// disagree, linearizability becomes undecided. So does the whole verdict, unless another property is violated.
+func withCrossCheck(v protocol.Verdict, c crosscheck.Report, endTime unit.Time) protocol.Verdict {
 	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}
 	v.CrossCheck = &protocol.CrossCheck{
-		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(until), c),
+		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(endTime), c),
 		Disagreed: c.Agreement() == crosscheck.Disagreed,
 	}
 	if !v.CrossCheck.Disagreed {

@@ -25,13 +25,13 @@ var safetyProperties = []string{
 	"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "SyncedIsKept", "MonotonicTerm",
 }
 
-// buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. known, if not nil, is a violation
-// that is already observable but may have been found in a longer prefix. It is reported if v has none.
+// buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. If v has no violation, it reports
+// knownViolation (if not nil), which a check of a longer history may have found.
 func (c *Checker) buildVerdict(
-	w *raftsim.World, logicalTime int64, v *check.Verdict, known *violation,
+	w *raftsim.World, logicalTime int64, v *check.Verdict, knownViolation *violation,
 ) protocol.Verdict {
-	if known != nil && !clientChecksFailed(v) {
-		v = &known.verdict
+	if knownViolation != nil && !clientChecksFailed(v) {
+		v = &knownViolation.verdict
 	}
 	names, checked := listedGuarantees, c.coverage.exercised(w, logicalTime)
 	for _, x := range c.incremental.Invariants() {
@@ -55,7 +55,7 @@ func (c *Checker) buildVerdict(
 	return out
 }
 
-// passedOrSkipped reports whether v is a pass, either by the full checker or because that checker did not need to run.
+// passedOrSkipped reports whether the non-incremental history check that produced v passed, or was not needed.
 func passedOrSkipped(v *check.Verdict) bool {
 	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
@@ -82,10 +82,11 @@ var listedGuarantees = func() (names []linearize.PropertyName) {
 	return slices.Clip(names)
 }()
 
-// listChecks returns the results for the safety properties, linearizability, the guarantees in names, and any other
-// property that is violated.
+// listChecks returns one UI row for each Raft safety property, for linearizability, for each of guaranteeNames, and
+// for any other violated property. wasTested says which guarantees some operation has tested.
 func listChecks(
-	w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool,
+	w *raftsim.World, v *check.Verdict, guaranteeNames []linearize.PropertyName,
+	wasTested map[linearize.PropertyName]bool,
 ) []protocol.Check {
 	var list []protocol.Check
 	violated := w.Violation()
@@ -111,26 +112,26 @@ func listChecks(
 		c.Result, c.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
 	}
 	list = append(list, c)
-	for _, name := range names {
-		list = append(list, guaranteeCheck(name, v, checked[name]))
+	for _, name := range guaranteeNames {
+		list = append(list, guaranteeCheck(name, v, wasTested[name]))
 	}
 	for i := range v.Guarantees {
-		if p := &v.Guarantees[i]; p.Result == linearize.Violated && !slices.Contains(names, p.Name) {
+		if p := &v.Guarantees[i]; p.Result == linearize.Violated && !slices.Contains(guaranteeNames, p.Name) {
 			list = append(list, guaranteeCheck(p.Name, v, true))
 		}
 	}
 	return list
 }
 
-// guaranteeCheck returns v's result for the guarantee name, for display. If checked is false, nothing exercised the
-// guarantee, and it is reported as undecided instead of passed.
-func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
+// guaranteeCheck returns v's result for the named guarantee, for display. If wasTested is false, no operation tested
+// the guarantee, and it is reported as undecided instead of passed.
+func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, wasTested bool) protocol.Check {
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Violated {
 			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: describe.Clip(p.Reason)}
 		}
 	}
-	if checked {
+	if wasTested {
 		return protocol.Check{Name: string(name), Result: protocol.ResultLinearizable}
 	}
 	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}

@@ -140,14 +140,15 @@ func (b *Builder) Frame(options Options) protocol.Frame {
 	return f
 }
 
-// verdictAt returns the verdict on the history of at.world, with porcupine's cross-check once the scenario has ended.
-func (b *Builder) verdictAt(at playhead) protocol.Verdict {
-	checker := b.cache(at.branch).checker
-	v := checker.Verdict(at.world, b.options.Seeking)
+// verdictAt returns the verdict on the client history up to pos. Once the scenario has ended, it includes porcupine's
+// cross-check.
+func (b *Builder) verdictAt(pos playhead) protocol.Verdict {
+	checker := b.cache(pos.branch).checker
+	v := checker.Verdict(pos.world, b.options.Seeking)
 	if b.options.Seeking || b.options.Live {
 		return v
 	}
-	return checker.AddCrossCheck(at.world, v)
+	return checker.AddCrossCheck(pos.world, v)
 }
 
 // PrepareVerdict does a bounded amount of checking, and reports whether the verdict at the playhead is ready.

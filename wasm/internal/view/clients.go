@@ -11,13 +11,13 @@ import (
 // maxClients is the maximum number of clients that the UI shows at once.
 const maxClients = 12
 
-// listClients returns the clients to display, and the total number of clients. It picks the first ones or, if live is
-// set (a mirrored cluster), the most recently active ones. The console's client is always included.
-func listClients(w *raftsim.World, live bool) ([]protocol.ClientState, int) {
+// listClients returns the clients to display, and the total number of clients. It picks the first clients, or the most
+// recently active ones if preferRecent is set. The console's client is always included.
+func listClients(w *raftsim.World, preferRecent bool) ([]protocol.ClientState, int) {
 	config := w.Config()
 	n := len(config.Clients)
 	shown := func(i int) bool { return i < maxClients-1 }
-	if live {
+	if preferRecent {
 		shown = recentlyActive(w, n)
 	}
 	var list []protocol.ClientState

@@ -53,21 +53,21 @@ func (b *Builder) comparedPlayhead() (playhead, bool) {
 	return playhead{id, w}, err == nil
 }
 
-// findDivergence finds the first event in which the branches current and other differ, as far as both are simulated.
-// That replays both, so an inconclusive result is reused until the time since the fork has grown by an eighth.
-func (b *Builder) findDivergence(current, other timeline.BranchID) *divergence {
+// findDivergence finds the first event in which branches currentID and otherID differ. That requires replaying both.
+// If they are equal so far, it therefore retries only once the time since the fork has grown by an eighth.
+func (b *Builder) findDivergence(currentID, otherID timeline.BranchID) *divergence {
 	forkedAt, until := unit.Time(0), unit.Time(math.MaxInt64)
 	for _, br := range b.timeline.Branches() {
-		if br.ID == current || br.ID == other {
+		if br.ID == currentID || br.ID == otherID {
 			forkedAt, until = max(forkedAt, br.At), min(until, br.Head)
 		}
 	}
-	if d := b.divergence; d != nil && d.current == current && d.other == other &&
+	if d := b.divergence; d != nil && d.current == currentID && d.other == otherID &&
 		(d.final || until <= d.searchedUntil+max(0, d.searchedUntil-forkedAt)/8) {
 		return d
 	}
-	d := &divergence{current: current, other: other, searchedUntil: until, at: -1}
-	if diff, found, err := b.timeline.Compare(current, other, nil, until, b.eventBudget); err == nil && found {
+	d := &divergence{current: currentID, other: otherID, searchedUntil: until, at: -1}
+	if diff, found, err := b.timeline.Compare(currentID, otherID, nil, until, b.eventBudget); err == nil && found {
 		d.at = diff.Left.Event.Time
 		if diff.Left.Ended || !diff.Right.Ended && diff.Right.Event.Time < d.at {
 			d.at = diff.Right.Event.Time

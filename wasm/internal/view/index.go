@@ -59,9 +59,8 @@ type runIndex struct {
 	safetyViolationAt unit.Time
 }
 
-// indexedOp is the compact record of a client operation. called and ended are the 1-based indexes of its call and
-// return among the timeline's notable events (landmarks). effect and revision are the time and the store revision at
-// which it was applied. Zero means "not yet".
+// indexedOp is the compact record of a client operation. It holds the 1-based indexes of its call and return among the
+// timeline's recorded events, and the time and store revision at which it was applied. Zero means "not yet".
 type indexedOp struct {
 	called, ended int32
 	effect        int64
@@ -80,8 +79,8 @@ type activePartition struct {
 // memberPair is two members that a partition separates, with a < b.
 type memberPair struct{ a, b action.Target }
 
-// playhead is a position in the timeline: a simulator state, and the branch that it belongs to. They are passed
-// together because a world must never update another branch's runIndex, where the same operations have other effects.
+// playhead is a playback position: a simulator state, and the timeline branch that it belongs to. Passing them
+// together prevents updating one branch's runIndex from another branch's state.
 type playhead struct {
 	branch timeline.BranchID
 	world  *raftsim.World
@@ -90,20 +89,20 @@ type playhead struct {
 // playhead returns the timeline's current branch and the simulator state being shown.
 func (b *Builder) playhead() playhead { return playhead{b.timeline.Branch(), b.timeline.World()} }
 
-// updateIndex adds the newly simulated events of at.branch to that branch's index, and returns the index.
-func (b *Builder) updateIndex(at playhead) *runIndex {
-	c := b.cache(at.branch)
-	marks := b.timeline.NumLandmarksOf(at.branch)
+// updateIndex indexes the newly simulated events of pos.branch for display, and returns that branch's index.
+func (b *Builder) updateIndex(pos playhead) *runIndex {
+	c := b.cache(pos.branch)
+	marks := b.timeline.NumLandmarksOf(pos.branch)
 	if c.index.numLandmarks > marks {
 		c.index = newRunIndex()
 	}
 	idx := c.index
-	idx.addClients(at.world)
+	idx.addClients(pos.world)
 	for ; idx.numLandmarks < marks; idx.numLandmarks++ {
-		mark := b.timeline.LandmarkOf(at.branch, idx.numLandmarks)
+		mark := b.timeline.LandmarkOf(pos.branch, idx.numLandmarks)
 		idx.addLandmark(&mark)
 	}
-	idx.addEffects(at.world)
+	idx.addEffects(pos.world)
 	return idx
 }
 
@@ -186,13 +185,14 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 	return o
 }
 
-// evictCachedOps bounds the size of idx.cachedOps. It first evicts the operations far before history index newest.
-func (idx *runIndex) evictCachedOps(newest int) {
+// evictCachedOps bounds the size of idx.cachedOps. It first evicts operations much older than the one at
+// newestOpIndex.
+func (idx *runIndex) evictCachedOps(newestOpIndex int) {
 	if len(idx.cachedOps) <= 4*maxTrackOps {
 		return
 	}
 	for i := range idx.cachedOps {
-		if i < newest-2*maxTrackOps {
+		if i < newestOpIndex-2*maxTrackOps {
 			delete(idx.cachedOps, i)
 		}
 	}
@@ -201,8 +201,8 @@ func (idx *runIndex) evictCachedOps(newest int) {
 	}
 }
 
-// addLandmark indexes m, the branch's next notable event, as a trace line and as the start or end of a role, fault or
-// operation.
+// addLandmark adds m, the branch's next recorded event, to the trace panel's lines. It also records any Raft role,
+// fault or client operation that m starts or ends.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	switch m.Kind {
 	case trace.OpInvoked:
@@ -311,8 +311,8 @@ func (idx *runIndex) addAction(m *timeline.Landmark) {
 	}
 }
 
-// affectedMembers returns the members that a targets. For a network fault between two groups, it returns the smaller
-// group.
+// affectedMembers returns the members that the action targets. For a network fault between two groups, it returns the
+// smaller group.
 func affectedMembers(a action.Action) []action.Target {
 	switch a := a.(type) {
 	case action.Invoke, action.StartWatch:
@@ -340,14 +340,16 @@ func smallerSide(a, b []action.Target) []action.Target {
 	return a
 }
 
-// addPartition records a network partition that starts at event m. side lists the members on which it is drawn, and
-// separated the pairs that must be reconnected to end it.
-func (idx *runIndex) addPartition(m *timeline.Landmark, side []action.Target, separated []memberPair, label string) {
+// addPartition records a network partition that starts at event m. The UI draws it on shownMembers. It ends when all
+// cutPairs are reconnected.
+func (idx *runIndex) addPartition(
+	m *timeline.Landmark, shownMembers []action.Target, cutPairs []memberPair, label string,
+) {
 	span := protocol.FaultSpan{From: int64(m.Time), Label: describe.Clip(label)}
-	for _, t := range side {
+	for _, t := range shownMembers {
 		span.Members = append(span.Members, int(t))
 	}
-	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), separated})
+	idx.partitions = append(idx.partitions, activePartition{len(idx.faults), cutPairs})
 	idx.faults = append(idx.faults, span)
 }
 
@@ -363,13 +365,13 @@ func (idx *runIndex) addFlap(m *timeline.Landmark) {
 	idx.flapSpans[label] = span
 }
 
-// heal ends, at the time of event m, each recorded partition whose links are all restored by a.
-func (idx *runIndex) heal(m *timeline.Landmark, a action.Heal) {
-	if slices.Equal(a.A, a.B) {
+// heal ends each recorded partition whose links are all restored by healAction. The end time is that of event m.
+func (idx *runIndex) heal(m *timeline.Landmark, healAction action.Heal) {
+	if slices.Equal(healAction.A, healAction.B) {
 		idx.healAll(m)
 		return
 	}
-	healed := pairsBetween(a.A, a.B)
+	healed := pairsBetween(healAction.A, healAction.B)
 	idx.partitions = slices.DeleteFunc(idx.partitions, func(c activePartition) bool {
 		for _, p := range c.pairs {
 			if !slices.Contains(healed, p) {

@@ -40,15 +40,17 @@ func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
 	}
 }
 
-// fieldsWithChanges returns fields(now), with Changed set where a value differs from fields(previous). previous may be
-// nil.
-func fieldsWithChanges(fields func(*raftsim.MemberView) fieldList, now, previous *raftsim.MemberView) []protocol.Field {
-	list := fields(now)
-	if previous == nil {
+// fieldsWithChanges formats newState with formatFields, and sets Changed on each field that differs from oldState.
+// oldState may be nil.
+func fieldsWithChanges(
+	formatFields func(*raftsim.MemberView) fieldList, newState, oldState *raftsim.MemberView,
+) []protocol.Field {
+	list := formatFields(newState)
+	if oldState == nil {
 		return list
 	}
 	old := map[string]string{}
-	for _, f := range fields(previous) {
+	for _, f := range formatFields(oldState) {
 		old[f.Name] = f.Value
 	}
 	for i := range list {
@@ -126,15 +128,15 @@ func formatSnapshot(i raft.Index) string {
 	return fmt.Sprintf("up to index %d", i)
 }
 
-// peersWithChanges returns the follower progress or received votes in now, with Changed set where they differ from
-// previous, which may be nil.
-func peersWithChanges(now, previous *raftsim.MemberView) []protocol.Peer {
-	list := peersOf(now)
-	if previous == nil {
+// peersWithChanges returns a leader's follower progress, or a candidate's votes, from newState. It sets Changed on
+// each peer that differs from oldState, which may be nil.
+func peersWithChanges(newState, oldState *raftsim.MemberView) []protocol.Peer {
+	list := peersOf(newState)
+	if oldState == nil {
 		return list
 	}
 	old := map[int]protocol.Peer{}
-	for _, p := range peersOf(previous) {
+	for _, p := range peersOf(oldState) {
 		old[p.ID] = p
 	}
 	for i := range list {

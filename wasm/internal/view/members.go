@@ -34,7 +34,7 @@ func (b *Builder) members(w *raftsim.World) []protocol.Member {
 	return list
 }
 
-// selectedValue returns the value of ViewOptions.Key in a member's store, or "".
+// selectedValue returns member id's value for the key selected in the UI, or "" if there is none.
 func (b *Builder) selectedValue(w *raftsim.World, id raft.ID) string {
 	store := w.Store(id)
 	if b.options.Key == "" || store == nil {

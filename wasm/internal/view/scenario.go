@@ -47,7 +47,8 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	return l
 }
 
-// targetMember returns the ID of the first member that a names, resolving `leader` in w, or 0 if there is none.
+// targetMember returns the ID of the first member that the action names, or 0. It resolves `leader` to w's current
+// leader.
 func targetMember(w *raftsim.World, a action.Action) int {
 	first := action.Target(0)
 	action.Retarget(action.Innermost(a), func(t action.Target) action.Target {

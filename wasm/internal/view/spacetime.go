@@ -37,12 +37,13 @@ type numbered[T any] struct {
 	value T
 }
 
-// add records events, those of w's latest step, and any advance of the commit index. It also drops old data.
-func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
+// add adds stepEvents, the events of w's latest step, to the space-time diagram, along with any advance of the commit
+// index. It also drops old data.
+func (r *diagramBuffer) add(w *raftsim.World, stepEvents []trace.Event) {
 	count := w.Steps()
 	r.eventTimes = trimOld(append(r.eventTimes, numbered[unit.Time]{count, w.Now()}), count)
-	for i := range events {
-		e := &events[i]
+	for i := range stepEvents {
+		e := &stepEvents[i]
 		if a, ok := diagramArrow(w, e); ok {
 			r.arrows = append(r.arrows, numbered[protocol.Arrow]{count, a})
 		}
@@ -61,13 +62,13 @@ func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 	r.arrows, r.points = trimOld(r.arrows, count), trimOld(r.points, count)
 }
 
-// trimOld drops the elements of list that are more than maxRecentEvents events older than event number latest. To
+// trimOld drops the elements of list that are more than maxRecentEvents events older than latestEventNumber. To
 // amortize the copying, it does so only occasionally.
-func trimOld[T any](list []numbered[T], latest int64) []numbered[T] {
-	if len(list) == 0 || list[0].count > latest-3*maxRecentEvents {
+func trimOld[T any](list []numbered[T], latestEventNumber int64) []numbered[T] {
+	if len(list) == 0 || list[0].count > latestEventNumber-3*maxRecentEvents {
 		return list
 	}
-	k := sort.Search(len(list), func(i int) bool { return list[i].count > latest-maxRecentEvents })
+	k := sort.Search(len(list), func(i int) bool { return list[i].count > latestEventNumber-maxRecentEvents })
 	return append(list[:0], list[k:]...)
 }
 

@@ -26,10 +26,10 @@ const (
 	maxWatchChanges = 3
 )
 
-// store returns the keys, leases and watchers to display for ViewOptions.Member. That defaults to the leader, and
-// falls back to the most up-to-date store.
-func (b *Builder) store(at playhead) protocol.Store {
-	w := at.world
+// store returns the keys, leases and watchers of the member selected in the UI, as of pos. The default is the leader,
+// or else the member with the most up-to-date store.
+func (b *Builder) store(pos playhead) protocol.Store {
+	w := pos.world
 	id := existingMember(w, b.options.Member)
 	if id == 0 {
 		id = w.Leader()
@@ -42,20 +42,20 @@ func (b *Builder) store(at playhead) protocol.Store {
 	}
 	out := protocol.Store{
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
-		Leases: listLeases(w, id), Watchers: b.watchers(at),
+		Leases: listLeases(w, id), Watchers: b.watchers(pos),
 	}
 	out.At, out.Keys, out.Count = keysAt(from, b.options.Revision)
 	return out
 }
 
-// keysAt reads store at revision at, or at its current revision if at is 0 or unavailable. It returns the revision
-// that it read, the first maxKeys keys, and the total number of keys.
-func keysAt(store *mvcc.Store, at int64) (revision int64, keys []protocol.Key, count int64) {
+// keysAt reads store at wantedRev, or at its current revision if wantedRev is 0 or unavailable. It returns the
+// revision that it read, the first maxKeys keys, and the total number of keys.
+func keysAt(store *mvcc.Store, wantedRev int64) (revision int64, keys []protocol.Key, count int64) {
 	revision, all := int64(store.Revision()), store.All()
-	if at > 0 && at < revision {
-		r, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(at), Limit: maxKeys})
+	if wantedRev > 0 && wantedRev < revision {
+		r, err := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(wantedRev), Limit: maxKeys})
 		if err == nil {
-			return at, toProtocolKeys(slices.Values(r.KVs)), r.Count
+			return wantedRev, toProtocolKeys(slices.Values(r.KVs)), r.Count
 		}
 	}
 	for p := range all {
@@ -125,12 +125,12 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 	return list
 }
 
-// watchers describes up to maxWatchers watches in at.world, each with the events that it received last.
-func (b *Builder) watchers(at playhead) []protocol.Watcher {
+// watchers describes up to maxWatchers watches at timeline position pos, each with its most recent events.
+func (b *Builder) watchers(pos playhead) []protocol.Watcher {
 	var list []protocol.Watcher
-	marks := b.updateIndex(at).watchDeliveries
-	newest := at.world.CommittedStore().Revision()
-	for _, v := range at.world.Watchers() {
+	marks := b.updateIndex(pos).watchDeliveries
+	newest := pos.world.CommittedStore().Revision()
+	for _, v := range pos.world.Watchers() {
 		if len(list) == maxWatchers {
 			break
 		}
@@ -141,17 +141,17 @@ func (b *Builder) watchers(at playhead) []protocol.Watcher {
 			Next:     int64(v.Next),
 			Received: v.Received,
 			Lagging:  v.Next > 0 && v.Next <= newest,
-			Changes:  b.recentChanges(at, marks[v.Name]),
+			Changes:  b.recentChanges(pos, marks[v.Name]),
 		})
 	}
 	return list
 }
 
-// recentChanges formats the last few watch events that a client had received in at.world, oldest first. deliveries
-// holds the timeline indexes (see Timeline.LandmarkOf) of all watch responses to that client.
-func (b *Builder) recentChanges(at playhead, deliveries []int32) []string {
-	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(at.branch, int(deliveries[i])) }
-	n := sort.Search(len(deliveries), func(i int) bool { return mark(i).Count > at.world.Steps() })
+// recentChanges formats the last few watch events that a client had received by pos, oldest first. deliveries holds
+// the timeline indexes (see Timeline.LandmarkOf) of all watch responses to that client.
+func (b *Builder) recentChanges(pos playhead, deliveries []int32) []string {
+	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(pos.branch, int(deliveries[i])) }
+	n := sort.Search(len(deliveries), func(i int) bool { return mark(i).Count > pos.world.Steps() })
 	var list []string
 	for ; n > 0 && len(list) < maxWatchChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {

@@ -32,15 +32,15 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 	return list
 }
 
-// traceLine formats the current branch's notable event (landmark) with index number, and caches the line in idx. Its
-// Text is empty if the trace omits that event.
-func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
-	line, ok := idx.lineCache[number]
+// traceLine formats the current branch's recorded event at eventIndex for the trace panel, and caches the line in idx.
+// The line's Text is empty if the panel omits that event.
+func (b *Builder) traceLine(idx *runIndex, eventIndex int32) protocol.TraceLine {
+	line, ok := idx.lineCache[eventIndex]
 	if !ok {
 		if len(idx.lineCache) > 4*maxTraceLines {
 			clear(idx.lineCache)
 		}
-		mark := b.timeline.Landmark(int(number))
+		mark := b.timeline.Landmark(int(eventIndex))
 		if text, ok := mark.Sentence(); ok {
 			line = protocol.TraceLine{
 				Time: int64(mark.Time),
@@ -48,7 +48,7 @@ func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
 				Text: describe.Clip(describe.ExpandTxn(text, mark.Request)),
 			}
 		}
-		idx.lineCache[number] = line
+		idx.lineCache[eventIndex] = line
 	}
 	return line
 }

@@ -33,77 +33,79 @@ type sentList[T comparable] struct {
 	items []T
 }
 
-// diff updates x to mirror the last limit elements of a list of length n, whose element i is current(i). It returns
-// how many elements the UI must drop from the front, and the indexes that are then new or changed.
-func (x *sentList[T]) diff(n, limit int, current func(i int) T) (removed int, at []int) {
-	first := max(0, n-limit)
+// diff updates x to mirror the last maxLen of a list's n elements, which it reads with elementAt. It returns how many
+// elements the UI must drop from the front, and the indexes that are then new or changed.
+func (x *sentList[T]) diff(n, maxLen int, elementAt func(i int) T) (removed int, changed []int) {
+	first := max(0, n-maxLen)
 	removed = min(first-x.first, len(x.items))
 	x.first, x.items = first, x.items[removed:]
 	for i := range n - first {
-		switch value := current(first + i); {
+		switch value := elementAt(first + i); {
 		case i == len(x.items):
-			x.items, at = append(x.items, value), append(at, i)
+			x.items, changed = append(x.items, value), append(changed, i)
 		case x.items[i] != value:
-			x.items[i], at = value, append(at, i)
+			x.items[i], changed = value, append(changed, i)
 		}
 	}
-	return removed, at
+	return removed, changed
 }
 
-// tracksUpdate returns the timeline panel's data for at.branch: in full, as a patch against sent, or neither if
-// nothing has changed. It updates sent accordingly.
-func (b *Builder) tracksUpdate(sent *sentTracks, at playhead) (*protocol.Tracks, *protocol.TracksPatch) {
-	id, idx, c := at.branch, b.updateIndex(at), b.cache(at.branch)
+// tracksUpdate returns the timeline panel's data for pos.branch, either in full or as a patch against lastSent, and
+// updates lastSent. Both results are nil if nothing has changed.
+func (b *Builder) tracksUpdate(lastSent *sentTracks, pos playhead) (*protocol.Tracks, *protocol.TracksPatch) {
+	id, idx, c := pos.branch, b.updateIndex(pos), b.cache(pos.branch)
 	text, violation := c.scenario.String(), int64(c.firstViolation())
-	resend := sent.index != idx || sent.branch != id || sent.scenario != text || sent.until != b.options.Until ||
-		sent.numClients != len(idx.clients)
-	if !resend && sent.numLandmarks == idx.numLandmarks && sent.numEffects == idx.numEffects &&
-		sent.violation == violation {
+	resend := lastSent.index != idx || lastSent.branch != id || lastSent.scenario != text ||
+		lastSent.until != b.options.Until ||
+		lastSent.numClients != len(idx.clients)
+	if !resend && lastSent.numLandmarks == idx.numLandmarks && lastSent.numEffects == idx.numEffects &&
+		lastSent.violation == violation {
 		return nil, nil
 	}
 	if resend {
-		*sent = sentTracks{}
+		*lastSent = sentTracks{}
 	}
-	sent.branch, sent.index, sent.scenario, sent.until, sent.numClients =
+	lastSent.branch, lastSent.index, lastSent.scenario, lastSent.until, lastSent.numClients =
 		id, idx, text, b.options.Until, len(idx.clients)
-	sent.numLandmarks, sent.numEffects, sent.violation = idx.numLandmarks, idx.numEffects, violation
-	patch := b.patchTracks(sent, id, idx)
+	lastSent.numLandmarks, lastSent.numEffects, lastSent.violation = idx.numLandmarks, idx.numEffects, violation
+	patch := b.patchTracks(lastSent, id, idx)
 	if resend {
 		return b.Tracks(id), nil
 	}
 	return nil, patch
 }
 
-// patchTracks returns the changes to the timeline panel's data for branch id since sent, and updates sent.
-func (b *Builder) patchTracks(sent *sentTracks, id timeline.BranchID, idx *runIndex) *protocol.TracksPatch {
-	p := &protocol.TracksPatch{Violation: sent.violation}
-	roles, faults, ops := b.countUntil(id, idx, sent.until)
-	p.RolesRemoved, p.RolesAt = sent.roles.diff(roles, maxRoleSpans, func(i int) int64 { return idx.roles[i].Until })
+// patchTracks returns how the timeline panel's data for branch id differs from lastSent, and updates lastSent.
+func (b *Builder) patchTracks(lastSent *sentTracks, id timeline.BranchID, idx *runIndex) *protocol.TracksPatch {
+	p := &protocol.TracksPatch{Violation: lastSent.violation}
+	roles, faults, ops := b.countUntil(id, idx, lastSent.until)
+	p.RolesRemoved, p.RolesAt = lastSent.roles.diff(roles, maxRoleSpans,
+		func(i int) int64 { return idx.roles[i].Until })
 	for _, i := range p.RolesAt {
-		p.Roles = append(p.Roles, idx.roles[sent.roles.first+i])
+		p.Roles = append(p.Roles, idx.roles[lastSent.roles.first+i])
 	}
-	p.FaultsRemoved, p.FaultsAt = sent.faults.diff(faults, maxFaultSpans,
+	p.FaultsRemoved, p.FaultsAt = lastSent.faults.diff(faults, maxFaultSpans,
 		func(i int) int64 { return idx.faults[i].Until })
 	for _, i := range p.FaultsAt {
-		p.Faults = append(p.Faults, idx.faults[sent.faults.first+i])
+		p.Faults = append(p.Faults, idx.faults[lastSent.faults.first+i])
 	}
-	p.OpsRemoved, p.OpsAt = sent.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return idx.ops.At(i) })
+	p.OpsRemoved, p.OpsAt = lastSent.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return idx.ops.At(i) })
 	for _, i := range p.OpsAt {
-		p.Ops = append(p.Ops, b.opAt(id, idx, sent.ops.first+i, afterAllEvents))
+		p.Ops = append(p.Ops, b.opAt(id, idx, lastSent.ops.first+i, afterAllEvents))
 	}
 	return p
 }
 
-// countUntil returns how many role periods, faults and operations of branch id had started by time at, in nanoseconds.
-// If at is 0, it counts all that idx holds.
-func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, at int64) (roles, faults, ops int) {
-	if at == 0 {
+// countUntil returns how many role periods, faults and operations of branch id had started by timeNanos. If timeNanos
+// is 0, it counts everything in idx.
+func (b *Builder) countUntil(id timeline.BranchID, idx *runIndex, timeNanos int64) (roles, faults, ops int) {
+	if timeNanos == 0 {
 		return len(idx.roles), len(idx.faults), idx.ops.Len()
 	}
-	return sort.Search(len(idx.roles), func(i int) bool { return idx.roles[i].From > at }),
-		sort.Search(len(idx.faults), func(i int) bool { return idx.faults[i].From > at }),
+	return sort.Search(len(idx.roles), func(i int) bool { return idx.roles[i].From > timeNanos }),
+		sort.Search(len(idx.faults), func(i int) bool { return idx.faults[i].From > timeNanos }),
 		sort.Search(idx.ops.Len(), func(i int) bool {
-			return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called-1)).Time) > at
+			return int64(b.timeline.LandmarkOf(id, int(idx.ops.At(i).called-1)).Time) > timeNanos
 		})
 }
 
