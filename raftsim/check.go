@@ -46,8 +46,7 @@ type responseCheck struct {
 	roundIndex raft.Index
 }
 
-// pendingRequest is a client request that reached member in the given round of responseCheck, and has no response
-// yet.
+// pendingRequest is a client request that a member has received but not yet answered.
 type pendingRequest struct {
 	attempt attempt
 	member  raft.ID
@@ -95,7 +94,8 @@ func (c *Config) responseRound() unit.Time {
 	return c.Timing.Election.Max + 10*(c.Network.Latency.Max+c.Disk.Write.Max+c.Disk.Sync.Max)
 }
 
-// checkResponses ends the current responseCheck round if it is complete, and reports an overdue client request.
+// checkResponses reports a violation if a client request has stayed unanswered for too long in a fault-free cluster.
+// See responseCheck for how that time is measured.
 func (w *World) checkResponses() {
 	c := &w.responses
 	if len(c.pending) == 0 || w.now < c.roundStart+w.config.responseRound() {

@@ -115,7 +115,8 @@ func (c *client) clone() client {
 	return d
 }
 
-// nextKey returns a fresh key that identifies the client's next random choice. i is the client's own index.
+// nextKey returns a unique random.Key for the client's next random draw, such as a latency or a think time. i is the
+// client's index in Config.Clients.
 func (c *client) nextKey(purpose random.Purpose, i int) random.Key {
 	c.choices++
 	return random.Key{Purpose: purpose, From: uint16(i), Ordinal: c.choices}
@@ -168,12 +169,12 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	return 1
 }
 
-// invoke records a new operation of client i in the history, and sends its request to target. manual is true if the
-// request comes from an Invoke action.
-func (w *World) invoke(i int, target action.Target, request kv.Request, manual bool) {
+// invoke records a new operation of client i in the history, and sends its request to target. fromAction is true if
+// the request comes from an action.Invoke instead of the client's workload.
+func (w *World) invoke(i int, target action.Target, request kv.Request, fromAction bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
-	c.target, c.isManual = target, manual
+	c.target, c.isManual = target, fromAction
 	w.sendRequest(i, trace.OpInvoked)
 }
 
@@ -306,14 +307,16 @@ func (w *World) receiveReply(x scheduledEvent) {
 	w.endAttempt(number, op, e)
 }
 
-// queueFollowUps puts the requests that Invoke.FollowUps derives from op's response at the front of c's queue.
+// queueFollowUps makes client c next send the requests that op's response calls for, such as one disarm request for
+// each listed alarm. See action.Invoke.FollowUps.
 func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
 		c.queued = slices.Insert(c.queued, i, action.Invoke{Client: op.Name, Member: c.target, Request: request})
 	}
 }
 
-// onConnectionLost gives the request attempt that x names an unknown outcome, if the client still awaits it.
+// onConnectionLost handles the broken-connection event x. If the client still awaits the affected request, its outcome
+// becomes unknown.
 func (w *World) onConnectionLost(x scheduledEvent) {
 	if w.isAwaiting(x.client, attempt(x.number)) {
 		w.endWithoutResponse(attempt(x.number).opIndex(), trace.CauseConnection)
@@ -357,7 +360,8 @@ func (w *World) endAttempt(opIndex int, op record.Op, e trace.Event) {
 	}
 }
 
-// invokeQueued starts the first queued Invoke action of client i. It returns false if none is queued.
+// invokeQueued sends the oldest action.Invoke request that was queued while client i was busy or paused. It returns
+// false if none is queued.
 func (w *World) invokeQueued(i int) bool {
 	c := &w.clients[i]
 	if len(c.queued) == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Client configures one client, which has at most one operation in progress. It has a Workload
-// or a Watch, or is Manual. In addition, it executes the schedule's Invoke actions.
+// Client configures one simulated client, which has at most one operation in progress. It runs a Workload, runs a
+// Watch, or is otherwise idle (Manual). Every client also sends the requests that action.Invoke schedules for it.
 //
 // Partitions between members do not affect clients: they can reach every member. A connection
 // preserves the order of messages in each direction. It breaks only when the member crashes.
@@ -40,7 +40,8 @@ type Client struct {
 	Retries int
 }
 
-// ClientRules are the client-side decisions that correctness depends on. Replacing one injects a bug.
+// ClientRules holds the functions that decide when a client may retry a request, and when it must reread watched keys.
+// A test can replace one to inject a bug.
 type ClientRules struct {
 	// MayRetry reports whether request r may be resent after outcome o. The standard rule allows it only for reads
 	// and refused requests, because a write with an unknown outcome could take effect twice.
@@ -50,8 +51,8 @@ type ClientRules struct {
 	MustRead func(next, oldest kv.Revision) bool
 }
 
-// mustRead is the standard ClientRules.MustRead: reread the watched keys if the resume revision next is compacted.
-func mustRead(next, oldest kv.Revision) bool { return next < oldest }
+// mustRead is the default ClientRules.MustRead: a watcher must reread its keys if resumeRev has been compacted.
+func mustRead(resumeRev, oldestRev kv.Revision) bool { return resumeRev < oldestRev }
 
 // mayRetry is the standard ClientRules.MayRetry: resend only reads, and requests that certainly had no effect.
 func mayRetry(r kv.Request, o linearize.Outcome) bool {

@@ -79,8 +79,8 @@ type Config struct {
 	SkipInvariants bool
 }
 
-// Rules collects the replaceable safety decisions of members and clients. Start with StandardRules and replace one to
-// inject a bug.
+// Rules holds the safety-critical logic of members and clients, such as whether a write may be retried, as replaceable
+// functions. To inject a bug, start with StandardRules and replace one function.
 type Rules struct {
 	Raft    raft.Rules
 	Replica replica.Rules
@@ -91,7 +91,7 @@ type Rules struct {
 	Host    HostRules
 }
 
-// StandardRules returns the correct rules.
+// StandardRules returns the correct implementation of every function in Rules, with no bug injected.
 func StandardRules() Rules {
 	return Rules{
 		Raft:    raft.StandardRules(),

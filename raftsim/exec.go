@@ -129,24 +129,25 @@ func (w *World) resolveTarget(t action.Target) *host {
 	return w.host(id)
 }
 
-// onMember calls do for the member that t selects, and returns do's result. Without such a member, it returns why.
-func (w *World) onMember(t action.Target, do func(*host) trace.Cause) (skipReason trace.Cause) {
+// onMember runs an action's body fn on the member that t selects. It returns fn's result, or the reason why t selects
+// no member.
+func (w *World) onMember(t action.Target, fn func(*host) trace.Cause) (skipReason trace.Cause) {
 	h := w.resolveTarget(t)
 	if h == nil {
 		return missingTargetCause(t)
 	}
-	return do(h)
+	return fn(h)
 }
 
-// onMembers is like onMember, but also accepts AllMembers. It then calls do for each member of the current cluster,
-// and returns NoCause (success) if any call does.
-func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) (skipReason trace.Cause) {
+// onMembers runs an action's body fn on the member that t selects or, for AllMembers, on each member of the current
+// cluster. It returns NoCause (success) if any call of fn does.
+func (w *World) onMembers(t action.Target, fn func(*host) trace.Cause) (skipReason trace.Cause) {
 	if t != action.AllMembers {
-		return w.onMember(t, do)
+		return w.onMember(t, fn)
 	}
 	cause := trace.CauseUp
 	for i := range w.hosts {
-		if h := &w.hosts[i]; !h.absent && !w.isAbandoned(h) && do(h) == trace.NoCause {
+		if h := &w.hosts[i]; !h.absent && !w.isAbandoned(h) && fn(h) == trace.NoCause {
 			cause = trace.NoCause
 		}
 	}
@@ -161,7 +162,7 @@ func missingTargetCause(t action.Target) trace.Cause {
 	return trace.CauseAbsent
 }
 
-// execWhen arms a, so that its inner action runs once trace events match a.Pattern.
+// execWhen registers the conditional action a, so that a.Action runs once trace events match a.Pattern.
 func (w *World) execWhen(a action.When) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.triggers = append(w.triggers, trigger{When: a})
@@ -176,7 +177,8 @@ type trigger struct {
 	disarmed bool
 }
 
-// fireTriggers matches e against the armed When actions, and schedules each one that has now matched often enough.
+// fireTriggers counts e against each waiting conditional action (action.When) whose pattern it matches, and schedules
+// those that have reached their required number of matches.
 func (w *World) fireTriggers(e *trace.Event) {
 	for i := range w.triggers {
 		x := &w.triggers[i]
@@ -190,7 +192,7 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the When actions that were armed, but whose event pattern has not matched often enough.
+// PendingTriggers returns the conditional actions that are still waiting for their trace event.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
 		if x.matches < max(1, x.Times) {
@@ -200,7 +202,7 @@ func (w *World) PendingTriggers() (list []action.When) {
 	return list
 }
 
-// execEach runs every action that a expands to.
+// execEach runs a.Action on each of a.Members.
 func (w *World) execEach(a action.Each) (skipReason trace.Cause) {
 	for _, one := range a.Expand() {
 		w.runAction(one)

@@ -168,10 +168,11 @@ type pendingResponseFault struct {
 	fault  action.RequestFault
 }
 
-// applyResponseFault drops or delays the response just sent for attempt current, if c.responseFault targets it.
-func (w *World) applyResponseFault(c *client, current attempt) {
-	if c.responseFault.ticket == current.ticket() {
-		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(current.opIndex()).Client, doReply, current)
+// applyResponseFault drops or delays the response just sent for request attempt a, if an earlier action.RequestFault
+// has asked for that.
+func (w *World) applyResponseFault(c *client, a attempt) {
+	if c.responseFault.ticket == a.ticket() {
+		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(a.opIndex()).Client, doReply, a)
 		c.responseFault = pendingResponseFault{}
 	}
 }

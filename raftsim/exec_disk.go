@@ -40,6 +40,7 @@ func (w *World) execRepairDisk(a action.RepairDisk) (skipReason trace.Cause) {
 	return w.onDisk(a.Member, a, w.repairDisk)
 }
 
+// repairDisk restores the normal speed of h's disk and clears its injected faults. Corrupted data stays corrupted.
 func (w *World) repairDisk(h *host) {
 	w.setDiskSlowdown(h, 1)
 	h.storage.ClearFaults()
@@ -60,12 +61,12 @@ func (w *World) execWipe(a action.Wipe) (skipReason trace.Cause) {
 	})
 }
 
-// onDisk executes disk action a by tracing it and calling do for the member that t selects, if there is one.
-func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) (skipReason trace.Cause) {
+// onDisk traces disk action a, and calls fn to carry it out on the member that t selects, if there is one.
+func (w *World) onDisk(t action.Target, a action.Action, fn func(*host)) (skipReason trace.Cause) {
 	return w.onMember(t, func(h *host) trace.Cause {
 		resolved := action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: resolved})
-		do(h)
+		fn(h)
 		return trace.NoCause
 	})
 }
@@ -84,10 +85,11 @@ func (w *World) execUnreadableSector(a action.UnreadableSector) (skipReason trac
 	})
 }
 
-// damageByte executes corruption action a on member t. It calls do with the newest log or snapshot file (part), and
-// the offset that is fromEnd bytes before the file's last byte, or a random offset if fromEnd is negative.
+// damageByte executes corruption action a on member t. It calls corruptFn with the newest WAL or snapshot file (part),
+// and the offset fromEnd bytes before the file's last byte, or a random offset if fromEnd is negative.
 func (w *World) damageByte(
-	t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64),
+	t action.Target, a action.Action, part action.DiskPart, fromEnd int64,
+	corruptFn func(h *host, name string, at int64),
 ) (skipReason trace.Cause) {
 	h := w.resolveTarget(t)
 	if h == nil {
@@ -111,7 +113,7 @@ func (w *World) damageByte(
 		return trace.CauseEmpty
 	}
 	h.storage.MarkFault()
-	do(h, name, at)
+	corruptFn(h, name, at)
 	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a, N: uint64(at)})
 	return trace.NoCause
 }

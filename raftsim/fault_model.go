@@ -43,8 +43,8 @@ func (w *World) configsInUse() (configs []raft.Configuration) {
 	return configs
 }
 
-// isAwareOfLoss reports whether member h, recovered as r, knows from its recovery report how much acknowledged data
-// it has lost. It is also true if only an injected bug kept recovery from detecting the loss.
+// isAwareOfLoss reports whether the recovery of member h, which produced r and report, detected the full extent of its
+// data loss. It is also true if only an injected bug prevented the detection.
 func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
 	if report.Loss == nil && report.SnapshotErr == nil {
 		return w.isLossDetectable(h) // if an injected bug overlooks the loss, the loss must not be undone

@@ -17,7 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// HostRules are the safety decisions of the code that does a replica's I/O. Replacing one injects a bug.
+// HostRules holds the function that decides how a member reacts to a failed fsync. Replacing it injects a bug.
 type HostRules struct {
 	// TrustsDisk reports whether a member keeps running after an fsync returned err. The standard rule stops on any
 	// error: a failed fsync can lose data even though the page cache still has it and the next fsync succeeds.
@@ -76,7 +76,7 @@ func (h *host) clone() host {
 	return c
 }
 
-// isResponsive reports whether the member is up, and neither paused nor stalled.
+// isResponsive reports whether the member is up, not paused, and not blocked on a slow fsync.
 func (h *host) isResponsive() bool { return h.replica != nil && !h.paused && !h.stalled }
 
 // postponeIfSuspended queues x for later if the member is paused or blocked on a sync, and reports whether it did.
@@ -217,10 +217,10 @@ func (w *World) armMemberTimer(h *host) {
 	}
 }
 
-// stepMember passes in to h's replica, performs the resulting disk writes, sends and replies, and checks safety.
-func (w *World) stepMember(h *host, in replica.Input) {
+// stepMember feeds input to h's replica, performs the resulting disk writes, sends and replies, and checks safety.
+func (w *World) stepMember(h *host, input replica.Input) {
 	w.lastStepped = h.id
-	e := h.replica.Step(h.clock.read(w.now), in)
+	e := h.replica.Step(h.clock.read(w.now), input)
 	w.persist(h, e)
 	if h.replica == nil {
 		return // the disk has failed

@@ -113,7 +113,7 @@ func (w *World) stepOperator() {
 	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
 }
 
-// isChangePending reports whether a membership change in progress keeps the operator from sending its request.
+// isChangePending reports whether the first queued membership change must wait for an earlier one to complete.
 func (w *World) isChangePending() bool {
 	_, err := toChange(w.operator.changes[0]).Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)

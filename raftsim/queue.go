@@ -113,10 +113,10 @@ func (q *queue) pop() (unit.Time, scheduledEvent) {
 	return k.at, x
 }
 
-// reschedule changes the time of every queued event x from at to move(x, at).
-func (q *queue) reschedule(move func(x *scheduledEvent, at unit.Time) unit.Time) {
+// reschedule moves every queued event to the time that newTime returns, given the event and its current time.
+func (q *queue) reschedule(newTime func(x *scheduledEvent, at unit.Time) unit.Time) {
 	for i := range q.heap {
-		q.heap[i].at = move(&q.arena[q.heap[i].slot()], q.heap[i].at)
+		q.heap[i].at = newTime(&q.arena[q.heap[i].slot()], q.heap[i].at)
 	}
 	for i := len(q.heap)/2 - 1; i >= 0; i-- {
 		q.siftDown(i)
@@ -205,14 +205,14 @@ func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	}
 }
 
-// skipIfEarly handles x, timer t's event at the head of the queue, queued for time at. If t has since been postponed
-// or stopped, skipIfEarly pops x, requeues it if necessary, and returns true.
-func (w *World) skipIfEarly(t *timer, at unit.Time, x scheduledEvent) bool {
-	if t.deadline <= at {
+// skipIfEarly pops x, timer t's event at the head of the queue, if t was stopped or postponed past queuedTime. It
+// requeues x for the new deadline, if any, and reports whether it popped x.
+func (w *World) skipIfEarly(t *timer, queuedTime unit.Time, x scheduledEvent) bool {
+	if t.deadline <= queuedTime {
 		return false
 	}
 	w.queue.pop()
-	if t.queuedAt == at {
+	if t.queuedAt == queuedTime {
 		t.queuedAt = never
 		w.setTimer(t, t.deadline, x)
 	}

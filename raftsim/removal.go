@@ -30,10 +30,9 @@ func (w *World) stopRemovedMember(h *host, notifiedBy raft.ID) {
 	w.stopMember(h)
 }
 
-// markRemoved sets removedAt for each member that is in configuration before, but not in the one that entry a
-// commits.
-func (w *World) markRemoved(before raft.Configuration, a *replica.AppliedEntry) {
-	for _, id := range before.Members() {
+// markRemoved records a's log index as the removal point of each member of oldConfig that configuration entry a drops.
+func (w *World) markRemoved(oldConfig raft.Configuration, a *replica.AppliedEntry) {
+	for _, id := range oldConfig.Members() {
 		if h := w.host(id); !a.Members.IsMember(id) {
 			h.removedAt = a.Position.Index
 			w.connectLater(h)
@@ -41,8 +40,8 @@ func (w *World) markRemoved(before raft.Configuration, a *replica.AppliedEntry) 
 	}
 }
 
-// connectLater schedules a removed member's next attempt to connect to its peers. With the paper's options, a removed
-// member is never notified (§6).
+// connectLater schedules the next attempt of removed member h to dial its peers, from which it learns of its removal.
+// It does nothing without Options.Forward: in the Raft paper, a removed member is never notified (§6).
 func (w *World) connectLater(h *host) {
 	if h.replica != nil && h.removedAt > 0 && w.config.Options.Forward {
 		w.queue.add(w.now+reconnectInterval, scheduledEvent{kind: doConnect, member: h.id, incarnation: h.incarnation})
@@ -59,10 +58,10 @@ func (w *World) markFormerPeersRemoved(oldCluster int, index raft.Index) {
 	}
 }
 
-// connectsTo reports whether the removed member h would dial other, which must be in the current cluster. If disaster
-// recovery left h behind, h dials only the peers in its own configuration.
-func (w *World) connectsTo(h, other *host) bool {
-	return !w.isAbandoned(other) && (!w.isAbandoned(h) || h.replica.Node().Members().IsMember(other.id))
+// connectsTo reports whether the removed member h would dial peer. That requires peer to be in the current cluster
+// and, if disaster recovery left h in an old cluster, also in h's own configuration.
+func (w *World) connectsTo(h, peer *host) bool {
+	return !w.isAbandoned(peer) && (!w.isAbandoned(h) || h.replica.Node().Members().IsMember(peer.id))
 }
 
 // connectRemovedMember stops a removed member if it can reach a peer that has applied the removal, and otherwise

@@ -20,10 +20,9 @@ var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 // ErrRunEnded reports that a violation has ended the run; see World.Violation.
 var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
-// Do executes an action now. It advances the time by one nanosecond and executes the action before all other events of
-// that time. Config then contains the action, so that a run with this schedule is the same run. An action that is not
-// valid returns an error. One that is impossible at the moment, for example the crash of a crashed member, is skipped,
-// as in a schedule.
+// Do executes action a now: it advances virtual time by one nanosecond, and runs a before all other events of that
+// time. It also adds a to Config's schedule, so that the run stays reproducible. Do returns an error if a is invalid.
+// An action that is currently impossible, such as crashing a member that is down, is skipped.
 func (w *World) Do(a action.Action) error {
 	if a == nil {
 		return errors.New("raftsim: the action is missing")
@@ -92,7 +91,8 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	}
 }
 
-// AddClient adds a manual client to a run in progress. Config then includes the client, and still reproduces the run.
+// AddClient adds c to a run in progress. c.Manual must be set, so that c acts only when an action tells it to. Config
+// then includes the client, and still reproduces the run.
 func (w *World) AddClient(c Client) error {
 	if !c.Manual {
 		return errors.New("raftsim: only a manual client can be added to a run")
@@ -107,7 +107,7 @@ func (w *World) AddClient(c Client) error {
 	return nil
 }
 
-// Reschedule replaces the schedule. The new one must start with the actions that are already done, in order of time.
+// Reschedule replaces the run's list of timed actions. The new list must start with those already executed, in order.
 func (w *World) Reschedule(schedule []action.Scheduled) {
 	schedule = slices.Clone(schedule)
 	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
@@ -115,8 +115,8 @@ func (w *World) Reschedule(schedule []action.Scheduled) {
 	w.ownsSchedule = true
 }
 
-// ShareSchedule is like Reschedule for a sorted schedule. It neither copies nor modifies the slice, so many worlds
-// can share it.
+// ShareSchedule replaces the run's list of timed actions, like Reschedule, but without copying the slice, so that many
+// simulations can share it. schedule must be sorted by time.
 func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.config.Schedule, w.ownsSchedule = schedule, false
 	w.armActionTimer()
@@ -146,7 +146,7 @@ func (w *World) Schedule(s action.Scheduled) error {
 	return nil
 }
 
-// validateNewAction validates a as an addition to the schedule, so a may refer to members that it adds itself.
+// validateNewAction returns an error if a can't be added to the schedule. Members that a itself adds count as known.
 func (w *World) validateNewAction(a action.Action) error {
 	c := w.config
 	if _, ok := action.Innermost(a).(action.Reconfigure); ok {

@@ -70,8 +70,8 @@ func (w *World) endMemberFaults(h *host) {
 	w.replaceIfDead(h)
 }
 
-// replaceIfDead requests a new member in the place of one that can never start again. It is called repeatedly, because
-// an earlier change may still add a dead member to the configuration.
+// replaceIfDead queues a membership change that replaces h, if h can never start again. It is called repeatedly,
+// because an earlier change may still add a dead member to the configuration.
 func (w *World) replaceIfDead(h *host) {
 	if h.fatalErr != nil && !w.operator.hasPendingRemoval(h.id) && w.safety.Config().IsMember(h.id) &&
 		len(w.hosts) < action.MaxIDs {
@@ -181,15 +181,16 @@ func (w *World) whyNotSettled() string {
 	return ""
 }
 
-// describeLag describes how member h lags behind the leader, whose log ends at last. It returns "" if h is caught up.
-func (w *World) describeLag(h *host, last raft.Position) string {
+// describeLag describes how member h lags behind the leader, whose log ends at leaderLast. It returns "" if h is
+// caught up.
+func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 	if h.replica == nil {
 		return raft.Name(h.id) + " is down"
 	}
 	n := h.replica.Node()
-	if n.Last() != last || h.replica.Applied() != last.Index || n.Durable() != last.Index {
+	if n.Last() != leaderLast || h.replica.Applied() != leaderLast.Index || n.Durable() != leaderLast.Index {
 		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",
-			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), last)
+			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), leaderLast)
 	}
 	if n.State().Lost != (raft.Position{}) {
 		return raft.Name(h.id) + " has not recovered its lost entries"

@@ -101,17 +101,17 @@ func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string 
 	return ""
 }
 
-// checkUserState checks StateMachineSafety for the user's state machine: two members that have applied the same log
-// are in the same state.
-func (w *World) checkUserState(id, other raft.ID) {
-	a, b := w.host(id).replica, w.host(other).replica
+// checkUserState reports a violation of StateMachineSafety if members id and otherID, which have applied the same log,
+// differ in the state of the user's state machine.
+func (w *World) checkUserState(id, otherID raft.ID) {
+	a, b := w.host(id).replica, w.host(otherID).replica
 	if w.config.Machine == nil {
 		return
 	}
 	if x, y := a.Machine().User().Save(), b.Machine().User().Save(); x != y {
-		w.violate("StateMachineSafety", []raft.ID{id, other},
+		w.violate("StateMachineSafety", []raft.ID{id, otherID},
 			"after index %d of the log, the state machine of %s saves %q, that of %s %q",
-			a.Applied(), raft.Name(id), x, raft.Name(other), y)
+			a.Applied(), raft.Name(id), x, raft.Name(otherID), y)
 	}
 }
 

@@ -206,11 +206,11 @@ func (w *World) InFlight() []MessageView {
 	return list
 }
 
-// MessageName returns the name by which an action.MessageFault can select the Raft message with the given number
+// MessageName returns the name by which an action.MessageFault can select the Raft message with messageID
 // (trace.Event.N), or false if that message is not in flight.
-func (w *World) MessageName(number uint64) (action.MessageName, bool) {
+func (w *World) MessageName(messageID uint64) (action.MessageName, bool) {
 	for _, k := range w.queue.heap {
-		if x := &w.queue.arena[k.slot()]; x.kind == doDeliver && x.number == number {
+		if x := &w.queue.arena[k.slot()]; x.kind == doDeliver && x.number == messageID {
 			return x.name, true
 		}
 	}

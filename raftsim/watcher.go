@@ -45,9 +45,9 @@ type watcher struct {
 	busyUntil unit.Time
 }
 
-// watchLater schedules client i to open its next watch stream after pause.
-func (w *World) watchLater(i int, pause unit.Time) {
-	w.queue.add(w.now+pause, scheduledEvent{kind: doOpenStream, client: i})
+// watchLater schedules client i to open its next watch stream after the given delay.
+func (w *World) watchLater(i int, delay unit.Time) {
+	w.queue.add(w.now+delay, scheduledEvent{kind: doOpenStream, client: i})
 }
 
 // resumeWatch opens a watch stream for client i, unless one is open. If the revision at which to resume is compacted,
@@ -87,12 +87,12 @@ func (w *World) finishResync(op *record.Op) {
 	w.watchLater(op.Client, 0)
 }
 
-// openStream makes client i open a watch stream that begins at revision start.
-func (w *World) openStream(i int, start kv.Revision) {
+// openStream makes client i open a watch stream that begins at startRev.
+func (w *World) openStream(i int, startRev kv.Revision) {
 	c, config := &w.clients[i], &w.config.Clients[i]
 	x := &c.watcher
 	c.endpoint = w.memberFor(c, x.target)
-	create := watch.CreateRequest{Span: x.watch.Span, Start: start, PrevKV: x.watch.PrevKV}
+	create := watch.CreateRequest{Span: x.watch.Span, Start: startRev, PrevKV: x.watch.PrevKV}
 	s := record.WatchStream{
 		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next,
 	}
@@ -138,10 +138,10 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	}
 }
 
-// stepIfUp passes in to h's replica, or drops the input if the member is down.
-func (w *World) stepIfUp(h *host, in replica.Input) {
+// stepIfUp feeds input to member h's replica, or drops it if the member is down.
+func (w *World) stepIfUp(h *host, input replica.Input) {
 	if h.replica != nil {
-		w.stepMember(h, in)
+		w.stepMember(h, input)
 	}
 }
 
@@ -236,22 +236,22 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 	})
 }
 
-// nextRevision returns the revision at which a watch would resume after response r; next is that revision before r.
-// If r is a fragment, its last revision is incomplete and must be received again.
-func nextRevision(next kv.Revision, r *watch.Response) kv.Revision {
+// nextRevision advances resumeRev, the revision at which a broken watch would resume, past response r. If r is a
+// fragment, its last revision is incomplete and must be received again.
+func nextRevision(resumeRev kv.Revision, r *watch.Response) kv.Revision {
 	switch {
 	case len(r.Events) > 0:
 		last := r.Events[len(r.Events)-1].KV.ModRevision
 		if r.Fragment {
-			return max(next, last)
+			return max(resumeRev, last)
 		}
-		return max(next, last+1)
+		return max(resumeRev, last+1)
 	case r.Canceled:
-		return next
-	case r.Created && next > 0:
-		return next // events before r.Revision may still follow
+		return resumeRev
+	case r.Created && resumeRev > 0:
+		return resumeRev // events before r.Revision may still follow
 	default:
-		return max(next, r.Revision+1)
+		return max(resumeRev, r.Revision+1)
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Workload decides what a client does: it returns one request after the other. It must be deterministic: it depends
-// only on its own state and its turns, and uses no clock or randomness of its own. If it has a method
+// Workload generates the requests of one simulated client. It must be deterministic: it may get time and randomness
+// only from the Turn argument of Next. If it has a method
 //
 //	Validate() error // names the field
 //
@@ -145,8 +145,8 @@ func (w *World) runTurn(i int) {
 	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
 }
 
-// pollWorkload stores the result of Workload.Next for c, client i, in c.nextRequest. It reports whether to send it
-// now.
+// pollWorkload asks the workload of c, client i, for its next request and stores it in c.nextRequest. It returns false
+// if nothing is to be sent now, because the workload has finished or wants to wait.
 func (w *World) pollWorkload(c *client, i int) bool {
 	t := Turn{
 		Client: i,

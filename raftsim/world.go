@@ -110,7 +110,7 @@ func (w *World) Steps() int64 { return w.steps }
 // Hash returns a hash of all events so far. Runs with equal hashes are equal.
 func (w *World) Hash() uint64 { return w.hash.Sum() }
 
-// Config returns the configuration. Its schedule includes the actions of Do and Schedule.
+// Config returns the configuration that reproduces this run, including actions added by World.Do or World.Schedule.
 func (w *World) Config() Config {
 	c := w.config
 	c.Schedule = slices.Clip(c.Schedule) // Do can append to it
@@ -120,8 +120,8 @@ func (w *World) Config() Config {
 // Violation returns the property violation that ended the run, or nil if there was none.
 func (w *World) Violation() *trace.Violation { return w.violation }
 
-// Excuse describes the first fault beyond the fault model, or returns "". Violations after such a fault do not
-// indicate a bug.
+// Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a
+// store, or returns "". Violations after such a fault do not indicate a bug.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the trace events that the last Step emitted. The slice is valid until the next Step.
@@ -169,10 +169,9 @@ func (w *World) Step() {
 	}
 }
 
-// Derive attaches a value that is computed from the world's events, such as the progress of a lesson. After each
-// step, next gets the previous value, initially nil, and returns the new one. It must not modify the previous value,
-// which clones share.
-func (w *World) Derive(next func(w *World, before any) any) { w.derive = next }
+// Derive attaches a value that is computed from the simulation's events, such as a tutorial's progress. After each
+// step, the value (initially nil) becomes update(w, value). update must not modify the old value, which clones share.
+func (w *World) Derive(update func(w *World, before any) any) { w.derive = update }
 
 // Derived returns the latest result of the function passed to Derive.
 func (w *World) Derived() any { return w.derived }
@@ -213,7 +212,7 @@ func (w *World) handleEvent(x scheduledEvent) {
 	}
 }
 
-// emit timestamps e, adds it to the trace and the run's hash, and matches it against the armed When actions.
+// emit timestamps e, adds it to the trace and the run's hash, and fires any action.When that waits for it.
 func (w *World) emit(e trace.Event) {
 	e.Time = w.now
 	if e.Kind != trace.ActionWithoutEffect {

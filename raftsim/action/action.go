@@ -54,8 +54,8 @@ func Validate(s Scope, a Action) error {
 	return a.validate(s)
 }
 
-// Retarget returns a with every member it names mapped through rename. Wildcards (all,
-// any) and newly added members stay as they are.
+// Retarget returns a copy of a in which each member t is replaced by rename(t). The wildcards AllMembers and
+// AnyMember, and members that a adds to the cluster, stay unchanged.
 func Retarget(a Action, rename func(Target) Target) Action { return a.retarget(rename) }
 
 // Scheduled is an action and the time at which it runs. It runs before all other events with the same time.

@@ -42,6 +42,7 @@ func (a Invoke) String() string {
 	return text
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
@@ -84,13 +85,14 @@ func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	return list
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Invoke) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-// command formats the request in etcdctl syntax. With Ranged, it prints both ends of the range instead of a prefix.
+// command formats the request in etcdctl syntax. If a.Ranged is set, it prints both ends of the key range instead of a
+// prefix.
 func (a Invoke) command() string {
 	if a.disarmsAllAlarms() {
 		return kv.Command(disarmAll)
@@ -128,6 +130,7 @@ type PauseClient struct {
 
 func (a PauseClient) String() string { return "pause client " + a.Client + " " + a.For.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a PauseClient) validate(s Scope) error {
 	if err := validateClient(s, a.Client); err != nil {
 		return err
@@ -169,6 +172,7 @@ func (a RequestFault) String() string {
 	return text
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a RequestFault) validate(s Scope) error {
 	if a.Fault != Drop && a.Fault != Delay {
 		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
@@ -191,6 +195,7 @@ type Disconnect struct{ Client string }
 
 func (a Disconnect) String() string { return "disconnect " + a.Client }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.

@@ -51,6 +51,7 @@ func (a Reconfigure) String() string {
 	return "members " + strings.Join(words, " ")
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Reconfigure) validate(s Scope) error {
 	if len(a.NewMembers())+len(a.Promote)+len(a.Remove) == 0 {
 		return fmt.Errorf("members: the change is empty")
@@ -91,6 +92,7 @@ func (a SaveSnapshot) String() string {
 	return fmt.Sprintf("snapshot save %s %v", kv.Quote(a.Name), a.Member)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a SaveSnapshot) validate(s Scope) error {
 	if a.Name == "" {
 		return errors.New("snapshot: the name is missing")
@@ -98,7 +100,7 @@ func (a SaveSnapshot) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a SaveSnapshot) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -121,6 +123,7 @@ func (a RestoreSnapshot) String() string {
 	return text
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a RestoreSnapshot) validate(s Scope) error {
 	switch {
 	case a.Name == "":
@@ -151,9 +154,10 @@ type ForceNewCluster struct{ Member Target }
 
 func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a ForceNewCluster) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a

@@ -31,6 +31,7 @@ func (a When) String() string {
 // MaxWhenDepth limits the nesting of When actions.
 const MaxWhenDepth = 10
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a When) validate(s Scope) error {
 	if !s.HasEvent(a.Event) {
 		return fmt.Errorf("when: there is no event %q", a.Event)
@@ -119,6 +120,7 @@ func (a Each) String() string {
 	return strings.Replace(a.Action.String(), a.Members[0].String(), FormatTargets(a.Members), 1)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Each) validate(s Scope) error {
 	if a.Action == nil || len(a.Members) == 0 {
 		return errors.New("each: the action or its members are missing")
@@ -152,6 +154,7 @@ type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }
 
+// validate implements Action.
 func (a Settle) validate(Scope) error {
 	if a.Within <= 0 || a.Within > unit.MaxDuration {
 		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
@@ -167,6 +170,7 @@ type EndFaults struct{}
 
 func (EndFaults) String() string { return "end-faults" }
 
+// validate implements Action.
 func (EndFaults) validate(Scope) error { return nil }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.

@@ -17,6 +17,7 @@ type SlowDisk struct {
 
 func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a SlowDisk) validate(s Scope) error {
 	const maxFactor = 1_000_000
 	if a.Factor < 1 || a.Factor > maxFactor {
@@ -25,7 +26,7 @@ func (a SlowDisk) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a SlowDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -45,9 +46,10 @@ func (a FillDisk) String() string {
 	return fmt.Sprintf("disk %v full %s", a.Member, unit.FormatSize(a.Bytes))
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a FillDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -59,9 +61,10 @@ type FailSync struct{ Member Target }
 
 func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a FailSync) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -73,9 +76,10 @@ type LoseSync struct{ Member Target }
 
 func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a LoseSync) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -87,9 +91,10 @@ type RepairDisk struct{ Member Target }
 
 func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a RepairDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -101,9 +106,10 @@ type Wipe struct{ Member Target }
 
 func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Wipe) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -133,9 +139,10 @@ type FlipBit struct {
 
 func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part, a.FromEnd) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a FlipBit) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -154,9 +161,10 @@ func (a UnreadableSector) String() string {
 	return formatDamage("unreadable", a.Member, a.Part, a.FromEnd)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a UnreadableSector) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -186,9 +194,10 @@ type CopyDisk struct{ Member Target }
 
 func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy" }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a CopyDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -200,9 +209,10 @@ type RevertDisk struct{ Member Target }
 
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a RevertDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -220,6 +230,7 @@ func (a CorruptValue) String() string {
 	return "disk " + a.Member.String() + " corrupt-value " + kv.Quote(a.Key)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a CorruptValue) validate(s Scope) error {
 	if a.Key == "" {
 		return errors.New("disk: corrupt-value needs a key")
@@ -227,7 +238,7 @@ func (a CorruptValue) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a CorruptValue) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a

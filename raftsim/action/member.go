@@ -20,9 +20,10 @@ func (a Crash) String() string {
 	return "crash " + a.Member.String()
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Crash) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -34,9 +35,10 @@ type Kill struct{ Member Target }
 
 func (a Kill) String() string { return "kill " + a.Member.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Kill) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -47,9 +49,10 @@ type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Restart) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -60,9 +63,10 @@ type Pause struct{ Member Target }
 
 func (a Pause) String() string { return "pause " + a.Member.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Pause) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -73,9 +77,10 @@ type Resume struct{ Member Target }
 
 func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Resume) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -87,9 +92,10 @@ type Timeout struct{ Member Target }
 
 func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Timeout) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -100,6 +106,7 @@ type Transfer struct{ To Target }
 
 func (a Transfer) String() string { return "transfer " + a.To.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
 
 // retarget implements Action. It returns a copy with the member a.To mapped through rename.
@@ -118,6 +125,7 @@ func (a ClockRate) String() string {
 	return fmt.Sprintf("clock %v rate %s", a.Member, unit.FormatRate(a.Rate))
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a ClockRate) validate(s Scope) error {
 	if a.Rate < -unit.MaxDrift || a.Rate > unit.MaxDrift {
 		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d",
@@ -126,7 +134,7 @@ func (a ClockRate) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a ClockRate) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -144,6 +152,7 @@ func (a ClockJump) String() string {
 	return fmt.Sprintf("clock %v jump %s", a.Member, formatSigned(a.By))
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a ClockJump) validate(s Scope) error {
 	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
 		return fmt.Errorf("clock: %d ns are more than 1 h", a.By)
@@ -151,7 +160,7 @@ func (a ClockJump) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a ClockJump) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -168,9 +177,10 @@ func (a SetWallClock) String() string {
 	return fmt.Sprintf("clock %v wall %s", a.Member, formatSigned(a.By))
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a SetWallClock) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a

@@ -24,6 +24,7 @@ func (a Partition) String() string {
 	return formatGroups("partition", a.A, a.B, a.OneWay)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Partition) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("partition: no member is named")
@@ -49,6 +50,7 @@ func (a MultiPartition) String() string {
 	return "partition " + strings.Join(parts, " | ")
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
 		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
@@ -81,6 +83,7 @@ type Heal struct {
 
 func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
 
 // retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
@@ -94,9 +97,10 @@ type Bridge struct{ Member Target }
 
 func (a Bridge) String() string { return "bridge " + a.Member.String() }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a Bridge) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -108,6 +112,7 @@ type Ring struct{}
 
 func (Ring) String() string { return "ring" }
 
+// validate implements Action.
 func (Ring) validate(Scope) error { return nil }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
@@ -124,6 +129,7 @@ func (a Flap) String() string {
 	return formatGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a Flap) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("flap: no member is named")
@@ -157,6 +163,7 @@ func (a SetLink) String() string {
 	return text + " " + a.Link.String()
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a SetLink) validate(s Scope) error {
 	if a.Link != nil {
 		if err := a.Link.Validate(); err != nil {

@@ -18,6 +18,7 @@ func (a StartWatch) String() string {
 	return fmt.Sprintf("client %s@%v watch %v", a.Client, a.Member, &a.Watch)
 }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a StartWatch) validate(s Scope) error {
 	if err := validateManualClient(s, a.Client); err != nil {
 		return err
@@ -28,7 +29,7 @@ func (a StartWatch) validate(s Scope) error {
 	return a.Member.Validate(s)
 }
 
-// retarget implements Action. It returns a copy with a.Member mapped through rename.
+// retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
 func (a StartWatch) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
@@ -39,6 +40,7 @@ type StopWatch struct{ Client string }
 
 func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
@@ -50,12 +52,14 @@ type RequestProgress struct{ Client string }
 
 func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
 
+// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
 func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
 func (a RequestProgress) retarget(func(Target) Target) Action { return a }
 
-// validateManualClient returns an error unless client name exists and has no configured workload or watch.
+// validateManualClient returns an error unless the named client exists and is driven only by scheduled actions, with
+// no configured workload or watch.
 func validateManualClient(s Scope, name string) error {
 	if s.HasClient(name) && !s.IsManual(name) {
 		return fmt.Errorf("client %s has a workload or a watch: only a manual client can start or end a watch", name)

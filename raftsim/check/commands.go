@@ -27,8 +27,8 @@ type commandChecker struct {
 	queries, waiting []boundedQuery
 }
 
-// boundedQuery is a completed read-only query at history index op. Real-time order requires it to be linearized after
-// at least minPosition and at most maxPosition commands.
+// boundedQuery is a completed read-only query, with the earliest and latest position in the command sequence at which
+// real-time order allows it to be linearized.
 type boundedQuery struct {
 	op                       int
 	minPosition, maxPosition int
@@ -149,10 +149,11 @@ func (c *commandChecker) replay() {
 	}
 }
 
-// linearizeQueries linearizes each waiting query after the first position commands, if runQuery gives the observed
-// response in that state. It reports a violation and returns false if a query has no possible position left.
-func (c *commandChecker) linearizeQueries(runQuery func(string) string, position int) bool {
-	for len(c.queries) > 0 && c.queries[0].minPosition <= position {
+// linearizeQueries is called after numApplied commands have been replayed. It linearizes at this point each pending
+// query for which runQuery gives the response that the client saw. It reports a violation and returns false if a query
+// fits neither here nor later.
+func (c *commandChecker) linearizeQueries(runQuery func(string) string, numApplied int) bool {
+	for len(c.queries) > 0 && c.queries[0].minPosition <= numApplied {
 		c.waiting, c.queries = append(c.waiting, c.queries[0]), c.queries[1:]
 	}
 	waiting := c.waiting[:0]
@@ -163,7 +164,7 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, position
 			c.verdict.Order = append(c.verdict.Order, q.op)
 			continue
 		}
-		if q.maxPosition <= position {
+		if q.maxPosition <= numApplied {
 			c.reportViolation([]int{q.op},
 				"the query %q returned %q, which fits no state between its call and its return",
 				c.command(q.op), commandResult(op.Response))

@@ -12,13 +12,13 @@ import (
 // with the length of the history.
 const MaxCrossCheckOps = 10_000
 
-// CrossCheck runs porcupine on w's key-value operations up to logicalTime, and compares its result with main. main
-// must be our own checker's result for the same operations: Verdict.Store.Result, not Verdict.Result.
-func CrossCheck(w *raftsim.World, logicalTime int64, main linearize.Result) crosscheck.Report {
+// CrossCheck runs the porcupine linearizability checker on w's key-value operations up to logicalTime, and compares
+// its result with ownResult. Pass Verdict.Store.Result, not Verdict.Result, which covers other checks too.
+func CrossCheck(w *raftsim.World, logicalTime int64, ownResult linearize.Result) crosscheck.Report {
 	if w.NumOps() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= logicalTime {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)
-		return crosscheck.Report{Main: main, Porcupine: linearize.Verdict{Reason: reason}}
+		return crosscheck.Report{Main: ownResult, Porcupine: linearize.Verdict{Reason: reason}}
 	}
 	store, _ := storeHistory(w.Record().HistoryUntil(logicalTime))
-	return crosscheck.Run(store, main)
+	return crosscheck.Run(store, ownResult)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// WriteHistory writes the clients' operations and the applied log as JSON lines, which package
-// history and castaway check read. It returns the errors of out, and an error for a request to
-// Config.Machine, which the format can't express.
+// WriteHistory writes the clients' operations and the applied log to out as JSON lines, the input format of `castaway
+// check`. It fails on a write error, or if the run has requests to a custom state machine, which the format can't
+// express.
 func WriteHistory(w *raftsim.World, out io.Writer) error {
 	file := history.NewWriter(out)
 	for i, operation := range w.History() {

@@ -32,7 +32,7 @@ type Incremental struct {
 // NewIncremental returns a checker that starts at the beginning of a run.
 func NewIncremental() *Incremental { return &Incremental{history: guarantee.NewIncremental()} }
 
-// LogicalTime returns the logical time up to which the run has been processed.
+// LogicalTime returns how many client events (calls, returns, watch and lock events) have been checked so far.
 func (c *Incremental) LogicalTime() int64 { return c.logicalTime }
 
 // SuspectedViolation returns the logical time and a description of the first suspected violation, or 0 if the run is
@@ -49,8 +49,8 @@ func (c *Incremental) Invariants() []InvariantResult {
 	return c.invariants.results()
 }
 
-// Advance checks the run of w from where the previous call stopped up to logicalTime, including the entries applied
-// right after logicalTime. w must be a continuation of the previous call's run.
+// Advance checks w's client events from where the previous call stopped up to logicalTime, and the log entries applied
+// before the following client event. Every call must pass the same run.
 func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if c.invariants == nil {
 		c.invariants = newInvariantChecker(w)

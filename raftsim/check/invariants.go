@@ -62,8 +62,7 @@ type workloadInvariant struct {
 	observers []func(kv.Request, kv.Response) string
 }
 
-// keepAlive is an acknowledged lease keep-alive, at history index op. The lease must not expire between from and
-// until.
+// keepAlive is an acknowledged lease keep-alive, with the period during which the lease must therefore not expire.
 type keepAlive struct {
 	op          int
 	from, until unit.Time
@@ -132,8 +131,8 @@ func (v *invariantChecker) observe(logicalTime int64, opIndex int, op *record.Op
 	}
 }
 
-// processApplied checks applied log entry a against the workloads' invariants, and checks the lease expirations up to
-// a.
+// processApplied checks the newly applied log entry a against the workloads' invariants. It also checks that no lease
+// has expired too early up to that entry.
 func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.AppliedEntry) {
 	expiries := w.Record().LeaseExpiries()
 	for ; v.numExpirations < expiries.Len(); v.numExpirations++ {

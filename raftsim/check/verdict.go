@@ -50,8 +50,8 @@ func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Ve
 	return checkUntil(w, logicalTime, nil, options)
 }
 
-// checkUntil checks w's history up to logicalTime, and includes the already computed results in invariants in the
-// verdict.
+// checkUntil checks w's history up to logicalTime. invariants holds results that the caller has already computed,
+// which are merged into the verdict.
 func checkUntil(
 	w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options,
 ) Verdict {
@@ -98,16 +98,16 @@ func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []
 	return applied
 }
 
-// storeHistory returns the history without alarms and the requests to the user's state machine, and
-// the original numbers of its operations.
-func storeHistory(all linearize.History) (h linearize.History, numbers []int) {
-	h, numbers = make(linearize.History, 0, len(all)), make([]int, 0, len(all))
-	for i := range all {
-		if _, ok := all[i].Request.(kv.CommandRequest); !ok && !isAlarm(all[i].Request) {
-			h, numbers = append(h, all[i]), append(numbers, i)
+// storeHistory returns fullHistory without alarm requests and commands for the user's state machine. h[i] is
+// fullHistory[originalIndexes[i]].
+func storeHistory(fullHistory linearize.History) (h linearize.History, originalIndexes []int) {
+	h, originalIndexes = make(linearize.History, 0, len(fullHistory)), make([]int, 0, len(fullHistory))
+	for i := range fullHistory {
+		if _, ok := fullHistory[i].Request.(kv.CommandRequest); !ok && !isAlarm(fullHistory[i].Request) {
+			h, originalIndexes = append(h, fullHistory[i]), append(originalIndexes, i)
 		}
 	}
-	return h, numbers
+	return h, originalIndexes
 }
 
 // isAlarm reports whether a request is about alarms, which the specification does not model.
@@ -116,8 +116,8 @@ func isAlarm(r kv.Request) bool {
 	return ok
 }
 
-// Err returns nil if the run is linearizable without violations, and otherwise an error with
-// the reason. An undecided run is an error.
+// Err returns nil if the run is linearizable and violates no property, and otherwise an error with the reason. It also
+// returns an error if the checker gave up without an answer.
 func (v Verdict) Err() error {
 	if v.Result == linearize.Linearizable {
 		return nil

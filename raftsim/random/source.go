@@ -64,9 +64,10 @@ const (
 	Workload
 )
 
+// numPurposes is the number of Purpose constants.
 const numPurposes = int(Workload) + 1
 
-// Purposes returns all purposes, in numeric order.
+// Purposes returns every kind of random choice (message latency, election timeout and so on), in numeric order.
 func Purposes() []Purpose {
 	list := make([]Purpose, numPurposes)
 	for p := range list {
@@ -75,7 +76,7 @@ func Purposes() []Purpose {
 	return list
 }
 
-// String returns the purpose's name in scenarios, which never changes.
+// String returns the stable keyword for this kind of random choice in scenario files, such as "latency" or "drop".
 func (p Purpose) String() string {
 	return [...]string{
 		Latency:          "latency",
@@ -109,8 +110,8 @@ const (
 	PerClient
 )
 
-// Scope reports whether choices with purpose p are about a link, a member or a client. That determines the meaning of
-// Key.From and Key.To.
+// Scope reports whether random choices of kind p concern a network link (as a latency does), a member or a client.
+// That determines the meaning of Key.From and Key.To.
 func (p Purpose) Scope() Scope {
 	switch p {
 	case Latency, Drop, Duplicate, Reorder, DuplicateLatency:
@@ -135,7 +136,7 @@ func (k Key) String() string {
 	}
 }
 
-// Choice is the value of the random choice with a given key.
+// Choice is the outcome of one random draw, such as one message's latency, with the key that identifies the draw.
 type Choice struct {
 	Key Key
 	// Value selects one of the choice's n outcomes, modulo n. 0 is always the most harmless outcome, such as the
@@ -143,7 +144,8 @@ type Choice struct {
 	Value uint64
 }
 
-// Options determine the choices of a Source. The fields are listed in order of precedence.
+// Options configures the random values of a Source: a seed, and ways to override single values. The fields are listed
+// in order of precedence.
 type Options struct {
 	// Pinned fixes the values of individual random choices, regardless of the other options.
 	Pinned []Choice
@@ -164,7 +166,7 @@ type Source struct {
 	pinned  map[Key]uint64
 }
 
-// New returns a source that makes choices as o describes.
+// New returns a deterministic random source with the seed and overrides in o.
 func New(o Options) *Source {
 	s := &Source{options: o}
 	if len(o.Pinned) > 0 {
@@ -177,7 +179,7 @@ func New(o Options) *Source {
 }
 
 // Choose returns the random number in [0, n) for key k; equal arguments give equal results. n must be positive.
-// Callers must make 0 the most harmless outcome.
+// Callers must make 0 the most harmless outcome, such as no message loss, because failing runs are shrunk toward 0.
 func (s *Source) Choose(k Key, n uint64) uint64 {
 	value := s.decide(k, n)
 	if s.options.OnChoice != nil && value != 0 {
@@ -186,7 +188,8 @@ func (s *Source) Choose(k Key, n uint64) uint64 {
 	return value
 }
 
-// decide returns the value in [0, n) for key k from the first option that applies: Pinned, Override, Benign or Seed.
+// decide computes the value in [0, n) for key k. A value from Options.Pinned or Options.Override takes precedence.
+// Otherwise it is 0 if Options.Benign is set, or else a hash of the seed and k.
 func (s *Source) decide(k Key, n uint64) uint64 {
 	if len(s.pinned) > 0 {
 		if value, ok := s.pinned[k]; ok {

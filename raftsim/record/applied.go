@@ -30,8 +30,8 @@ type lostRange struct {
 	at          unit.Time
 }
 
-// FirstLoss returns the logical and the virtual time at which disaster recovery first discarded applied entries, or
-// zeros.
+// FirstLoss returns when disaster recovery, such as a snapshot restore, first discarded applied entries: as a count of
+// client events (logicalTime) and in simulated time. Both are 0 if that never happened.
 func (l *Log) FirstLoss() (logicalTime int64, at unit.Time) {
 	if len(l.losses) == 0 {
 		return 0, 0
@@ -129,13 +129,13 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	}
 }
 
-// isRequestOf reports whether r equals the request of the operation at history index op, so that r need not be stored
+// isRequestOf reports whether r equals the request of the client operation at opIndex, so that r need not be stored
 // twice.
-func (l *Log) isRequestOf(op int, r kv.Request) bool {
-	if op < 0 || op >= l.ops.Len() {
+func (l *Log) isRequestOf(opIndex int, r kv.Request) bool {
+	if opIndex < 0 || opIndex >= l.ops.Len() {
 		return false
 	}
-	b := kv.AppendRequest(make([]byte, 0, 128), l.ops.At(op).Request)
+	b := kv.AppendRequest(make([]byte, 0, 128), l.ops.At(opIndex).Request)
 	n := len(b)
 	b = kv.AppendRequest(b, r)
 	return bytes.Equal(b[:n], b[n:])

@@ -89,8 +89,8 @@ func (u *unpacker) readOp(previous *Op) (o Op) {
 	return o
 }
 
-// writeEffect encodes o.Effect as deltas from o and from the previous operation. It omits the effect's response if
-// the client received the same one, which is the usual case.
+// writeEffect encodes o.Effect, which says when and with what result the cluster applied o, as deltas from o and the
+// previous operation. It omits the result if the client received the same one, which is the usual case.
 func (p *packer) writeEffect(o, previous *Op) {
 	e := &o.Effect
 	var flags int64
@@ -113,7 +113,8 @@ func (p *packer) writeEffect(o, previous *Op) {
 	}
 }
 
-// readEffect decodes the Effect of operation o, which is stored as deltas from o and the previous operation.
+// readEffect decodes when and with what result the cluster applied operation o. It is the inverse of
+// packer.writeEffect.
 func (u *unpacker) readEffect(o, previous *Op) (e Effect) {
 	flags := u.readVarint()
 	e.Applied, e.Lost = flags&1 != 0, flags&2 != 0

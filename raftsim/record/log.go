@@ -39,10 +39,10 @@ func (l *Log) Clone() Log {
 	}
 }
 
-// LogicalTime returns the logical time of the most recent client observation.
+// LogicalTime returns the number of client events (calls, returns, watch and lock events) recorded so far.
 func (l *Log) LogicalTime() int64 { return l.logicalTime }
 
-// tick advances the logical time and returns it.
+// tick increments the logical clock, which orders client events such as calls and returns, and returns its new value.
 func (l *Log) tick() int64 {
 	l.logicalTime++
 	return l.logicalTime

@@ -106,8 +106,7 @@ func (l *Log) NumEffects() int { return l.effects.Len() }
 // OpOfEffect returns the history index of the i-th applied operation, in Raft log order. i must be below NumEffects.
 func (l *Log) OpOfEffect(i int) int { return int(l.effects.At(i)) }
 
-// setEffect records in the Effect of operation opIndex that it was applied as entry a, at time now and simulation
-// step step.
+// setEffect records that the operation at opIndex was applied as log entry a, at the given time and simulation step.
 func (l *Log) setEffect(a *replica.AppliedEntry, opIndex int, now unit.Time, step int64) {
 	op := l.ops.At(opIndex)
 	switch {

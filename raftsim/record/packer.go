@@ -8,7 +8,7 @@ import (
 )
 
 // packer serializes values into a cow.Block, for unpacker to read in the same order. Values that have no binary
-// encoding, such as errors, are kept unencoded in rest.
+// encoding, such as errors, are kept beside the encoded bytes.
 type packer struct {
 	bytes []byte
 	rest  []any

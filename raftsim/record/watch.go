@@ -40,21 +40,21 @@ type Delivery struct {
 // Streams returns all watch streams, in the order in which they were opened.
 func (l *Log) Streams() List[WatchStream] { return List[WatchStream]{&l.streams} }
 
-// Stream returns the watch stream with that number. Numbers start at 1.
-func (l *Log) Stream(number uint64) WatchStream { return l.streams.At(int(number - 1)) }
+// Stream returns the watch stream with the given ID. IDs start at 1.
+func (l *Log) Stream(streamID uint64) WatchStream { return l.streams.At(int(streamID - 1)) }
 
-// OpenStream records that watch stream s opens at the next logical time, and returns the stream's number, from 1.
+// OpenStream records that a client has opened watch stream s, and returns the stream's ID. IDs start at 1.
 func (l *Log) OpenStream(s WatchStream) uint64 {
 	s.Opened = l.tick()
 	l.streams.Append(s)
 	return uint64(l.streams.Len())
 }
 
-// CloseStream records the end of a watch stream, and returns the stream.
-func (l *Log) CloseStream(number uint64, cause trace.Cause) WatchStream {
-	s := l.Stream(number)
+// CloseStream records that the watch stream has ended for the given cause, and returns its updated record.
+func (l *Log) CloseStream(streamID uint64, cause trace.Cause) WatchStream {
+	s := l.Stream(streamID)
 	s.Closed, s.Cause = l.tick(), cause
-	l.streams.Set(int(number-1), s)
+	l.streams.Set(int(streamID-1), s)
 	return s
 }
 
@@ -75,7 +75,8 @@ func (l *Log) HasWatched(logicalTime int64) bool {
 	return l.streams.Len() > 0 && l.streams.At(0).Opened <= logicalTime
 }
 
-// GuaranteeInput returns the run up to a logical time, as input for guarantee.Check.
+// GuaranteeInput returns the run up to logicalTime as input for guarantee.Check, which checks etcd's API guarantees,
+// such as those of watches.
 func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 	r := &guarantee.Record{History: l.HistoryUntil(logicalTime), Applied: l.appliedBefore(logicalTime)}
 	r.ServedBy = make([]guarantee.Process, 0, len(r.History))

@@ -185,8 +185,8 @@ func writeResultItem(w *markup.Writer, passed bool, text string) {
 	w.Printf(`<li class="%s">%s</li>`+"\n", class, text)
 }
 
-// annotate adds the captions of scenario s to the report's trace, and its named moments (marks) to both the trace and
-// the diagram.
+// annotate adds the author's annotations in scenario s to the report: captions go into the table of events, and labels
+// for points in time into both the table and the diagram.
 func (r *Recorder) annotate(s *scenario.Scenario) {
 	for _, c := range s.Captions() {
 		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
@@ -212,7 +212,8 @@ func (p *runDiagram) writeOverview(w *markup.Writer) {
 	w.Printf("</div>\n")
 }
 
-// writeCloseUps draws zoomed-in diagrams of a few notable moments, in which individual messages are visible.
+// writeCloseUps draws zoomed-in diagrams, with individual messages, of a few moments such as violations and the first
+// elections.
 func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	list := p.closeUps()
 	if len(list) == 0 {

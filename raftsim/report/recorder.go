@@ -81,7 +81,8 @@ func (r *Recorder) Observe(w *raftsim.World) {
 	}
 }
 
-// recordEvent adds e to the data for the diagram and, if e is significant, to the report's table of events.
+// recordEvent adds e to the data for the diagram. It also adds e to the report's table of events, unless e is routine,
+// like a Raft message or a disk write.
 func (r *Recorder) recordEvent(e *trace.Event) {
 	switch e.Kind {
 	case trace.MessageSent:
@@ -124,7 +125,8 @@ func (r *Recorder) recordStatus(e *trace.Event, status spacetime.Status) {
 	}
 }
 
-// recordMark adds e to r.marks with an importance score, if e is notable enough for the diagram.
+// recordMark saves e for the diagram, with an importance score, if it is a notable event such as a crash or an
+// election.
 func (r *Recorder) recordMark(e *trace.Event) {
 	score := 0
 	switch e.Kind {

@@ -143,8 +143,8 @@ func (p *runDiagram) conflictStrip() []strip {
 	return []strip{s}
 }
 
-// chooseClasses makes message categories (votes, heartbeats, …) visible, in order, while their messages in strips
-// total at most maxDrawnMessages. omitted gives the count and name of each hidden category.
+// chooseClasses selects which categories of Raft messages, such as votes or heartbeats, to draw in the given diagram
+// rows, so that at most maxDrawnMessages are drawn. It returns the count and name of each omitted category.
 func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	var count [spacetime.NumClasses]int
 	for i := range p.Messages {

@@ -14,23 +14,23 @@ type sidePlayhead struct {
 	world  *raftsim.World
 }
 
-// WorldOf returns the simulation of branch id at time to, without moving the playhead. It stops early after budget
-// steps that were never simulated before. The result is read-only, and valid until the next call, which continues
-// from it so that playing two branches side by side is cheap.
-func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.World, error) {
+// WorldOf returns the simulation of branch id at targetTime, without changing the timeline's position. It stops early
+// after maxNewSteps steps that were never simulated before. The result is read-only, and valid until the next call,
+// which reuses it.
+func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64) (*raftsim.World, error) {
 	b, err := t.branchOf(id)
 	if err != nil {
 		return nil, err
 	}
 	s := &t.sidePlayhead
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > to })
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > targetTime })
 	from := &b.checkpoints[max(0, k-1)]
-	if s.branch != b || s.world.Now() > to || from.world.Steps() > s.world.Steps() {
+	if s.branch != b || s.world.Now() > targetTime || from.world.Steps() > s.world.Steps() {
 		*s = sidePlayhead{b, b.restore(from)}
 	}
-	for last := b.count + budget; s.world.Steps() < last; {
-		if next, ok := s.world.NextStepTime(); !ok || next > to {
-			s.world.RunUntil(to)
+	for last := b.count + maxNewSteps; s.world.Steps() < last; {
+		if next, ok := s.world.NextStepTime(); !ok || next > targetTime {
+			s.world.RunUntil(targetTime)
 			if s.world.Steps() == b.count {
 				b.head = max(b.head, s.world.Now())
 			}
@@ -44,12 +44,13 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 	return s.world, nil
 }
 
-// HashAt returns the current branch's trace hash (World.Hash) at time at, which must not be after Head.
-func (t *Timeline) HashAt(at unit.Time) uint64 {
+// HashAt returns the hash of the current branch's trace events up to targetTime, which must already have been
+// simulated.
+func (t *Timeline) HashAt(targetTime unit.Time) uint64 {
 	b := t.branch
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > at })
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > targetTime })
 	w := b.restore(&b.checkpoints[max(0, k-1)])
-	w.RunUntil(at)
+	w.RunUntil(targetTime)
 	return w.Hash()
 }
 

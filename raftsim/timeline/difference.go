@@ -30,11 +30,11 @@ type Side struct {
 // difference.
 var ErrBudget = errors.New("timeline: the budget of events was used up before a difference was found")
 
-// Compare finds the first difference between two branches, up to the time until. It compares only the events that
-// match accepts, or all events if match is nil. It returns false if there is no difference. Compare simulates at most
-// budget events of each branch, and returns ErrBudget if that is not enough. The playhead does not move.
+// Compare finds the first trace event, up to endTime, in which two branches differ, or returns false if there is none.
+// A non-nil filter selects the events to compare. Compare simulates at most maxSteps steps of each branch, and returns
+// ErrBudget if that is not enough. The timeline's position does not change.
 func (t *Timeline) Compare(
-	left, right BranchID, match func(*trace.Event) bool, until unit.Time, budget int64,
+	left, right BranchID, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
 ) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
@@ -45,20 +45,20 @@ func (t *Timeline) Compare(
 		return Difference{}, false, err
 	}
 	x, y := a.restoreBefore(0), b.restoreBefore(0)
-	if match == nil { // skip the steps before the fork, which the branches share
+	if filter == nil { // skip the steps before the fork, which the branches share
 		shared := t.sharedEvents(a, b)
 		x, y = a.worldAt(shared), b.worldAt(shared)
 	}
-	return FirstDifference(x, y, match, until, budget)
+	return FirstDifference(x, y, filter, endTime, maxSteps)
 }
 
-// FirstDifference runs two worlds until they diverge, at most until the given time, and returns the difference, or
-// false if there is none. It compares only the events that match accepts, or all events if match is nil. It runs at
-// most budget events of each world, and returns ErrBudget if that is not enough.
+// FirstDifference runs two simulations up to endTime, and returns the first trace event in which they differ, or false
+// if there is none. A non-nil filter selects the events to compare. It runs at most maxSteps steps of each simulation,
+// and returns ErrBudget if that is not enough.
 func FirstDifference(
-	left, right *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64,
+	left, right *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
 ) (Difference, bool, error) {
-	x, y := newEventIterator(left, match, until, budget), newEventIterator(right, match, until, budget)
+	x, y := newEventIterator(left, filter, endTime, maxSteps), newEventIterator(right, filter, endTime, maxSteps)
 	var d Difference
 	for {
 		d.Left, d.Right = x.next(), y.next()
@@ -74,7 +74,7 @@ func FirstDifference(
 	}
 }
 
-// eventIterator steps simulation w up to time until, and yields the trace events that match accepts.
+// eventIterator steps a simulation up to a time limit, and yields the trace events that pass a filter.
 type eventIterator struct {
 	w     *raftsim.World
 	match func(*trace.Event) bool
@@ -84,10 +84,12 @@ type eventIterator struct {
 	i      int
 }
 
-// newEventIterator returns an iterator over w's future trace events that match accepts (all, if match is nil). The
-// iterator stops at time until, or after budget steps.
-func newEventIterator(w *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64) eventIterator {
-	return eventIterator{w, match, until, budget, len(w.Events())}
+// newEventIterator returns an iterator over w's future trace events that pass filter, or all of them if filter is nil.
+// The iterator stops at endTime, or after maxSteps steps.
+func newEventIterator(
+	w *raftsim.World, filter func(*trace.Event) bool, endTime unit.Time, maxSteps int64,
+) eventIterator {
+	return eventIterator{w, filter, endTime, maxSteps, len(w.Events())}
 }
 
 // next steps the simulation to the next matching event and returns it, or a Side with Ended set if there is none. The

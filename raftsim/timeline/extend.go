@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Extend adds manual clients and future actions (after Head) to a timeline that has a single branch. It is for
-// mirroring a live run whose schedule arrives in parts; the caller must not seek beyond the part received so far. The
-// past is unaffected, because an idle manual client causes no events.
+// Extend adds clients and actions to a timeline that has a single branch, to mirror a live run whose schedule arrives
+// in parts. The past must stay unaffected: the clients must have no workload or watch (Client.Manual), and the actions
+// must be later than everything simulated so far. The caller must not seek beyond the part received.
 func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
 	if t.numBranches > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")

@@ -47,36 +47,36 @@ func classifyEvent(e *trace.Event) (Mark, bool) {
 	}
 }
 
-// Next moves the playhead to the next event of category m, but not past time until, and reports whether it found one.
-// If not, the playhead stops at until, or after budget steps that were never simulated before.
-func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
+// Next seeks to the next event of category m, such as an election, and reports whether it found one. If not, it stops
+// at endTime, or after maxNewSteps steps that were never simulated before.
+func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
 	list, now := &t.branch.marks[m], t.world.Steps()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
-		return t.seekEventUntil(list.At(i), until)
+		return t.seekEventUntil(list.At(i), endTime)
 	}
-	if t.branch.head > until {
-		t.Seek(max(until, t.world.Now()), 1)
+	if t.branch.head > endTime {
+		t.Seek(max(endTime, t.world.Now()), 1)
 		return false
 	}
 	t.SeekEvent(t.branch.count, 0)
 	seen := list.Len()
-	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, until, budget)
+	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, endTime, maxNewSteps)
 }
 
-// seekEventUntil moves the playhead forward to step, which was already simulated, and returns true. If that step is
-// later than until, it advances only as far as until and returns false.
-func (t *Timeline) seekEventUntil(step int64, until unit.Time) bool {
+// seekEventUntil seeks forward to targetStep, which was already simulated, and returns true. If that step is later
+// than endTime, it advances only as far as endTime and returns false.
+func (t *Timeline) seekEventUntil(targetStep int64, endTime unit.Time) bool {
 	now := t.world.Now()
-	t.SeekEvent(step, 0)
-	if t.world.Now() <= until {
+	t.SeekEvent(targetStep, 0)
+	if t.world.Now() <= endTime {
 		return true
 	}
-	t.Seek(max(until, now), 1)
+	t.Seek(max(endTime, now), 1)
 	return false
 }
 
-// Previous moves the playhead back to the previous event of category m. If there is none, it returns false and the
-// playhead does not move.
+// Previous seeks back to the previous event of category m, such as an election. If there is none, it returns false and
+// does not move.
 func (t *Timeline) Previous(m Mark) bool {
 	list, now := &t.branch.marks[m], t.world.Steps()
 	i := sort.Search(list.Len(), func(i int) bool { return list.At(i) >= now })
@@ -87,10 +87,10 @@ func (t *Timeline) Previous(m Mark) bool {
 	return true
 }
 
-// Find moves the playhead forward until match returns true after a step, and reports whether that happened. It gives
-// up at time until, or after budget steps that were never simulated before.
-func (t *Timeline) Find(match func(*raftsim.World) bool, until unit.Time, budget int64) bool {
-	for last := t.eventLimit(budget); t.hasEventUntil(until); {
+// Find steps forward until match(w) is true, and reports whether that happened. It gives up at endTime, or after
+// maxNewSteps steps that were never simulated before.
+func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxNewSteps int64) bool {
+	for last := t.eventLimit(maxNewSteps); t.hasEventUntil(endTime); {
 		if t.world.Steps() >= last {
 			return false
 		}
@@ -98,6 +98,6 @@ func (t *Timeline) Find(match func(*raftsim.World) bool, until unit.Time, budget
 			return true
 		}
 	}
-	t.Seek(max(until, t.world.Now()), 1)
+	t.Seek(max(endTime, t.world.Now()), 1)
 	return false
 }

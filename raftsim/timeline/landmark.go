@@ -42,7 +42,8 @@ type packedLandmark struct {
 	cause  trace.Cause
 }
 
-// maxRecent is how many events landmarkList buffers in recent before it refreshes its copy of the client operations.
+// maxRecent is how many new events a landmarkList keeps uncompressed before it refreshes the copy of the client
+// history from which it can rebuild them.
 const maxRecent = 256
 
 func (l *landmarkList) clone() landmarkList {

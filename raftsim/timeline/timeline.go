@@ -75,13 +75,13 @@ func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 // NumEvents returns the number of steps of the current branch that have been simulated so far.
 func (t *Timeline) NumEvents() int64 { return t.branch.count }
 
-// Seek moves the playhead to time to, after all events of that time. It stops early after budget steps that were
-// never simulated before; replayed steps do not count.
-func (t *Timeline) Seek(to unit.Time, budget int64) {
-	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
-	for last := t.eventLimit(budget); t.world.Steps() < last; {
-		if !t.hasEventUntil(to) {
-			t.world.RunUntil(to)
+// Seek moves the timeline's position to just after all events at targetTime. It stops early after maxNewSteps steps
+// that were never simulated before; replayed steps do not count.
+func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
+	t.restore(func(w *raftsim.World) bool { return w.Now() <= targetTime }, targetTime < t.world.Now())
+	for last := t.eventLimit(maxNewSteps); t.world.Steps() < last; {
+		if !t.hasEventUntil(targetTime) {
+			t.world.RunUntil(targetTime)
 			t.branch.head = max(t.branch.head, t.world.Now())
 			return
 		}
@@ -89,12 +89,12 @@ func (t *Timeline) Seek(to unit.Time, budget int64) {
 	}
 }
 
-// SeekEvent moves the playhead to just after the given simulation step; 0 is the start. It stops early if the run
-// ends, or after budget steps that were never simulated before.
-func (t *Timeline) SeekEvent(step, budget int64) {
+// SeekEvent moves the timeline's position to just after the given simulation step; 0 is the start. It stops early if
+// the run ends, or after maxNewSteps steps that were never simulated before.
+func (t *Timeline) SeekEvent(step, maxNewSteps int64) {
 	step = max(0, step)
 	t.restore(func(w *raftsim.World) bool { return w.Steps() <= step }, step < t.world.Steps())
-	for last := min(step, t.eventLimit(budget)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
+	for last := min(step, t.eventLimit(maxNewSteps)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -102,13 +102,13 @@ func (t *Timeline) SeekEvent(step, budget int64) {
 // Step moves the playhead forward by n events, or backward if n is negative.
 func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
-// eventLimit returns the last step that a seek may reach if it may simulate at most budget new steps.
-func (t *Timeline) eventLimit(budget int64) int64 { return t.branch.count + budget }
+// eventLimit returns the last step that a seek may reach: maxNewSteps past the steps simulated so far.
+func (t *Timeline) eventLimit(maxNewSteps int64) int64 { return t.branch.count + maxNewSteps }
 
-// hasEventUntil reports whether the simulation at the playhead has another step at or before time until.
-func (t *Timeline) hasEventUntil(until unit.Time) bool {
+// hasEventUntil reports whether the next step from the current position is due at or before endTime.
+func (t *Timeline) hasEventUntil(endTime unit.Time) bool {
 	next, ok := t.world.NextStepTime()
-	return ok && next <= until
+	return ok && next <= endTime
 }
 
 // restore begins a seek by jumping to the last saved state for which isBeforeTarget is true. Unless the seek is

@@ -38,7 +38,7 @@ type Branch struct {
 // ErrTooManyBranches is returned by Fork if the timeline already has MaxBranches branches.
 var ErrTooManyBranches = fmt.Errorf("timeline: there are %d branches already: drop one first", MaxBranches)
 
-// Branch returns the ID of the playhead's branch.
+// Branch returns the ID of the current branch, that is, the alternative run being viewed.
 func (t *Timeline) Branch() BranchID { return t.branch.ID }
 
 // Branches returns all branches, ordered by ID.
@@ -67,9 +67,9 @@ func (t *Timeline) Reschedule(schedule []action.Scheduled) {
 	t.setSchedule(schedule)
 }
 
-// Fork creates a branch at the playhead, with another schedule from there on, and moves the
-// playhead to it. The old branch does not change. Fork returns an error if the schedule is not
-// valid, or if it differs from the current one before the playhead.
+// Fork creates an alternative run (a branch) that follows the given schedule of actions from the current position on,
+// and switches to it. The old branch does not change. Fork returns an error if the schedule is invalid, or would
+// change the past.
 func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	if err := t.validateSchedule(schedule); err != nil {
 		return NoBranch, err
@@ -92,8 +92,8 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	return b.ID, nil
 }
 
-// ForkWithAction is like Fork with the current schedule plus a. It schedules a one nanosecond after the playhead, so
-// that a precedes the other events of its time.
+// ForkWithAction creates an alternative run in which a happens one nanosecond after the current position, and switches
+// to it. See Fork.
 func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
 	return t.Fork(withAction(t.branch.version.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
 }
@@ -147,9 +147,9 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	return nil
 }
 
-// Switch moves the playhead to branch id, keeping the current virtual time. Like Seek, it stops early after budget
-// steps that were never simulated before.
-func (t *Timeline) Switch(id BranchID, budget int64) error {
+// Switch makes id the current branch, keeping the virtual time. Like Seek, it stops early after maxNewSteps steps that
+// were never simulated before.
+func (t *Timeline) Switch(id BranchID, maxNewSteps int64) error {
 	b, err := t.branchOf(id)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (t *Timeline) Switch(id BranchID, budget int64) error {
 	}
 	now := t.world.Now()
 	t.branch, t.world, t.near, t.nearCost = b, b.restore(&b.checkpoints[0]), nil, 0
-	t.Seek(now, budget)
+	t.Seek(now, maxNewSteps)
 	return nil
 }
 

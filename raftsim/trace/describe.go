@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Sentence describes a significant event in English. It returns false for routine events, such as messages and disk
-// writes; Describe covers those too.
+// Sentence describes an event such as a crash, an election or a client's response in English. It returns false for
+// routine events, such as Raft messages and disk writes; Describe covers those too.
 func (e *Event) Sentence() (string, bool) {
 	switch e.Kind {
 	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
@@ -376,7 +376,7 @@ func actionSubject(a action.Action) string {
 	return "it"
 }
 
-// Describe describes any event in English, including those without a Sentence.
+// Describe describes any event in English. Unlike Sentence, it also covers routine events such as Raft messages.
 func (e *Event) Describe() string {
 	if text, ok := e.Sentence(); ok {
 		return text

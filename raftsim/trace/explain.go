@@ -46,14 +46,15 @@ func hasChanged(r kv.TxnResponse) bool {
 	return false
 }
 
-// failedComparesAt returns the single-key comparisons in compares that are false in store at revision at.
-func failedComparesAt(store *mvcc.Store, compares []kv.Compare, at kv.Revision) []FailedCompare {
-	if at < 1 {
+// failedComparesAt evaluates the single-key comparisons in compares against store at revision rev, and returns the
+// false ones.
+func failedComparesAt(store *mvcc.Store, compares []kv.Compare, rev kv.Revision) []FailedCompare {
+	if rev < 1 {
 		return nil
 	}
 	var list []FailedCompare
 	for _, c := range compares {
-		r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: at})
+		r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: rev})
 		if err != nil || c.End != "" {
 			continue
 		}
@@ -156,8 +157,8 @@ func (u FailedCompare) String() string {
 	return text
 }
 
-// cannotBeStale reports whether the key can't have had the expected version or revision (u.Number) earlier either. If
-// so, the user probably compared the wrong field; otherwise another client may simply have written first.
+// cannotBeStale reports whether the key can never have had the version or revision that the comparison expected. If
+// so, the user probably compared the wrong field. Otherwise another client may simply have written first.
 func (u *FailedCompare) cannotBeStale() bool {
 	if u.Target == kv.TargetMod {
 		return u.Number < u.actualNumber(kv.TargetCreate)

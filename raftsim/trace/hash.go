@@ -10,9 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Hash adds the event to a run's hash. No text that Castaway formats is hashed, so that rewording a message or a
-// keyword changes no hash. An action is an input of the run: the hash covers its time and its effects, not its
-// parameters.
+// Hash adds e to h, the hash that identifies a run. It omits text that Castaway formats, so that rewording changes no
+// hash. It also omits an action's parameters, because the resulting events already reflect them.
 func (e *Event) Hash(h *mix.Hash) {
 	h.Word(uint64(e.Time))
 	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 |

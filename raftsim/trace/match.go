@@ -103,8 +103,9 @@ func touchesKey(r kv.Request, key string) bool {
 	}
 }
 
-// IsConnectionOf reports whether name is client itself or one of its additional connections, such as A/2 for A.
-func IsConnectionOf(name, client string) bool {
-	rest, ok := strings.CutPrefix(name, client)
+// IsConnectionOf reports whether connName is clientName itself or names one of that client's additional connections,
+// such as "A/2" for "A".
+func IsConnectionOf(connName, clientName string) bool {
+	rest, ok := strings.CutPrefix(connName, clientName)
 	return ok && (rest == "" || rest[0] == '/')
 }

@@ -42,8 +42,8 @@ type Disk struct {
 	loseNextSync, failNextSync bool
 }
 
-// file is a simulated file, with its contents in the page cache and on stable storage (the medium). Invariant:
-// present or durable is set, or expected is not empty.
+// file is a simulated file, with its contents in the page cache and on stable storage (the medium). It is kept while
+// it exists in either place, or Disk.Repair could restore it.
 type file struct {
 	name string
 	// present is set if the process sees the file, and durable if the file exists on stable storage. A file that is
@@ -218,10 +218,10 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	return part.String()[offset%SectorSize:][:n], true
 }
 
-// readsFromMedium reports whether sector index is within the file and has no unsynced write, so that a read of it
-// goes to stable storage (the medium).
-func (f *file) readsFromMedium(index int) bool {
-	return !f.isUnsynced(index) && int64(index)*SectorSize < f.cache.size
+// readsFromMedium reports whether a read of sector i goes to stable storage (the medium): the sector is within the
+// file, and has no unsynced write.
+func (f *file) readsFromMedium(i int) bool {
+	return !f.isUnsynced(i) && int64(i)*SectorSize < f.cache.size
 }
 
 // ReadDurable returns the persisted contents of the named file, ignoring the page cache.
@@ -248,9 +248,9 @@ func (d *Disk) Tail(name string, n int64) []byte {
 	return tail
 }
 
-// isUnsynced reports whether sector index has a write that no completed sync has covered yet.
-func (f *file) isUnsynced(index int) bool {
-	sameSector := func(w sectorWrite) bool { return w.index == index }
+// isUnsynced reports whether sector i has a write that no completed sync has covered yet.
+func (f *file) isUnsynced(i int) bool {
+	sameSector := func(w sectorWrite) bool { return w.index == i }
 	return slices.ContainsFunc(f.dirty, sameSector) || slices.ContainsFunc(f.syncing, sameSector)
 }
 

@@ -18,9 +18,9 @@ func (d *Disk) SetLimit(bytes int64) { d.limit = bytes }
 // Wipe removes all files, immediately and durably.
 func (d *Disk) Wipe() { *d = Disk{limit: d.limit} }
 
-// ReplaceFiles replaces all of d's files with copies of the files of from. d keeps its own capacity, and any pending
+// ReplaceFiles replaces all of d's files with copies of src's files. d keeps its own capacity, and any pending
 // LoseNextSync or FailNextSync.
-func (d *Disk) ReplaceFiles(from *Disk) { d.files = from.Clone().files }
+func (d *Disk) ReplaceFiles(src *Disk) { d.files = src.Clone().files }
 
 // FlipBit flips the bit at the given bit offset of the named file on stable storage, and in the page cache unless the
 // sector is dirty. It returns false if no persisted data exists at that offset.
@@ -93,7 +93,7 @@ func (d *Disk) Repair() {
 	}
 }
 
-// Accept makes all damage so far permanent: Repair no longer undoes it.
+// Accept makes the data loss and corruption injected so far permanent, so that Repair no longer undoes them.
 func (d *Disk) Accept() {
 	for i := range d.files {
 		d.files[i].expected = nil
@@ -110,33 +110,33 @@ func (f *file) loseSync() {
 	f.skipped = append(f.skipped, f.syncing...)
 }
 
-// findExpected returns the position in f.expected at which damaged sector index is or would be inserted, and whether
-// it was found.
-func (f *file) findExpected(index int) (int, bool) {
-	return slices.BinarySearchFunc(f.expected, index, func(w sectorWrite, index int) int {
-		return cmp.Compare(w.index, index)
+// findExpected searches for sector i in f.expected, the sorted list of damaged sectors with their correct contents.
+// Its results are those of slices.BinarySearch.
+func (f *file) findExpected(i int) (int, bool) {
+	return slices.BinarySearchFunc(f.expected, i, func(w sectorWrite, i int) int {
+		return cmp.Compare(w.index, i)
 	})
 }
 
-// expectedAt returns what the damaged sector index should contain, or false if the sector is not damaged.
-func (f *file) expectedAt(index int) (string, bool) {
-	if i, ok := f.findExpected(index); ok {
+// expectedAt returns the correct contents of damaged sector i, or false if the sector is not damaged.
+func (f *file) expectedAt(i int) (string, bool) {
+	if i, ok := f.findExpected(i); ok {
 		return f.expected[i].contents, true
 	}
 	return "", false
 }
 
-// setExpected records that sector index should contain want but contains actual. If the two are equal, the sector no
-// longer counts as damaged.
-func (f *file) setExpected(index int, want, actual string) {
-	i, ok := f.findExpected(index)
+// setExpected remembers correctData as the contents to which Disk.Repair restores the given sector. If it equals
+// actualData, the sector no longer counts as damaged.
+func (f *file) setExpected(sectorIndex int, correctData, actualData string) {
+	i, ok := f.findExpected(sectorIndex)
 	switch {
-	case want == actual && ok:
+	case correctData == actualData && ok:
 		f.expected = slices.Delete(f.expected, i, i+1)
-	case want == actual:
+	case correctData == actualData:
 	case ok:
-		f.expected[i].contents = want
+		f.expected[i].contents = correctData
 	default:
-		f.expected = slices.Insert(f.expected, i, sectorWrite{index, want})
+		f.expected = slices.Insert(f.expected, i, sectorWrite{sectorIndex, correctData})
 	}
 }

@@ -13,39 +13,38 @@ type image struct {
 	size    int64
 }
 
-// at returns the contents of sector index, or "" if it is past the end of the file.
-func (m *image) at(index int) string {
-	if index >= m.sectors.Len() {
+// at returns the contents of sector i, or "" if it is past the end of the file.
+func (m *image) at(i int) string {
+	if i >= m.sectors.Len() {
 		return ""
 	}
-	return m.sectors.At(index)
+	return m.sectors.At(i)
 }
 
-// put writes contents to sector index. If that is past the end of the file, the space in between is filled with
-// zeros.
-func (m *image) put(index int, contents string) {
+// put writes contents to sector i. If that is past the end of the file, the space in between is filled with zeros.
+func (m *image) put(i int, contents string) {
 	last := m.sectors.Len() - 1
-	if index > last && last >= 0 {
+	if i > last && last >= 0 {
 		m.set(last, padSector(m.sectors.At(last)))
 	}
-	for m.sectors.Len() < index {
+	for m.sectors.Len() < i {
 		m.sectors.Append(padSector(""))
 	}
 	switch {
-	case index > last:
+	case i > last:
 		m.sectors.Append(contents)
-	case index < last:
-		m.set(index, padSector(contents))
+	case i < last:
+		m.set(i, padSector(contents))
 	default:
-		m.set(index, contents)
+		m.set(i, contents)
 	}
 	m.updateSize()
 }
 
-// set replaces the existing sector index. It skips an identical write, to avoid a needless copy-on-write.
-func (m *image) set(index int, contents string) {
-	if m.sectors.At(index) != contents {
-		m.sectors.Set(index, contents)
+// set replaces the existing sector i. It skips an identical write, to avoid a needless copy-on-write.
+func (m *image) set(i int, contents string) {
+	if m.sectors.At(i) != contents {
+		m.sectors.Set(i, contents)
 	}
 }
 

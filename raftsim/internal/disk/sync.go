@@ -76,11 +76,12 @@ func (d *Disk) EndSync(prefix string) {
 // SyncFails reports whether FailNextSync is pending. If so, the caller must use EndFailedSync instead of EndSync.
 func (d *Disk) SyncFails() bool { return d.failNextSync }
 
-// EndFailedSync fails the sync of the files whose names begin with prefix. The writes that lost selects stay in the
-// page cache, but not even a later sync persists them. The process must therefore restart from the persisted data.
-func (d *Disk) EndFailedSync(prefix string, lost LossFunc) {
+// EndFailedSync fails the sync of the files whose names begin with prefix. Writes for which isLost returns true stay
+// in the page cache, but not even a later sync persists them. The process must therefore restart from the persisted
+// data.
+func (d *Disk) EndFailedSync(prefix string, isLost LossFunc) {
 	d.failNextSync = false
-	x := writeFilter{lost: lost}
+	x := writeFilter{lost: isLost}
 	d.finishSync(prefix, func(f *file) {
 		if !f.present {
 			f.durable = x.nextKeptBytes(0) < 0
@@ -90,23 +91,23 @@ func (d *Disk) EndFailedSync(prefix string, lost LossFunc) {
 	})
 }
 
-// finishSync calls end for each file that is being synced and whose name begins with prefix, and then clears the
-// file's sync state.
-func (d *Disk) finishSync(prefix string, end func(f *file)) {
+// finishSync calls fn for each file that is being synced and whose name begins with prefix, and then clears the file's
+// sync state.
+func (d *Disk) finishSync(prefix string, fn func(f *file)) {
 	for i := range d.files {
 		if f := &d.files[i]; f.inSync && strings.HasPrefix(f.name, prefix) {
-			end(f)
+			fn(f)
 			f.inSync, f.syncingSize, f.syncing = false, 0, nil
 		}
 	}
 	d.dropDeletedFiles()
 }
 
-// Crash discards the page cache, as in a power failure. lost decides which unsynced writes are lost, and torn, if not
-// nil, how much of each remaining write is persisted. A file's removal counts as a write: if it is lost, the file
-// reappears.
-func (d *Disk) Crash(lost LossFunc, torn TearFunc) {
-	x := writeFilter{lost: lost, torn: torn}
+// Crash discards the page cache, as in a power failure. isLost decides which unsynced writes are lost. keptBytes, if
+// not nil, decides how much of each remaining write is persisted. A file's removal counts as a write: if it is lost,
+// the file reappears.
+func (d *Disk) Crash(isLost LossFunc, keptBytes TearFunc) {
+	x := writeFilter{lost: isLost, torn: keptBytes}
 	for i := range d.files {
 		f := &d.files[i]
 		if f.durable && !f.present {

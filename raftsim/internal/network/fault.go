@@ -60,7 +60,7 @@ func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	})
 }
 
-// Override returns the settings that SetLink gave the link between from and to, or nil if the link has the default
+// Override returns the settings that SetLink gave the directed link from→to, or nil if the link has the default
 // settings.
 func (n *Network) Override(from, to raft.ID) *action.Link {
 	if l := n.link(from, to); l.hasOverride && l.override != n.defaults {

@@ -36,8 +36,7 @@ type link struct {
 	counters                      [raft.NumMessageKinds]messageCounter
 }
 
-// messageCounter numbers the messages of one type on one link. n restarts whenever a message has a higher term than
-// term.
+// messageCounter numbers the Raft messages of one type on one link. The count restarts with each higher term.
 type messageCounter struct {
 	term raft.Term
 	n    uint64

@@ -25,16 +25,16 @@ type ackedState struct {
 	digest uint64
 }
 
-// advance raises the acknowledged term to term if that is higher, and records vote unless it is 0.
-func (a *ackedState) advance(term raft.Term, vote raft.ID) {
-	if term > a.term {
+// advance raises the acknowledged term to newTerm if that is higher, and records votedFor unless it is 0.
+func (a *ackedState) advance(newTerm raft.Term, votedFor raft.ID) {
+	if newTerm > a.term {
 		if a.vote != 0 {
 			a.previousVoteTerm = a.term
 		}
-		a.term, a.vote = term, 0
+		a.term, a.vote = newTerm, 0
 	}
-	if vote != 0 {
-		a.vote = vote
+	if votedFor != 0 {
+		a.vote = votedFor
 	}
 }
 
@@ -44,21 +44,20 @@ func (a *ackedState) keepsTermAndVote(s *raft.State) bool {
 	return s.Term > a.term || s.Term == a.term && (a.vote == 0 || s.Vote == a.vote)
 }
 
-// Sent records the term and any vote that member from reveals in message, and must therefore remember after a
-// restart.
-func (c *Checker) Sent(from, to raft.ID, message raft.Message) {
+// Sent records the term and any vote that message reveals. The sender must still know both after a restart.
+func (c *Checker) Sent(sender, receiver raft.ID, message raft.Message) {
 	vote := raft.ID(0)
 	switch m := message.(type) {
 	case *raft.RequestPreVote, *raft.RequestPreVoteReply:
 		return // pre-votes are not binding
 	case *raft.RequestVote:
-		vote = from
+		vote = sender
 	case *raft.RequestVoteReply:
 		if m.Granted {
-			vote = to
+			vote = receiver
 		}
 	}
-	c.member(from).acked.advance(message.MessageTerm(), vote)
+	c.member(sender).acked.advance(message.MessageTerm(), vote)
 }
 
 // Synced records that member id has synced its log during the given process lifetime (incarnation).
@@ -70,8 +69,8 @@ func (c *Checker) Synced(id raft.ID, incarnation raft.Incarnation) {
 // HasSynced reports whether a member has ever synced its log.
 func (c *Checker) HasSynced(id raft.ID) bool { return c.member(id).acked.hasSynced }
 
-// CheckCleanRecovery checks SyncedIsKept for member id, whose disk never had a fault: report and err, the results of
-// replica.Open, must show no error and no lost data.
+// CheckCleanRecovery returns a violation of SyncedIsKept if member id, whose disk never had a fault, failed to recover
+// or lost data. report and err are the results of replica.Open.
 func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trace.Violation {
 	var problem string
 	switch {

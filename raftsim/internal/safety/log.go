@@ -88,21 +88,21 @@ func (c *Checker) CommittedPrefix(n replica.Core, limit raft.Index) raft.Index {
 	return i
 }
 
-// LogChanged must be called after each step of member id, whose Raft node is n. from is the first log index that the
-// step wrote, or 0. It checks LeaderAppendOnly, and LogMatching: two logs that have an entry with the same index and
-// term are equal up to that entry.
-func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *trace.Violation) {
+// LogChanged must be called after each step of member id, whose Raft node is n. firstWritten is the first log index
+// that the step wrote, or 0. It checks LeaderAppendOnly, and LogMatching: two logs that have an entry with the same
+// index and term are equal up to that entry.
+func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index) (v *trace.Violation) {
 	m := c.member(id)
 	if m.abandoned {
 		return nil
 	}
 	log := &m.log
-	if from > 0 {
-		if from <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
+	if firstWritten > 0 {
+		if firstWritten <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
 			v = newViolation("LeaderAppendOnly", id,
-				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, from)
+				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, firstWritten)
 		}
-		log.digests.Truncate(int(max(from-1, log.base) - log.base))
+		log.digests.Truncate(int(max(firstWritten-1, log.base) - log.base))
 		v = cmp.Or(v, c.extendChain(id, log, n))
 	}
 	c.compactChain(log, n.First()-1)
@@ -114,12 +114,13 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *tr
 	return v
 }
 
-// compactChain mirrors a log compaction: it drops log's digests up to index base, provided that they match the
-// committed log.
-func (c *Checker) compactChain(log *hashChain, base raft.Index) {
-	if base > log.base && base <= log.lastIndex() && c.digestAt(log, base) == c.CommittedDigest(base) {
-		log.digests.Discard(int(base - log.base))
-		log.base = base
+// compactChain mirrors a log compaction: it drops log's per-entry digests up to compactedIndex, provided that they
+// match the committed log.
+func (c *Checker) compactChain(log *hashChain, compactedIndex raft.Index) {
+	if compactedIndex > log.base && compactedIndex <= log.lastIndex() &&
+		c.digestAt(log, compactedIndex) == c.CommittedDigest(compactedIndex) {
+		log.digests.Discard(int(compactedIndex - log.base))
+		log.base = compactedIndex
 	}
 }
 
@@ -190,8 +191,8 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 	return v
 }
 
-// hasDurable reports whether m counts toward the quorum for committed index i: m has the log up to i on disk, or had
-// it and knows of the loss, which restricts m's votes in the same way.
+// hasDurable reports whether member m has the committed log up to index i on disk. A member that has lost those
+// entries but detected the loss also counts, because it votes as if it still had them.
 func (c *Checker) hasDurable(m *member, i raft.Index) bool {
 	return m.acked.index >= i && c.digestAt(&m.log, i) == c.CommittedDigest(i) ||
 		m.lostIndex >= i && c.digestAt(&m.lostLog, i) == c.CommittedDigest(i)

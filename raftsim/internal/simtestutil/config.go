@@ -133,21 +133,21 @@ func StressConfig(rng Rand) raftsim.Config {
 	return c
 }
 
-// StressSchedule returns a random schedule of faults, repairs and membership changes for cluster c, all before time
-// until.
-func StressSchedule(rng Rand, c *raftsim.Config, until unit.Time) []action.Scheduled {
+// StressSchedule returns a random schedule of faults, repairs and membership changes for cluster c, all before
+// endTime.
+func StressSchedule(rng Rand, c *raftsim.Config, endTime unit.Time) []action.Scheduled {
 	var list []action.Scheduled
 	lastID := c.Members
 	for at := unit.Time(0); ; {
 		at += unit.Time(1+rng("pause", 400)) * unit.Millisecond
-		if at >= until {
+		if at >= endTime {
 			return list
 		}
 		a := stressAction(rng, c, &lastID)
 		list = append(list, action.Scheduled{At: at, Action: a})
 		// An fsync that persists nothing matters only if a power failure follows, so schedule one half of the time.
 		if lostSync, ok := a.(action.LoseSync); ok && rng("power", 2) == 1 {
-			at = min(at+unit.Time(1+rng("soon", 40))*unit.Millisecond, until-1)
+			at = min(at+unit.Time(1+rng("soon", 40))*unit.Millisecond, endTime-1)
 			list = append(list, action.Scheduled{At: at, Action: action.Crash{Member: lostSync.Member}})
 		}
 	}

@@ -55,13 +55,13 @@ func (c *Counter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	return Get(c.Key), c.Remaining != 0
 }
 
-// increment returns the compare-and-swap that adds 1 to the counter. found is the result of reading c.Key, and is
-// empty if the key does not exist.
-func (c *Counter) increment(found []kv.KeyValue) kv.Request {
+// increment returns the compare-and-swap that adds 1 to the counter. readResult holds the current state of c.Key, and
+// is empty if the key does not exist.
+func (c *Counter) increment(readResult []kv.KeyValue) kv.Request {
 	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, 0
-	if len(found) > 0 {
-		compare = kv.Compare{Key: c.Key, Target: kv.TargetValue, Value: found[0].Value}
-		n, _ = strconv.Atoi(found[0].Value)
+	if len(readResult) > 0 {
+		compare = kv.Compare{Key: c.Key, Target: kv.TargetValue, Value: readResult[0].Value}
+		n, _ = strconv.Atoi(readResult[0].Value)
 	}
 	return kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{Put(c.Key, strconv.Itoa(n+1))}}
 }
@@ -130,6 +130,7 @@ func (m *Accumulator) Restore(state string) (machine.StateMachine, error) {
 // adder is a workload that sends the numbers from 1 to limit to an Accumulator.
 type adder struct{ n, limit int }
 
+// Next implements raftsim.Workload.
 func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
 	a.n++
 	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit

@@ -107,10 +107,10 @@ func (s *Storage) AppendLog(records []wal.Encoded) (n int, err error) {
 	return n, nil
 }
 
-// ReplaceLog durably replaces the whole WAL with base, a single record that holds the full Raft state.
-func (s *Storage) ReplaceLog(base wal.Encoded) error {
-	name := segmentName(base.Number)
-	if err := s.Append(name, base.Data); err != nil {
+// ReplaceLog durably replaces the whole WAL with baseRecord, which holds the full Raft state.
+func (s *Storage) ReplaceLog(baseRecord wal.Encoded) error {
+	name := segmentName(baseRecord.Number)
+	if err := s.Append(name, baseRecord.Data); err != nil {
 		s.Remove(name)
 		return err
 	}
@@ -226,8 +226,8 @@ func (s *Storage) SnapshotsAt(index raft.Index) []string {
 	return s.List(fmt.Sprintf("%s%016x-", SnapshotDir, uint64(index)))
 }
 
-// WriteSnapshot creates or replaces the file of snapshot with data, without syncing it. After an error, the file does
-// not exist.
+// WriteSnapshot writes data to the given snapshot's file, replacing any old contents, without syncing it. After an
+// error, the file does not exist.
 func (s *Storage) WriteSnapshot(snapshot *raft.Snapshot, data string) error {
 	name := SnapshotName(snapshot)
 	s.Remove(name)
@@ -238,12 +238,12 @@ func (s *Storage) WriteSnapshot(snapshot *raft.Snapshot, data string) error {
 	return err
 }
 
-// FromBackup returns the synced disk of a member restored from a backup: the file of snapshot, with contents data,
-// and a WAL that holds only the full-state record base.
-func FromBackup(snapshot *raft.Snapshot, data string, base wal.Encoded) Storage {
+// FromBackup returns the synced disk of a member restored from a backup. It holds one snapshot file with snapshotData,
+// and a WAL with only baseRecord, the full Raft state.
+func FromBackup(snapshot *raft.Snapshot, snapshotData string, baseRecord wal.Encoded) Storage {
 	var s Storage
-	_ = s.WriteSnapshot(snapshot, data) // can't fail, because a new disk has unlimited space
-	_ = s.ReplaceLog(base)
+	_ = s.WriteSnapshot(snapshot, snapshotData) // can't fail, because a new disk has unlimited space
+	_ = s.ReplaceLog(baseRecord)
 	s.BeginSync(SnapshotDir)
 	s.EndSync(SnapshotDir)
 	return s
