@@ -180,10 +180,10 @@ func appendCompare(dst []byte, c Compare) []byte {
 	return append(dst, 0)
 }
 
-// appendFlag appends the encoding of a boolean field to dst, or nothing if set is false.
-func appendFlag(dst []byte, field byte, set bool) []byte {
-	if set {
-		return appendNumber(dst, field, 1)
+// appendFlag appends the encoding of the boolean field fieldNumber to dst, or nothing if isSet is false.
+func appendFlag(dst []byte, fieldNumber byte, isSet bool) []byte {
+	if isSet {
+		return appendNumber(dst, fieldNumber, 1)
 	}
 	return dst
 }
@@ -215,8 +215,9 @@ func DecodeRequestString(s string) (Request, error) {
 	return decode(wire.NewStringReader(s, ErrMalformed))
 }
 
-func decode(from wire.Reader) (Request, error) {
-	d := decoder{from}
+// decode reads one encoded request, and returns an error if reader has bytes left after it.
+func decode(reader wire.Reader) (Request, error) {
+	d := decoder{reader}
 	r := d.request(maxDepth)
 	if err := d.End(); err != nil {
 		return nil, err
@@ -227,8 +228,8 @@ func decode(from wire.Reader) (Request, error) {
 // decoder reads requests. After the first error nextField returns 0, so that all loops end.
 type decoder struct{ wire.Reader }
 
-// request reads a request in which at most depth transactions are nested.
-func (d *decoder) request(depth int) Request {
+// request decodes a request that may contain up to maxNesting levels of transactions.
+func (d *decoder) request(maxNesting int) Request {
 	switch kind := d.Uvarint(); kind {
 	case kindRange:
 		return d.rangeRequest()
@@ -237,10 +238,10 @@ func (d *decoder) request(depth int) Request {
 	case kindDeleteRange:
 		return d.deleteRangeRequest()
 	case kindTxn:
-		if depth == 0 {
+		if maxNesting == 0 {
 			d.Fail("more than %d nested transactions", maxDepth)
 		}
-		return d.txnRequest(depth - 1)
+		return d.txnRequest(maxNesting - 1)
 	case kindCompact:
 		return d.compactRequest()
 	case kindLeaseGrant, kindLeaseRevoke, kindLeaseKeepAlive, kindLeaseTimeToLive, kindLeaseList:
@@ -329,16 +330,16 @@ func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
 	return r
 }
 
-// txnRequest decodes a transaction that may contain up to depth further levels of transactions.
-func (d *decoder) txnRequest(depth int) (r TxnRequest) {
+// txnRequest decodes a transaction that may contain up to maxNesting further levels of transactions.
+func (d *decoder) txnRequest(maxNesting int) (r TxnRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field) {
 		switch field {
 		case txnCompare:
 			r.Compare = append(r.Compare, d.compare())
 		case txnSuccess:
-			r.Success = append(r.Success, d.request(depth))
+			r.Success = append(r.Success, d.request(maxNesting))
 		case txnFailure:
-			r.Failure = append(r.Failure, d.request(depth))
+			r.Failure = append(r.Failure, d.request(maxNesting))
 		default:
 			d.Fail("a transaction has no field %d", field)
 		}
@@ -459,11 +460,11 @@ func (d *decoder) text() string { return d.Text(d.number()) }
 // flag reads a flag. It can't be false, because false flags are not encoded.
 func (d *decoder) flag() bool { return d.boundedNumber(1) == 1 }
 
-// boundedNumber reads a number up to limit.
-func (d *decoder) boundedNumber(limit uint64) uint64 {
+// boundedNumber reads a nonzero integer. If it exceeds maxValue, the decoder records an error and returns 0.
+func (d *decoder) boundedNumber(maxValue uint64) uint64 {
 	n := d.number()
-	if n > limit {
-		d.Fail("number %d above %d", n, limit)
+	if n > maxValue {
+		d.Fail("number %d above %d", n, maxValue)
 		return 0
 	}
 	return n

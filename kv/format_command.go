@@ -59,8 +59,8 @@ func formatCompare(c Compare) string {
 	return fmt.Sprintf("%v(%s) %v %s", c.Target, strconv.Quote(c.Key), c.Operator, strconv.Quote(value))
 }
 
-// Quote returns text as one word of a command. If necessary, it adds single quotes, or
-// double quotes with Go's escapes if the text does not fit in single quotes.
+// Quote returns text as a single command-line argument. If quoting is necessary, it uses single quotes where possible,
+// and otherwise double quotes with Go's escapes.
 func Quote(text string) string {
 	plain := text != "" && text[0] != '#' && text[0] != '-' && utf8.ValidString(text) &&
 		!strings.ContainsAny(text, "'\"\\") && !strings.ContainsFunc(text, isSpaceOrUnprintable)

@@ -173,7 +173,7 @@ func (DeleteRangeRequest) request() {}
 func (TxnRequest) request()         {}
 func (CompactRequest) request()     {}
 
-// Target is the field that a comparison tests.
+// Target selects the field of a key that a transaction's Compare tests, such as its value or mod revision.
 type Target uint8
 
 // The targets of a comparison.
@@ -185,7 +185,7 @@ const (
 	TargetLease
 )
 
-// Operator is the operator of a comparison.
+// Operator is the relational operator of a transaction's Compare, such as = or <.
 type Operator uint8
 
 // The operators of a comparison.

@@ -16,7 +16,7 @@ type Header struct {
 	Revision Revision
 }
 
-// At implements Response.
+// At returns the store revision in the header. It implements Response.
 func (h Header) At() Revision { return h.Revision }
 
 // RangeResponse is the response to a RangeRequest.
@@ -76,7 +76,7 @@ type Event struct {
 	Prev *KeyValue
 }
 
-// EventKind is the kind of an event.
+// EventKind says whether a watch event is a put or a deletion.
 type EventKind uint8
 
 // The kinds of events.

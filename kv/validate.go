@@ -255,7 +255,8 @@ func maxEncodedSize(r Request) int {
 	}
 }
 
-// Limits bound requests. Zero fields mean etcd's defaults, MaxTxnOps and MaxRequestBytes.
+// Limits caps the size of a request and the number of operations in a transaction. Zero fields mean etcd's defaults,
+// MaxRequestBytes and MaxTxnOps.
 type Limits struct {
 	// TxnOps bounds the comparisons and the operations of each branch of a transaction; see MaxTxnOps.
 	TxnOps int

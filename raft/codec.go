@@ -46,10 +46,10 @@ func AppendMessage(dst []byte, from, to ID, m Message) []byte {
 	return c.out
 }
 
-// DecodeMessage decodes the result of AppendMessage, as input for member to. It returns an error
-// that wraps ErrMalformed if the message is incomplete, damaged or of an unknown version or kind,
-// and another error if it is meant for another member. The result shares no memory with b.
-func DecodeMessage(b []byte, to ID) (Receive, error) {
+// DecodeMessage decodes the result of AppendMessage into an input for member receiverID. It returns an error that
+// wraps ErrMalformed if the message is incomplete, damaged or of an unknown version or kind, and another error if it
+// is addressed to a different member. The result shares no memory with b.
+func DecodeMessage(b []byte, receiverID ID) (Receive, error) {
 	if err := checkFrame(b); err != nil {
 		return Receive{}, err
 	}
@@ -62,9 +62,9 @@ func DecodeMessage(b []byte, to ID) (Receive, error) {
 	if err := c.End(); err != nil {
 		return Receive{}, err
 	}
-	if receiver != to {
+	if receiver != receiverID {
 		return Receive{}, fmt.Errorf("raft: member %d has received a message from %d to %d: "+
-			"check the addresses of the members", to, from, receiver)
+			"check the addresses of the members", receiverID, from, receiver)
 	}
 	return Receive{From: from, Message: m}, nil
 }

@@ -98,15 +98,15 @@ func DefaultConfig(id ID) Config {
 	}
 }
 
-// defaultElectionTimeout returns the default for Config.ElectionTimeout. Its timeouts are pseudo-random, so that
-// members rarely start an election at the same time (§5.2).
-func defaultElectionTimeout(shortest time.Duration) func(ID, Term, int) time.Duration {
+// defaultElectionTimeout returns the default for Config.ElectionTimeout. Its timeouts are pseudo-random in
+// [minTimeout, 2×minTimeout), so that members rarely start an election at the same time (§5.2).
+func defaultElectionTimeout(minTimeout time.Duration) func(ID, Term, int) time.Duration {
 	return func(id ID, term Term, attempt int) time.Duration {
 		var h mix.Hash
 		h.Word(uint64(id))
 		h.Word(uint64(term))
 		h.Word(uint64(attempt))
-		return shortest + time.Duration(h.Sum()%uint64(shortest))
+		return minTimeout + time.Duration(h.Sum()%uint64(minTimeout))
 	}
 }
 

@@ -32,7 +32,7 @@ func (c *Configuration) lists() [6]*[]ID {
 	return [6]*[]ID{&c.Voters, &c.Outgoing, &c.Learners, &c.Promoting, &c.Demoting, &c.Removing}
 }
 
-// Joint reports whether decisions need two majorities.
+// Joint reports whether c is a joint configuration, in which a quorum needs majorities of both old and new voters.
 func (c Configuration) Joint() bool { return len(c.Outgoing) > 0 }
 
 // IsVoter reports whether id is in Voters or Outgoing.
@@ -108,7 +108,8 @@ func (c Configuration) Validate() error {
 	return c.validateRemoving()
 }
 
-// validateRemoving checks that Removing lists only voters, and only while a promotion is pending.
+// validateRemoving checks c.Removing, the voters that leave once the learners in c.Promoting become voters. It must
+// list only voters, and must be empty if c.Promoting is.
 func (c Configuration) validateRemoving() error {
 	if len(c.Removing) > 0 && (c.Joint() || len(c.Promoting) == 0) {
 		return fmt.Errorf("raft: removing %v must wait for a learner to be promoted: %v", c.Removing, c)
@@ -187,7 +188,7 @@ func insertID(list []ID, id ID) []ID {
 	return slices.Insert(list, i, id)
 }
 
-// without returns the list without the IDs in remove.
-func without(list, remove []ID) []ID {
-	return slices.DeleteFunc(slices.Clone(list), func(id ID) bool { return containsID(remove, id) })
+// without returns the elements of list that are not in excludedIDs.
+func without(list, excludedIDs []ID) []ID {
+	return slices.DeleteFunc(slices.Clone(list), func(id ID) bool { return containsID(excludedIDs, id) })
 }

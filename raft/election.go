@@ -154,44 +154,44 @@ func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
 	n.countPreVote(from, m.Granted)
 }
 
-// countVote records from's vote, cast in term, and becomes leader if that completes a quorum.
-func (n *Node) countVote(from ID, term Term, granted bool) {
-	if n.recordVote(from, term, granted) {
+// countVote records the vote that voterID cast in term. This member becomes leader if that completes a quorum.
+func (n *Node) countVote(voterID ID, term Term, granted bool) {
+	if n.recordVote(voterID, term, granted) {
 		n.becomeLeader()
 	}
 }
 
-// countPreVote records from's pre-vote, and starts the real election if that completes a quorum.
-func (n *Node) countPreVote(from ID, granted bool) {
-	if n.recordVote(from, n.term, granted) {
+// countPreVote records the pre-vote of voterID, and starts the real election if that completes a quorum.
+func (n *Node) countPreVote(voterID ID, granted bool) {
+	if n.recordVote(voterID, n.term, granted) {
 		n.becomeCandidate(false)
 	}
 }
 
-// recordVote records from's vote, cast in term, and reports whether this candidate has now won.
-func (n *Node) recordVote(from ID, term Term, granted bool) bool {
+// recordVote records the vote that voterID cast in term, and reports whether this candidate has now won.
+func (n *Node) recordVote(voterID ID, term Term, granted bool) bool {
 	e := &n.election
-	counted := containsID(e.granted, from) || containsID(e.refused, from)
-	if !n.members.IsVoter(from) || !n.config.Rules.VoteCounts(term, n.term, counted) {
-		n.ignoreVote(from, counted)
+	counted := containsID(e.granted, voterID) || containsID(e.refused, voterID)
+	if !n.members.IsVoter(voterID) || !n.config.Rules.VoteCounts(term, n.term, counted) {
+		n.ignoreVote(voterID, counted)
 		return false
 	}
 	if !granted {
-		e.refused = insertID(e.refused, from)
+		e.refused = insertID(e.refused, voterID)
 		return false
 	}
-	e.granted = insertID(e.granted, from)
+	e.granted = insertID(e.granted, voterID)
 	return n.hasQuorum(e.granted)
 }
 
-// ignoreVote reports in Output.Ignored why from's vote does not count. counted is set if from had already voted.
-func (n *Node) ignoreVote(from ID, counted bool) {
+// ignoreVote reports in Output.Ignored why the vote of voterID does not count.
+func (n *Node) ignoreVote(voterID ID, alreadyVoted bool) {
 	switch {
-	case from == n.config.ID:
+	case voterID == n.config.ID:
 		// The candidate's own vote is counted again on each Written input, which is not worth reporting.
-	case !n.members.IsVoter(from):
+	case !n.members.IsVoter(voterID):
 		n.ignore(UnknownSender)
-	case counted:
+	case alreadyVoted:
 		n.ignore(Duplicate)
 	default:
 		n.ignore(Stale)

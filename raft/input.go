@@ -4,7 +4,7 @@ package raft
 // Propose, ProposeBatch, Read, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
 type Input interface{ input() }
 
-// Wake reports that time has passed. Pass it no later than Output.Wake; an early one does no harm.
+// Wake is the input that fires expired timers. Pass it to Step no later than Output.Wake. An early one does no harm.
 type Wake struct{}
 
 // Campaign makes the election timer fire now, so that a non-leader starts an election. It is ignored while a leader's

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Violation describes a violated invariant. It is caused by a bug, or by a rule that was replaced on purpose.
+// Violation describes a violated invariant of one Raft node. Its cause is a real bug, or one injected through Rules.
 type Violation struct {
 	// Number and Name identify the invariant.
 	Number int

@@ -69,12 +69,11 @@ func (l *log) slice(i Index, limit int) []Entry {
 	return l.entries.Slice(from, min(to, from+limit))
 }
 
-// between returns the entries after index after, up to and including last. It copies them only if
-// they are not contiguous in memory.
-func (l *log) between(after, last Index) []Entry {
-	list := l.slice(after+1, int(last-after))
-	for n := Index(len(list)); n < last-after; n = Index(len(list)) {
-		list = append(list, l.slice(after+n+1, int(last-after-n))...)
+// between returns the entries in (afterIndex, lastIndex]. It copies them only if they are not contiguous in memory.
+func (l *log) between(afterIndex, lastIndex Index) []Entry {
+	list := l.slice(afterIndex+1, int(lastIndex-afterIndex))
+	for n := Index(len(list)); n < lastIndex-afterIndex; n = Index(len(list)) {
+		list = append(list, l.slice(afterIndex+n+1, int(lastIndex-afterIndex-n))...)
 	}
 	return list
 }
@@ -91,39 +90,39 @@ func (l *log) add(e Entry) {
 	l.end = e.Position()
 }
 
-// trackWrite records that the log will be durable up to index last once the Write with the given number is.
-func (l *log) trackWrite(number uint64, last Index) {
-	l.pending = append(l.pending, pendingWrite{number, last})
+// trackWrite records that the log will be durable up to lastIndex once the WAL write writeNumber is synced.
+func (l *log) trackWrite(writeNumber uint64, lastIndex Index) {
+	l.pending = append(l.pending, pendingWrite{writeNumber, lastIndex})
 }
 
-// dataSize returns the size of the data in the entries after index after, up to and including last.
-func (l *log) dataSize(after, last Index) (sum int) {
-	for after < last {
-		part := l.slice(after+1, int(last-after))
+// dataSize returns the total payload bytes of the entries in (afterIndex, lastIndex].
+func (l *log) dataSize(afterIndex, lastIndex Index) (sum int) {
+	for afterIndex < lastIndex {
+		part := l.slice(afterIndex+1, int(lastIndex-afterIndex))
 		for i := range part {
 			sum += len(part[i].Data)
 		}
-		after += Index(len(part))
+		afterIndex += Index(len(part))
 	}
 	return sum
 }
 
-// truncate removes the entries after last.
-func (l *log) truncate(last Index) {
-	t, _ := l.term(last)
-	l.entries.Truncate(int(last - l.base.Index))
-	l.end = Position{t, last}
-	l.durable = min(l.durable, last)
-	for k := len(l.pending) - 1; k >= 0 && l.pending[k].last > last; k-- {
+// truncate removes the entries after lastIndex.
+func (l *log) truncate(lastIndex Index) {
+	t, _ := l.term(lastIndex)
+	l.entries.Truncate(int(lastIndex - l.base.Index))
+	l.end = Position{t, lastIndex}
+	l.durable = min(l.durable, lastIndex)
+	for k := len(l.pending) - 1; k >= 0 && l.pending[k].last > lastIndex; k-- {
 		before := l.durable
 		if k > 0 {
 			before = l.pending[k-1].last
 		}
-		if before >= last {
+		if before >= lastIndex {
 			l.pending = l.pending[:k]
 			continue
 		}
-		l.pending[k].last = last
+		l.pending[k].last = lastIndex
 	}
 }
 
@@ -140,10 +139,10 @@ func (l *log) compact(i Index) {
 // reset empties the in-memory log, so that the next entry follows base. The caller must persist the change.
 func (l *log) reset(base Position) { *l = log{base: base, end: base} }
 
-// markDurable advances the durable index, given that every Write up to number is on disk.
-func (l *log) markDurable(number uint64) {
+// markDurable advances the durable index, given that every WAL write up to writeNumber is on disk.
+func (l *log) markDurable(writeNumber uint64) {
 	k := 0
-	for k < len(l.pending) && l.pending[k].number <= number {
+	for k < len(l.pending) && l.pending[k].number <= writeNumber {
 		l.durable = l.pending[k].last
 		k++
 	}

@@ -29,20 +29,20 @@ func (n *Node) refreshMembers() {
 	}
 }
 
-// progressFor returns a progress for each member of c but this one. It reuses the elements of known, and starts new
-// members at index next.
-func (n *Node) progressFor(c Configuration, known []progress, next Index) []progress {
+// progressFor returns the replication progress of every other member of c. Members in oldProgress keep their state.
+// New members start at nextIndex.
+func (n *Node) progressFor(c Configuration, oldProgress []progress, nextIndex Index) []progress {
 	var list []progress
 	for _, id := range c.Members() {
 		if id == n.config.ID {
 			continue
 		}
-		i := slices.IndexFunc(known, func(p progress) bool { return p.id == id })
+		i := slices.IndexFunc(oldProgress, func(p progress) bool { return p.id == id })
 		if i >= 0 {
-			list = append(list, known[i])
+			list = append(list, oldProgress[i])
 			continue
 		}
-		list = append(list, progress{id: id, next: next, lastContact: n.now})
+		list = append(list, progress{id: id, next: nextIndex, lastContact: n.now})
 	}
 	return list
 }
@@ -63,10 +63,10 @@ func (n *Node) trackConfigurations(entries []Entry) {
 	n.refreshMembers()
 }
 
-// truncateConfigurations removes the configurations after last, whose entries were removed from the log.
-func (n *Node) truncateConfigurations(last Index) {
+// truncateConfigurations forgets the membership changes after lastIndex, once the log has been truncated there.
+func (n *Node) truncateConfigurations(lastIndex Index) {
 	k := len(n.configurations)
-	for k > 1 && n.configurations[k-1].index > last {
+	for k > 1 && n.configurations[k-1].index > lastIndex {
 		k--
 	}
 	n.configurations = n.configurations[:k]
@@ -106,11 +106,11 @@ func (n *Node) proposeChange(in Change) {
 	}
 }
 
-// isValidChange reports whether a change may lead from one configuration to another. A target with Removing must keep
-// the current voters, because the removal is deferred until the promotion.
-func isValidChange(from, to Configuration) bool {
-	return to.Validate() == nil && !to.Joint() && !to.Equal(from) &&
-		(len(to.Removing) == 0 || slices.Equal(from.Voters, to.Voters))
+// isValidChange reports whether newConfig is a valid target of a membership change from oldConfig. If newConfig defers
+// removals until learners are promoted (Removing), it must have the same voters as oldConfig.
+func isValidChange(oldConfig, newConfig Configuration) bool {
+	return newConfig.Validate() == nil && !newConfig.Joint() && !newConfig.Equal(oldConfig) &&
+		(len(newConfig.Removing) == 0 || slices.Equal(oldConfig.Voters, newConfig.Voters))
 }
 
 // firstChangeStep returns the first step from one configuration to another: the target itself if at most

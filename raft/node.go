@@ -207,10 +207,10 @@ func (n *Node) adoptsTerm(m Message) bool {
 	return true
 }
 
-// ignore sets Output.Ignored to why, unless this step has already set a reason.
-func (n *Node) ignore(why IgnoreReason) {
+// ignore records in Output.Ignored why the current input had no effect. The first reason in a step wins.
+func (n *Node) ignore(reason IgnoreReason) {
 	if n.out.Ignored == NotIgnored {
-		n.out.Ignored = why
+		n.out.Ignored = reason
 	}
 }
 
@@ -268,14 +268,14 @@ func (n *Node) writeEntries(entries []Entry) {
 	n.log.trackWrite(n.write(r), entries[len(entries)-1].Index)
 }
 
-// send queues m for member to. The driver holds m back until the current term and vote are durable, and so is the
-// Write whose number is after (0 for none).
-func (n *Node) send(to ID, m Message, after uint64) {
-	after = n.config.Rules.SendAfter(after, n.termWrite)
-	if after <= n.durableWrite {
-		after = 0
+// send queues m for receiverID. The message is held back until the current term and vote are durable. If writeNumber
+// is not 0, the message also waits for that WAL write.
+func (n *Node) send(receiverID ID, m Message, writeNumber uint64) {
+	writeNumber = n.config.Rules.SendAfter(writeNumber, n.termWrite)
+	if writeNumber <= n.durableWrite {
+		writeNumber = 0
 	}
-	n.out.Sends = append(n.out.Sends, Send{to, after, m})
+	n.out.Sends = append(n.out.Sends, Send{receiverID, writeNumber, m})
 }
 
 // replyHeader returns the header for a reply to a leader, echoing the request's heartbeat round and send time.
@@ -287,10 +287,10 @@ func (n *Node) replyHeader(round uint64, sent time.Duration) ReplyHeader {
 // time, because the sender may lead the current term too, and would take them for a confirmation.
 func (n *Node) staleReplyHeader() ReplyHeader { return n.replyHeader(0, 0) }
 
-// handleWritten notes that every Write up to number is durable, so that this member's own vote and entries now count
-// toward quorums.
-func (n *Node) handleWritten(number uint64) {
-	n.durableWrite = max(n.durableWrite, min(number, n.lastWrite))
+// handleWritten notes that every WAL write up to writeNumber is durable. This member's own vote and entries in those
+// writes now count toward quorums.
+func (n *Node) handleWritten(writeNumber uint64) {
+	n.durableWrite = max(n.durableWrite, min(writeNumber, n.lastWrite))
 	n.log.markDurable(n.durableWrite)
 	n.checkRecovered()
 	switch {

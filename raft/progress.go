@@ -38,7 +38,7 @@ type inflightAppend struct {
 	bytes int
 }
 
-// progressState says how entries are sent to a member.
+// progressState is a leader's replication mode for one follower: probing, pipelining entries, or sending a snapshot.
 type progressState uint8
 
 const (
@@ -55,26 +55,26 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// advanceMatch records that the follower's log matches up to index match, and resumes pipelining. first is the
-// leader's first uncompacted index; a follower that is still before it keeps receiving its snapshot.
-func (p *progress) advanceMatch(match, first Index) {
-	p.match = max(p.match, match)
-	p.next = max(p.next, match+1)
-	if p.state == snapshotting && p.next < first {
+// advanceMatch records that the follower's log matches up to matchIndex, and resumes pipelining. A follower that still
+// needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
+func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
+	p.match = max(p.match, matchIndex)
+	p.next = max(p.next, matchIndex+1)
+	if p.state == snapshotting && p.next < firstIndex {
 		return // a reply to a message from before the snapshot
 	}
 	p.state, p.paused = replicating, false
 	k := 0
-	for k < len(p.inflight) && p.inflight[k].last <= match {
+	for k < len(p.inflight) && p.inflight[k].last <= matchIndex {
 		p.inflightBytes -= p.inflight[k].bytes
 		k++
 	}
 	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])]
 }
 
-// becomeProbing stops pipelining, and probes backward from index next for the last entry that both logs share.
-func (p *progress) becomeProbing(next Index) {
-	p.next = max(p.match+1, next)
+// becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.
+func (p *progress) becomeProbing(nextIndex Index) {
+	p.next = max(p.match+1, nextIndex)
 	p.state, p.paused = probing, false
 	p.inflight, p.inflightBytes = p.inflight[:0], 0
 }
@@ -85,15 +85,15 @@ func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.state, p.pendingSnapshot, p.offset = snapshotting, s, 0
 }
 
-// trackSent records, for flow control, an AppendEntries that ends at index last and carries bytes of entry data.
-func (p *progress) trackSent(last Index, bytes int) {
+// trackSent records, for flow control, an in-flight AppendEntries that ends at lastIndex.
+func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
 	if p.state == probing {
 		p.paused = true
 		return
 	}
-	p.next = last + 1
-	p.inflight = append(p.inflight, inflightAppend{last, bytes})
-	p.inflightBytes += bytes
+	p.next = lastIndex + 1
+	p.inflight = append(p.inflight, inflightAppend{lastIndex, payloadBytes})
+	p.inflightBytes += payloadBytes
 }
 
 // canSend reports whether flow control allows another AppendEntries with entries to this follower.

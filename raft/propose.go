@@ -51,12 +51,13 @@ func (n *Node) isLocalRequest(request RequestID) bool {
 	return request.Member == n.config.ID && request.Incarnation == n.incarnation
 }
 
-// mayAppend reports whether the leader can accept a proposal of the given size. If not, it refuses request.
-func (n *Node) mayAppend(request RequestID, bytes int) bool {
+// mayAppend reports whether the leader can accept a proposal of payloadBytes. It refuses the request and returns false
+// during a leadership transfer, or if too much data is uncommitted.
+func (n *Node) mayAppend(request RequestID, payloadBytes int) bool {
 	switch {
 	case n.lead.transfer.to != 0:
 		n.refuse(request, Transferring)
-	case !n.fitsUncommitted(bytes):
+	case !n.fitsUncommitted(payloadBytes):
 		n.refuse(request, TooMuchUncommitted)
 	default:
 		return true
@@ -64,11 +65,11 @@ func (n *Node) mayAppend(request RequestID, bytes int) bool {
 	return false
 }
 
-// fitsUncommitted reports whether a proposal of the given size stays within Config.MaxUncommittedBytes. Any size fits
-// if nothing is uncommitted, or as a term's first entry, without which earlier entries can't be committed.
-func (n *Node) fitsUncommitted(bytes int) bool {
+// fitsUncommitted reports whether a proposal of payloadBytes stays within Config.MaxUncommittedBytes. Any size fits if
+// nothing is uncommitted. A term's first entry always fits too, because earlier entries can't commit without it.
+func (n *Node) fitsUncommitted(payloadBytes int) bool {
 	return n.lead.uncommitted == 0 || n.log.last().Term < n.term ||
-		n.lead.uncommitted+bytes <= n.config.MaxUncommittedBytes
+		n.lead.uncommitted+payloadBytes <= n.config.MaxUncommittedBytes
 }
 
 // forward sends a client's proposal to the leader.

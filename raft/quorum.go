@@ -76,11 +76,11 @@ func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
 	return 0
 }
 
-// hasQuorum reports whether the members in an ascending list are a majority. In a joint
-// configuration they must be a majority of both lists.
-func (n *Node) hasQuorum(list []ID) bool {
-	return n.isMajority(list, n.members.Voters) &&
-		(!n.members.Joint() || n.isMajority(list, n.members.Outgoing))
+// hasQuorum reports whether sortedIDs includes a majority of the voters. A joint configuration needs majorities of
+// both old and new voters.
+func (n *Node) hasQuorum(sortedIDs []ID) bool {
+	return n.isMajority(sortedIDs, n.members.Voters) &&
+		(!n.members.Joint() || n.isMajority(sortedIDs, n.members.Outgoing))
 }
 
 // isMajority reports whether list contains a majority of voters.

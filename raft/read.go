@@ -16,8 +16,7 @@ type readState struct {
 	retryAt   time.Duration
 }
 
-// queuedRead is a ReadIndex request that waits at the leader for a quorum to acknowledge the heartbeats of round,
-// which is 0 until they are sent.
+// queuedRead is a ReadIndex request that waits at the leader for a quorum to acknowledge a round of heartbeats.
 type queuedRead struct {
 	from    ID
 	request RequestID
@@ -64,8 +63,9 @@ func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 	n.queueRead(queuedRead{from: from, request: m.Request, query: m.Query})
 }
 
-// requireCommitInTerm makes reads wait for a commit in this term, if query (see Read.Query) is not empty. Until then a
-// deposed leader's entry can still be committed (Figure 8), and could revoke a lease that the query renews.
+// requireCommitInTerm makes reads wait for a commit in this term if query, a request that only the leader can
+// evaluate, is not empty. Until then a deposed leader's entry can still commit (Figure 8). That entry could revoke a
+// lease that the query renews.
 func (n *Node) requireCommitInTerm(query string) {
 	if query != "" {
 		n.ensureEntryInTerm()
@@ -149,7 +149,8 @@ func (n *Node) releaseReads() {
 	n.reads.queue = slices.Delete(n.reads.queue, 0, k)
 }
 
-// releaseRead delivers r's read index: to the driver if r is local or has a query, and otherwise to the follower.
+// releaseRead delivers r's confirmed read index. It goes to the Output if r is local or carries a request for the
+// leader to evaluate (Read.Query). Otherwise it goes to the follower that forwarded r.
 func (n *Node) releaseRead(r queuedRead) {
 	if r.from == n.config.ID || r.query != "" {
 		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.query})

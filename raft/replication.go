@@ -233,16 +233,16 @@ func (n *Node) commitTo(i Index) {
 	}
 }
 
-// acknowledge replies that the log agrees up to match, once that part is durable. Heartbeats are acknowledged
-// immediately with what is durable now, so that a slow disk does not look like a failed member.
-func (n *Node) acknowledge(from ID, m *AppendEntries, match Index) {
+// acknowledge replies to m that the log matches up to matchIndex, once those entries are durable. A heartbeat gets an
+// immediate reply, capped at the durable index, so that a slow disk does not look like a failed member.
+func (n *Node) acknowledge(leaderID ID, m *AppendEntries, matchIndex Index) {
 	if len(m.Entries) == 0 {
-		match = min(match, n.log.durable)
+		matchIndex = min(matchIndex, n.log.durable)
 	}
 	reply := n.replies.alloc()
-	reply.Term, reply.Success, reply.Prev, reply.Match = n.term, true, m.Prev.Index, match
+	reply.Term, reply.Success, reply.Prev, reply.Match = n.term, true, m.Prev.Index, matchIndex
 	reply.ReplyHeader = n.replyHeader(m.Round, m.Sent)
-	n.send(from, reply, n.log.writeCovering(match))
+	n.send(leaderID, reply, n.log.writeCovering(matchIndex))
 }
 
 // wellFormed reports whether the entries continue Prev without a gap and contain only valid configurations.
@@ -296,11 +296,11 @@ func (n *Node) withTail(entries []Entry) []Entry {
 	return slices.Concat(entries, n.log.between(last, n.log.last().Index))
 }
 
-// truncate removes the entries after last.
-func (n *Node) truncate(last Index) {
-	n.log.truncate(last)
+// truncate removes the log entries after lastIndex.
+func (n *Node) truncate(lastIndex Index) {
+	n.log.truncate(lastIndex)
 	n.write(Truncate{n.log.last()})
-	n.truncateConfigurations(last)
+	n.truncateConfigurations(lastIndex)
 }
 
 // handleAppendEntriesReply implements Figure 2, Leaders: advance after a success, and try an earlier
@@ -322,10 +322,10 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	n.afterReply(p)
 }
 
-// acceptReply updates the contact time and heartbeat round of follower from, and returns its progress. It returns nil
-// if the reply is stale or from a non-member.
-func (n *Node) acceptReply(from ID, term Term, header ReplyHeader) *progress {
-	p := n.progressOf(from)
+// acceptReply updates the contact time and heartbeat round of followerID, and returns its progress. It returns nil if
+// the reply is stale or from a non-member.
+func (n *Node) acceptReply(followerID ID, term Term, header ReplyHeader) *progress {
+	p := n.progressOf(followerID)
 	switch {
 	case term != n.term || n.role != Leader:
 		n.ignore(Stale)

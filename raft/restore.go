@@ -65,6 +65,7 @@ func (n *Node) replay(r Record) error {
 	return nil
 }
 
+// replayAppend validates the entries of a WAL record during Restore, and adds them to the in-memory log.
 func (n *Node) replayAppend(entries []Entry) error {
 	for i := range entries {
 		e := &entries[i]

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Rules are the safety decisions of the protocol. Each implements one sentence of the paper or
-// the thesis. A simulation can replace a rule to show why it is needed.
+// Rules holds Raft's safety conditions, such as when a vote may be granted, as replaceable functions. Each implements
+// one sentence of the Raft paper or thesis. A simulation replaces a function to inject a bug.
 type Rules struct {
 	// UpToDate reports whether the candidate's last entry is at least as up to date as the voter's own (§5.4.1).
 	UpToDate func(candidate, own Position) bool
@@ -103,7 +103,7 @@ func UpToDate(candidate, own Position) bool {
 	return cmp.Or(cmp.Compare(candidate.Term, own.Term), cmp.Compare(candidate.Index, own.Index)) >= 0
 }
 
-// StandardRules returns the rules of the paper and the thesis.
+// StandardRules returns the safety conditions as the Raft paper and thesis state them, without injected bugs.
 func StandardRules() Rules {
 	return Rules{
 		UpToDate:             UpToDate,
@@ -144,12 +144,13 @@ func StandardRules() Rules {
 	}
 }
 
-// leaseHolds reports whether a read lease that started at sent is valid at now, given a clock drift in ppm.
-func leaseHolds(sent, now, timeout time.Duration, drift int64) bool {
-	return now < sent+timeout-(timeout/million+1)*time.Duration(drift)
+// leaseHolds reports whether a leader's read lease is still valid. It lasts for electionTimeout from leaseStart, minus
+// an allowance for clock drift of driftPPM parts per million.
+func leaseHolds(leaseStart, now, electionTimeout time.Duration, driftPPM int64) bool {
+	return now < leaseStart+electionTimeout-(electionTimeout/million+1)*time.Duration(driftPPM)
 }
 
-// allSet reports whether all rules are set.
+// allSet reports whether every function field of r is non-nil.
 func (r *Rules) allSet() bool {
 	return r.electionRulesSet() && r.logRulesSet() &&
 		r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil &&
@@ -157,11 +158,13 @@ func (r *Rules) allSet() bool {
 		r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
 }
 
+// electionRulesSet reports whether all of r's function fields for elections are non-nil.
 func (r *Rules) electionRulesSet() bool {
 	return r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
 		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
 }
 
+// logRulesSet reports whether all of r's function fields for log replication are non-nil.
 func (r *Rules) logRulesSet() bool {
 	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
 		r.TruncatesOnNewTerm != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&

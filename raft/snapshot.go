@@ -24,9 +24,9 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 	n.compact(n.compactionIndex())
 }
 
-// compactionIndex returns the last index to compact: normally the snapshot's index minus KeepEntries. It is lower if a
-// follower is catching up from an older snapshot, and would otherwise need yet another; or if a lagging follower has
-// forwarded proposals, whose results it can't get from a snapshot.
+// compactionIndex returns the last index to compact: normally the snapshot's index minus KeepEntries. More entries are
+// kept for a follower that is catching up from an older snapshot, so that it does not need a second one. They are also
+// kept for a lagging follower that has forwarded proposals, because a snapshot lacks their results.
 func (n *Node) compactionIndex() Index {
 	last := n.snapshot.Last.Index
 	usual := last - min(last, Index(n.config.KeepEntries))
@@ -127,12 +127,13 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 	n.receiveChunk(from, m, header)
 }
 
-// isSnapshotRedundant reports whether a snapshot that ends at last need not be installed, because that entry is
+// isSnapshotRedundant reports whether a snapshot need not be installed, because its final entry, lastIncluded, is
 // already committed or in the log.
-func (n *Node) isSnapshotRedundant(last Position) bool {
-	return last.Index <= n.commit || n.config.Rules.SnapshotIsRedundant(n.log.contains(last))
+func (n *Node) isSnapshotRedundant(lastIncluded Position) bool {
+	return lastIncluded.Index <= n.commit || n.config.Rules.SnapshotIsRedundant(n.log.contains(lastIncluded))
 }
 
+// wellFormed reports whether m's chunk lies within the snapshot file, and the snapshot's metadata is valid.
 func (m *InstallSnapshot) wellFormed() bool {
 	s := &m.Snapshot
 	return m.Length == uint64(len(m.Data)) && m.Offset <= s.Size && m.Length <= s.Size-m.Offset &&
@@ -190,13 +191,13 @@ func (n *Node) installSnapshot(s Snapshot) {
 	n.out.Installed = &s
 }
 
-// replySnapshot sends an InstallSnapshotReply for s. offset is the next byte that this member expects, and match is 0
-// until s is installed.
-func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, header ReplyHeader) {
+// replySnapshot sends an InstallSnapshotReply for s. nextOffset is the next byte that this member expects. matchIndex
+// is 0 until s is installed.
+func (n *Node) replySnapshot(leaderID ID, s *Snapshot, nextOffset uint64, matchIndex Index, header ReplyHeader) {
 	reply := &InstallSnapshotReply{
-		Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, ReplyHeader: header,
+		Term: n.term, Checksum: s.Checksum, Offset: nextOffset, Match: matchIndex, ReplyHeader: header,
 	}
-	n.send(to, reply, n.log.writeCovering(min(match, n.log.last().Index)))
+	n.send(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last().Index)))
 }
 
 // handleInstallSnapshotReply sends the next snapshot chunk, or resumes log replication if the snapshot is installed.

@@ -14,20 +14,20 @@ type leaderTransfer struct {
 	failed bool
 }
 
-// transferTo starts a leadership transfer to member to, or to the most up-to-date voter if to is 0. It does nothing
-// during another transfer.
-func (n *Node) transferTo(to ID) {
+// transferTo starts a leadership transfer to targetID, or to the most up-to-date voter if targetID is 0. It does
+// nothing during another transfer.
+func (n *Node) transferTo(targetID ID) {
 	if n.role != Leader || n.lead.transfer.to != 0 {
 		return
 	}
-	if to == 0 {
-		to = n.bestTransferTarget()
+	if targetID == 0 {
+		targetID = n.bestTransferTarget()
 	}
-	if to == n.config.ID || !containsID(n.members.Voters, to) || n.progressOf(to) == nil {
+	if targetID == n.config.ID || !containsID(n.members.Voters, targetID) || n.progressOf(targetID) == nil {
 		return
 	}
-	n.lead.transfer.to, n.lead.transfer.deadline = to, n.now+n.config.MinElectionTimeout
-	p := n.progressOf(to)
+	n.lead.transfer.to, n.lead.transfer.deadline = targetID, n.now+n.config.MinElectionTimeout
+	p := n.progressOf(targetID)
 	n.replicate(p)
 	n.tryTransfer(p)
 }

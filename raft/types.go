@@ -19,10 +19,10 @@ type Term uint64
 // Index is a position in the log. The first entry has index 1.
 type Index uint64
 
-// Incarnation numbers the starts of a member. Every restart increases it.
+// Incarnation is a member's start count. Every restart increases it.
 type Incarnation uint64
 
-// Never is later than every reading of a clock.
+// Never is the deadline of a timer that is not set. It is later than any other time.
 const Never = time.Duration(math.MaxInt64)
 
 // Position identifies an entry by its index and term. If two logs contain the same position,
@@ -117,7 +117,7 @@ func readEntries(r *wire.Reader) []Entry {
 	return entries
 }
 
-// Role is what a member does in the current term (§5.1, Figure 4).
+// Role is a member's Raft state, such as follower, candidate or leader (§5.1, Figure 4).
 type Role uint8
 
 // The roles. A pre-candidate checks whether it would win before it raises its term (thesis §9.6).

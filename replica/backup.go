@@ -21,16 +21,16 @@ type Backup struct {
 	Bump kv.Revision
 }
 
-// Restore reads a saved state machine from state, and writes the new cluster's initial snapshot to snapshot. It
-// returns that snapshot's metadata, and the first WAL record for every member.
+// Restore reads a saved state machine from src, and writes the new cluster's initial snapshot to dst. It returns that
+// snapshot's metadata, and the first WAL record for every member.
 func (b Backup) Restore(
-	config machine.Config, state io.Reader, snapshot io.Writer,
+	config machine.Config, src io.Reader, dst io.Writer,
 ) (raft.Snapshot, wal.Encoded, error) {
 	m := machine.New(config)
-	if err := m.Restore(state); err != nil {
+	if err := m.Restore(src); err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)
 	}
-	base, err := b.Bootstrap(m, snapshot)
+	base, err := b.Bootstrap(m, dst)
 	if err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, err
 	}

@@ -38,29 +38,29 @@ type Change struct {
 	Remove []raft.ID
 }
 
-// Target returns the configuration to propose in order to apply c to from. It returns ErrChangePending while an
-// earlier change waits for learners to catch up, unless c removes one of those learners, which aborts that change.
-func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
+// Target returns the configuration to propose in order to apply c to oldConfig. It returns ErrChangePending while an
+// earlier change waits for learners to catch up. Removing one of those learners is allowed, and aborts that change.
+func (c Change) Target(oldConfig raft.Configuration) (raft.Configuration, error) {
 	isRemoved := func(id raft.ID) bool { return slices.Contains(c.Remove, id) }
-	if from.Joint() || len(from.Promoting) > 0 && !slices.ContainsFunc(from.Promoting, isRemoved) {
+	if oldConfig.Joint() || len(oldConfig.Promoting) > 0 && !slices.ContainsFunc(oldConfig.Promoting, isRemoved) {
 		return raft.Configuration{}, ErrChangePending
 	}
-	to := raft.Configuration{Voters: slices.Clone(from.Voters), Learners: slices.Clone(from.Learners)}
-	if slices.ContainsFunc(slices.Concat(c.Add, c.AddVoter, c.AddLearner), from.IsMember) {
+	to := raft.Configuration{Voters: slices.Clone(oldConfig.Voters), Learners: slices.Clone(oldConfig.Learners)}
+	if slices.ContainsFunc(slices.Concat(c.Add, c.AddVoter, c.AddLearner), oldConfig.IsMember) {
 		return to, ErrMemberExists
 	}
 	to.Learners = slices.Concat(to.Learners, c.Add, c.AddLearner)
 	to.Voters = sortedUnique(slices.Concat(to.Voters, c.AddVoter))
 	for _, id := range c.Promote {
 		switch {
-		case !from.IsMember(id):
+		case !oldConfig.IsMember(id):
 			return to, kv.ErrMemberNotFound
-		case from.IsVoter(id):
+		case oldConfig.IsVoter(id):
 			return to, kv.ErrMemberNotLearner
 		}
 	}
 	for _, id := range c.Remove {
-		if !from.IsMember(id) {
+		if !oldConfig.IsMember(id) {
 			return to, kv.ErrMemberNotFound
 		}
 	}
@@ -113,8 +113,9 @@ func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 // ErrRemoved: the member was removed from the cluster, and must not start again.
 var ErrRemoved = errors.New("it was removed from the cluster")
 
-// setAppliedMembers records the configuration as of the last applied entry. If that removes this member, it sets
-// Effects.Removed to stop it, as in etcd; but without raft.Options.Forward the member keeps running (§6).
+// setAppliedMembers records the configuration as of the last applied entry. If this member was removed, it sets
+// Effects.Removed so that the member stops, as in etcd. Without raft.Options.Forward, a removed member keeps running,
+// as in the Raft paper (§6).
 func (r *Replica) setAppliedMembers(members raft.Configuration) {
 	if r.config.Raft.Options.Forward && r.members.IsMember(r.id) && !members.IsMember(r.id) {
 		r.out.Removed = true

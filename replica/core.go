@@ -47,40 +47,41 @@ func (r *Replica) restoreRaft(base raft.Base, tail []raft.Record) (err error) {
 	return err
 }
 
-// callRaft calls the Raft node's Step. It bypasses the Core interface for a raft.Node, so that in does not escape to
-// the heap.
-func (r *Replica) callRaft(now time.Duration, in raft.Input) *raft.Output {
+// callRaft calls the Raft node's Step. It calls a raft.Node directly, not through the Core interface, so that
+// raftInput does not escape to the heap.
+func (r *Replica) callRaft(now time.Duration, raftInput raft.Input) *raft.Output {
 	if r.raftNode != nil {
-		return r.raftNode.Step(now, in)
+		return r.raftNode.Step(now, raftInput)
 	}
-	return r.callCustomRaft(now, in)
+	return r.callCustomRaft(now, raftInput)
 }
 
-// callCustomRaft calls Step on a Raft from Config.Core. It passes a copy of in, so that in itself does not escape.
-func (r *Replica) callCustomRaft(now time.Duration, in raft.Input) *raft.Output {
-	switch in := in.(type) {
+// callCustomRaft calls Step on a user-supplied Raft implementation (Config.Core). It passes a copy of raftInput, so
+// that the original does not escape to the heap.
+func (r *Replica) callCustomRaft(now time.Duration, raftInput raft.Input) *raft.Output {
+	switch raftInput := raftInput.(type) {
 	case raft.Wake:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Campaign:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Receive:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Propose:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Read:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.QueryResponse:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Change:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Transfer:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.Written:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.SnapshotTaken:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	case raft.SnapshotReceived:
-		return r.node.Step(now, in)
+		return r.node.Step(now, raftInput)
 	}
 	panic("replica: unexpected type of input for a core")
 }

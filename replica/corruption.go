@@ -62,9 +62,9 @@ func (r *Replica) hasRaised(alarm kv.Alarm) bool {
 // hashQueryTag is the first byte of a hash query. No encoded kv.Request starts with it.
 const hashQueryTag = 0
 
-// hashQuery encodes a request for the hash of the leader's store at revision at, for raft.Read.Query.
-func hashQuery(at kv.Revision) string {
-	return string(binary.AppendUvarint([]byte{hashQueryTag}, uint64(at)))
+// hashQuery encodes a request for the hash of the leader's store at rev. A follower sends it in raft.Read.Query.
+func hashQuery(rev kv.Revision) string {
+	return string(binary.AppendUvarint([]byte{hashQueryTag}, uint64(rev)))
 }
 
 // serveHashQuery returns the store hash that a follower's corruption check requests. ok is false if query is a lease

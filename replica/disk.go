@@ -102,7 +102,8 @@ func (r *Replica) releaseSends() {
 	d.waiting = kept
 }
 
-// termVoteRank is a sort key that puts raft.TermVote records last, for the bug that Rules.TermFirst can inject.
+// termVoteRank is a sort key that puts raft.TermVote records last. Only an injected bug that persists the term too
+// late uses it; see Rules.TermFirst.
 func termVoteRank(r raft.Record) int {
 	if _, ok := r.(raft.TermVote); ok {
 		return 1

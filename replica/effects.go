@@ -14,7 +14,7 @@ import (
 // Input is an event for a member to process: a value of one of the types below, not a pointer.
 type Input interface{ input() }
 
-// Wake reports that time has passed. Pass it no later than Effects.Wake.
+// Wake is the input that fires expired timers. Pass it to Step no later than Effects.Wake.
 type Wake struct{}
 
 // Campaign makes the member's election timer fire now.
@@ -121,7 +121,8 @@ func (WatchTick) input()          {}
 func (TakeSnapshot) input()       {}
 func (WatchClose) input()         {}
 
-// Effects is the work that Step returns to the driver. It is valid until the next Step.
+// Effects is the I/O that the caller of Step must perform, such as WAL writes, messages and client replies. It is
+// valid until the next Step.
 type Effects struct {
 	// Write lists records to append to the WAL, in order. The driver may retain their bytes.
 	Write []wal.Encoded

@@ -14,7 +14,8 @@ import (
 // Only the leader's clock decides when a lease expires, so only the leader can renew one or report its remaining time.
 // A follower attaches such a request to its ReadIndex message as a query. etcd uses a separate HTTP endpoint for this.
 
-// leaderQuery encodes a request that only the leader can serve. It returns "" for other requests.
+// leaderQuery encodes a lease keep-alive or time-to-live request for forwarding to the leader, which alone knows lease
+// deadlines. It returns "" for other requests.
 func leaderQuery(request kv.Request) string {
 	switch request.(type) {
 	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest:

@@ -97,8 +97,8 @@ func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
 	return true
 }
 
-// serveLocally executes request on the local state machine and replies under ticket. It returns false, without a
-// reply, for a keep-alive of an expired lease, which must wait for the revocation as in etcd.
+// serveLocally executes request on the local state machine, and replies with ticket as the request ID. For a
+// keep-alive of an expired lease it returns false without replying. As in etcd, that reply waits for the revocation.
 func (r *Replica) serveLocally(now time.Duration, ticket uint64, request kv.Request) bool {
 	response, err := r.machine.Apply(now, request)
 	switch {

@@ -125,9 +125,10 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.requestSync()
 }
 
-// stepRaft steps the Raft node with in, applies newly committed entries, and turns the other output into effects.
-func (r *Replica) stepRaft(now time.Duration, in raft.Input) {
-	out := r.callRaft(now, in)
+// stepRaft passes raftInput to the Raft node and applies newly committed entries. It adds the resulting WAL writes and
+// messages to this step's Effects.
+func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
+	out := r.callRaft(now, raftInput)
 	r.writeAll(out.Writes)
 	r.disk.holdUntilDurable(out.Sends)
 	r.releaseSends()

@@ -128,11 +128,10 @@ func (r *Replica) proposeDue(now time.Duration) {
 	}
 }
 
-// encodeEntry returns the log entry data for in: its ticket (the driver's request ID), followed by the encoded
-// request.
-func encodeEntry(in Request) string {
-	b := binary.AppendUvarint(make([]byte, 0, 64), in.Ticket)
-	return string(kv.AppendRequest(b, in.Request))
+// encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the encoded operation.
+func encodeEntry(req Request) string {
+	b := binary.AppendUvarint(make([]byte, 0, 64), req.Ticket)
+	return string(kv.AppendRequest(b, req.Request))
 }
 
 // DecodeEntry decodes the data of a raft.Normal entry. ticket is the driver's ID for the client's request, or 0 if a
@@ -190,11 +189,11 @@ func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 	return p, true
 }
 
-// refuseStaleProposals fails the pending proposals of earlier terms, after an entry of term was applied. Terms in the
-// log never decrease, so these proposals can no longer commit.
-func (r *Replica) refuseStaleProposals(term raft.Term) {
+// refuseStaleProposals fails the pending proposals from terms before appliedTerm, the term of an entry that was just
+// applied. Terms in the log never decrease, so these proposals can no longer commit.
+func (r *Replica) refuseStaleProposals(appliedTerm raft.Term) {
 	k := 0
-	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, term); k++ {
+	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, appliedTerm); k++ {
 		if !r.pending[k].maybeApplied {
 			r.reply(Reply{Ticket: r.pending[k].ticket, Err: kv.ErrLeaderChanged})
 		}
@@ -202,10 +201,10 @@ func (r *Replica) refuseStaleProposals(term raft.Term) {
 	r.pending = slices.Delete(r.pending, 0, k)
 }
 
-// markMaybeApplied marks the pending proposals up to term, the last term of an installed snapshot. The snapshot may
-// include them, so they must not be reported as failed.
-func (r *Replica) markMaybeApplied(term raft.Term) {
-	for i := 0; i < len(r.pending) && r.pending[i].term <= term; i++ {
+// markMaybeApplied marks the outcome of pending proposals from terms up to snapshotTerm as unknown. The snapshot that
+// was just installed may include them, so they must not be reported as failed.
+func (r *Replica) markMaybeApplied(snapshotTerm raft.Term) {
+	for i := 0; i < len(r.pending) && r.pending[i].term <= snapshotTerm; i++ {
 		r.pending[i].maybeApplied = true
 	}
 }
@@ -220,6 +219,7 @@ func (r *Replica) handleRefusal(x raft.Refusal) {
 	}
 }
 
+// refusalError converts Raft's rejection of a proposal or read to the error that the client gets.
 func refusalError(x raft.Refusal) error {
 	switch x.Reason {
 	case raft.NoLeader:

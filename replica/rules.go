@@ -2,8 +2,8 @@ package replica
 
 import "github.com/castaway-kv/castaway/raft"
 
-// Rules are the decisions on which the guarantees to clients depend. A simulation can replace a
-// rule to show why it is needed.
+// Rules holds the checks that client guarantees depend on, such as when a linearizable read may be served, as
+// replaceable functions. Production uses StandardRules. A simulation replaces a function to inject a bug.
 type Rules struct {
 	// MayServe reports whether a linearizable read may be served: its read index must be applied (thesis §6.4, step
 	// 4).
@@ -30,7 +30,7 @@ type Rules struct {
 	TermFirst func() bool
 }
 
-// StandardRules returns the correct rules.
+// StandardRules returns the replica's correct safety checks, without injected bugs.
 func StandardRules() Rules {
 	return Rules{
 		MayServe:        func(index, applied raft.Index) bool { return index <= applied },
@@ -44,6 +44,7 @@ func StandardRules() Rules {
 	}
 }
 
+// allSet reports whether every function field of r is non-nil.
 func (r *Rules) allSet() bool {
 	return r.MayServe != nil && r.IsRefused != nil && r.MayExpire != nil && r.KeepAliveWaits != nil &&
 		r.ReadIncarnation != nil && r.MayStart != nil && r.HasState != nil && r.TermFirst != nil

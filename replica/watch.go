@@ -32,18 +32,19 @@ func (r *Replica) createWatcher(in WatchCreate) {
 	}
 }
 
-func (r *Replica) refuseWatch(stream uint64, err error) {
+// refuseWatch rejects a watch creation as etcd does: with a response that is both Created and Canceled.
+func (r *Replica) refuseWatch(streamID uint64, err error) {
 	refusal := watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error()}
-	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{stream, refusal})
+	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{streamID, refusal})
 }
 
-// openStream returns the watch stream that the driver identifies by number, creating it if necessary.
-func (r *Replica) openStream(number uint64) *watch.Stream {
-	if s := r.findStream(number); s != nil {
+// openStream returns the client's watch stream with streamID, creating it if necessary.
+func (r *Replica) openStream(streamID uint64) *watch.Stream {
+	if s := r.findStream(streamID); s != nil {
 		return r.machine.Watches().Stream(s.id)
 	}
 	s := r.machine.Watches().Open()
-	r.streams = append(r.streams, watchStream{number: number, id: s.ID()})
+	r.streams = append(r.streams, watchStream{number: streamID, id: s.ID()})
 	return s
 }
 
@@ -80,9 +81,9 @@ func (r *Replica) closeStream(in WatchClose) {
 	}
 }
 
-// findStream returns the watch stream that the driver identifies by number, or nil.
-func (r *Replica) findStream(number uint64) *watchStream {
-	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == number })
+// findStream returns the client's watch stream with streamID, or nil.
+func (r *Replica) findStream(streamID uint64) *watchStream {
+	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == streamID })
 	if i < 0 {
 		return nil
 	}
@@ -102,14 +103,15 @@ func (r *Replica) deliverWatchResponses() {
 	}
 }
 
-// deliverTo moves responses from s to the effects, until s is empty or to has no flow-control credit left.
-func (r *Replica) deliverTo(to *watchStream, s *watch.Stream) {
-	for to.credit > 0 {
+// deliverTo moves responses from s to Effects.WatchResponses, until s is empty or clientStream has no flow-control
+// credit left.
+func (r *Replica) deliverTo(clientStream *watchStream, s *watch.Stream) {
+	for clientStream.credit > 0 {
 		response, ok := s.Next()
 		if !ok {
 			return
 		}
-		to.credit--
-		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{to.number, response})
+		clientStream.credit--
+		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{clientStream.number, response})
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 )
 
-// Config says where a node keeps its data, and what it accepts.
+// Config configures a Node, including its data directory and its limits on client requests.
 type Config struct {
 	// Dir is the data directory. Empty means that nothing is kept when the node stops.
 	Dir string

@@ -52,14 +52,15 @@ func readIdentity(dir string) (Identity, error) {
 	return saved.Identity, nil
 }
 
-// loadIdentity reads the identity of a data directory, and makes one for a new directory.
-func loadIdentity(dir string, in storage) (Identity, error) {
+// loadIdentity reads the cluster and member IDs stored in dir. If there are none, it generates them and writes them to
+// dst.
+func loadIdentity(dir string, dst storage) (Identity, error) {
 	i, err := readIdentity(dir)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return i, err
 	}
 	i = newIdentity()
-	return i, writeIdentity(in, i)
+	return i, writeIdentity(dst, i)
 }
 
 func writeIdentity(to storage, i Identity) error {

@@ -108,7 +108,7 @@ func (n *Node) untilWake() time.Duration {
 	return longest
 }
 
-// step passes an input to the replica and executes the effects.
+// step passes an input to the replica, and carries out the resulting work, such as WAL writes and client replies.
 func (n *Node) step(in replica.Input) {
 	e := n.replica.Step(n.now(), in)
 	n.wakeAt = e.Wake
@@ -141,13 +141,13 @@ func (n *Node) step(in replica.Input) {
 	}
 }
 
-// trim has the storage goroutine delete the WAL records below number, and the snapshots that are no longer needed.
-func (n *Node) trim(number uint64) {
+// trim has the storage goroutine delete the WAL records before recordNumber, and the obsolete snapshots.
+func (n *Node) trim(recordNumber uint64) {
 	var keep []string
 	for _, s := range n.replica.Node().Snapshots() {
 		keep = append(keep, snapshotName(&s))
 	}
-	n.jobs <- storageJob{trim: number, keep: keep}
+	n.jobs <- storageJob{trim: recordNumber, keep: keep}
 }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and

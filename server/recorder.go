@@ -129,12 +129,13 @@ func (r *Recorder) recordReturn(client string, response kv.Response, outcome lin
 	r.idleClients = append(r.idleClients, client)
 }
 
-// writeUnlessFailed calls write unless an earlier write has failed: a history may end early, but must have no gaps.
-func (r *Recorder) writeUnlessFailed(write func() error) {
+// writeUnlessFailed calls writeFn unless an earlier write to the history file has failed. A history may end early, but
+// must not omit operations in the middle.
+func (r *Recorder) writeUnlessFailed(writeFn func() error) {
 	if r.err != nil {
 		return
 	}
-	if r.err = write(); r.err != nil {
+	if r.err = writeFn(); r.err != nil {
 		r.onError(r.err)
 	}
 }

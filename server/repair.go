@@ -98,8 +98,8 @@ func (r *RepairPlan) plan(path string) error {
 	return nil
 }
 
-// longestPrefix returns a checkpoint of the newest recoverable state: one of snapshots, or none, plus the entries that
-// follow it without a gap.
+// longestPrefix returns a checkpoint of the newest recoverable state. It consists of a snapshot (or the empty state)
+// and the consecutive log entries that follow it.
 func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) {
 	var end raft.Index
 	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {

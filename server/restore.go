@@ -41,24 +41,25 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	return nil
 }
 
-// restore writes state, with bump added to its revision, to the empty storage to, as a snapshot and a new WAL.
-func restore(to storage, state *machine.Machine, bump kv.Revision) error {
-	if _, err := to.Load(); err != nil {
+// restore writes state to dst as a snapshot and a new WAL, after adding revisionBump to its revision. dst must be
+// empty.
+func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) error {
+	if _, err := dst.Load(); err != nil {
 		return err
 	}
 	// Write the sync marker before the two WAL records, so that an interrupted restore looks damaged rather than
 	// empty.
 	const records = 2
-	if err := writeSyncMarker(to, records); err != nil {
+	if err := writeSyncMarker(dst, records); err != nil {
 		return err
 	}
 	backup := replica.Backup{
 		Last:    raft.Position{Term: 1, Index: 1},
 		Members: raft.Configuration{Voters: []raft.ID{memberID}},
-		Bump:    bump,
+		Bump:    revisionBump,
 	}
 	var base raft.Base
-	if err := to.SaveSnapshot(func(w io.Writer) (name string, err error) {
+	if err := dst.SaveSnapshot(func(w io.Writer) (name string, err error) {
 		base, err = backup.Bootstrap(state, w)
 		return snapshotName(&base.Snapshot), err
 	}); err != nil {
@@ -68,8 +69,8 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	// with those that clients got from the original node.
 	incarnation := raft.Incarnation(1<<14 + rand.N(1<<15))
 	var log wal.Writer
-	if err := to.Append([]wal.Encoded{log.Append(base), log.AppendStart(incarnation)}); err != nil {
+	if err := dst.Append([]wal.Encoded{log.Append(base), log.AppendStart(incarnation)}); err != nil {
 		return err
 	}
-	return to.Sync()
+	return dst.Sync()
 }

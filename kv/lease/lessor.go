@@ -182,6 +182,7 @@ func (l *Lessor) Attach(key string, id kv.LeaseID) {
 	}
 }
 
+// detach detaches key from its lease, if it has one.
 func (l *Lessor) detach(key string) {
 	if id, ok := l.leaseOf.Get(key); ok {
 		l.leaseOf.Delete(key)

@@ -21,14 +21,14 @@ const (
 )
 
 // Promote makes this lessor the primary, which expires leases. Call it on a new leader that has applied all earlier
-// entries. It resets each lease to its TTL plus extend (in etcd, the election timeout), and staggers the deadlines if
-// too many coincide.
-func (l *Lessor) Promote(now, extend time.Duration) {
+// entries. It resets each lease to its TTL plus gracePeriod (in etcd, the election timeout), and staggers the
+// deadlines if too many coincide.
+func (l *Lessor) Promote(now, gracePeriod time.Duration) {
 	l.Demote()
 	l.primary = true
 	all := make([]queueItem, 0, l.leases.Len())
 	for id, ttl := range l.leases.All() {
-		all = append(all, queueItem{l.config.Rules.PromotionDeadline(now, extend, ttl), id})
+		all = append(all, queueItem{l.config.Rules.PromotionDeadline(now, gracePeriod, ttl), id})
 	}
 	sortByFireTime(all)
 	for i := range all {
@@ -39,8 +39,9 @@ func (l *Lessor) Promote(now, extend time.Duration) {
 	}
 }
 
-func sortByFireTime(all []queueItem) {
-	slices.SortStableFunc(all, func(a, b queueItem) int { return cmp.Compare(a.fireAt, b.fireAt) })
+// sortByFireTime stably sorts leases by when their expiry timers fire, earliest first.
+func sortByFireTime(items []queueItem) {
+	slices.SortStableFunc(items, func(a, b queueItem) int { return cmp.Compare(a.fireAt, b.fireAt) })
 }
 
 // Demote stops this member from expiring leases until the next Promote.
@@ -169,7 +170,7 @@ func (l *Lessor) Wake() time.Duration {
 // the new one.
 var ErrExpired = errors.New("lease: expired and about to be revoked")
 
-// Never is later than every reading of a clock.
+// Never is the deadline of a timer that is not set. It is later than any other time.
 const Never = time.Duration(math.MaxInt64)
 
 // saturatingAdd returns now plus d, or Never on overflow.

@@ -6,7 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Rules are the decisions on which the safety of leases depends. A simulation replaces one to inject a bug.
+// Rules holds the lessor's safety-critical logic, such as the test for expiry, as replaceable functions. Production
+// uses StandardRules. A simulation replaces a function to inject a bug.
 type Rules struct {
 	// Expired reports whether a lease has expired: only once the leader's clock has reached deadline.
 	Expired func(deadline, now time.Duration) bool
@@ -20,18 +21,21 @@ type Rules struct {
 	PromotionDeadline func(now, extend time.Duration, ttl kv.TTL) time.Duration
 }
 
+// expired is the default Rules.Expired: a lease expires once the leader's clock reaches its deadline.
 func expired(deadline, now time.Duration) bool { return now >= deadline }
 
+// mayRenew is the default Rules.MayRenew: a lease can be renewed only before its deadline.
 func mayRenew(deadline, now time.Duration) bool { return now < deadline }
 
+// renewalDeadline returns the expiry time of a lease that has just been granted or renewed: now + ttl.
 func renewalDeadline(now time.Duration, ttl kv.TTL) time.Duration {
 	return saturatingAdd(now, ttlDuration(ttl))
 }
 
-// promotionDeadline returns the deadline that a new leader gives a lease: now + extend + ttl.
-func promotionDeadline(now, extend time.Duration, ttl kv.TTL) time.Duration {
-	return saturatingAdd(saturatingAdd(now, extend), ttlDuration(ttl))
+// promotionDeadline returns the deadline that a new leader gives a lease: now + gracePeriod + ttl.
+func promotionDeadline(now, gracePeriod time.Duration, ttl kv.TTL) time.Duration {
+	return saturatingAdd(saturatingAdd(now, gracePeriod), ttlDuration(ttl))
 }
 
-// StandardRules returns etcd's rules.
+// StandardRules returns etcd's lease expiry and renewal logic, without injected bugs.
 func StandardRules() Rules { return Rules{expired, mayRenew, renewalDeadline, promotionDeadline} }

@@ -91,6 +91,7 @@ func quotaCost(r kv.Request) (bytes int64) {
 	}
 }
 
+// totalQuotaCost returns an upper estimate of the bytes that a transaction's ops add to the store.
 func totalQuotaCost(ops []kv.Request) (bytes int64) {
 	for _, op := range ops {
 		bytes += quotaCost(op)
@@ -125,14 +126,14 @@ func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 	return response, nil
 }
 
-// disarm clears the alarm a. It returns a as a list for the response, or nil if a was not active.
-func (m *Machine) disarm(a kv.MemberAlarm) []kv.MemberAlarm {
-	i := slices.Index(m.alarms, a)
+// disarm clears an alarm. It returns a one-element list for AlarmResponse, or nil if the alarm was not active.
+func (m *Machine) disarm(alarm kv.MemberAlarm) []kv.MemberAlarm {
+	i := slices.Index(m.alarms, alarm)
 	if i < 0 {
 		return nil
 	}
 	m.alarms = slices.Delete(slices.Clone(m.alarms), i, i+1)
-	return []kv.MemberAlarm{a}
+	return []kv.MemberAlarm{alarm}
 }
 
 // raise activates the alarm that r names. It returns that alarm as a list for the response, or nil for NoAlarm.

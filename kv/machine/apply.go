@@ -49,10 +49,10 @@ func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 // header returns a response header with the current revision.
 func (m *Machine) header() kv.Header { return kv.Header{Revision: m.store.Revision()} }
 
-// publish passes the events of the newest revision to the lessor and the watchers, unless the store is still at
-// revision before.
-func (m *Machine) publish(before kv.Revision) {
-	if m.store.Revision() == before {
+// publish passes the events of the newest revision to the lessor and the watchers. It does nothing if the store is
+// still at prevRevision.
+func (m *Machine) publish(prevRevision kv.Revision) {
+	if m.store.Revision() == prevRevision {
 		return
 	}
 	events := m.store.LatestEvents()

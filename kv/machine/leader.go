@@ -12,8 +12,8 @@ import (
 const retryInterval = 3 * time.Second
 
 // Promote tells the machine that its member now leads, and so expires leases. Call it once all entries of earlier
-// terms are applied. Every lease is reset to its TTL plus extend.
-func (m *Machine) Promote(now, extend time.Duration) { m.leases.Promote(now, extend) }
+// terms are applied. Every lease is reset to its TTL plus gracePeriod.
+func (m *Machine) Promote(now, gracePeriod time.Duration) { m.leases.Promote(now, gracePeriod) }
 
 // Demote tells the machine that its member no longer leads, so that it stops expiring leases.
 func (m *Machine) Demote() { m.leases.Demote() }

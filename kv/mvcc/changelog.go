@@ -44,7 +44,7 @@ func (l *changelog) clone() changelog {
 // len returns the number of changes.
 func (l *changelog) len() int { return l.sealedLen() + len(l.tail) }
 
-// sealedLen returns the number of changes in full segments.
+// sealedLen returns the number of changes in the changelog's full, immutable blocks, excluding its growing tail.
 func (l *changelog) sealedLen() int {
 	if l.newest == nil {
 		return 0
@@ -86,11 +86,11 @@ func (l *changelog) seal() {
 	l.tail = l.tail[:0]
 }
 
-// segment returns the sealed segment with the given number, in logarithmic time.
-func (l *changelog) segment(number int) *segment {
+// segment returns the changelog's full block at segmentIndex, where 0 is the oldest, in logarithmic time.
+func (l *changelog) segment(segmentIndex int) *segment {
 	s := l.newest
-	for s.number > number {
-		if s.jump.number >= number {
+	for s.number > segmentIndex {
+		if s.jump.number >= segmentIndex {
 			s = s.jump
 		} else {
 			s = s.older

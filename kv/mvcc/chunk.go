@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// chunkSize is the maximum number of keys in a chunk.
+// chunkSize is the maximum number of keys in a leaf (chunk) of the key index.
 const chunkSize = 256
 
 // chunk is a leaf of the key index: a run of sorted keys, and the newest version of each (heads). The two slices are
@@ -76,7 +76,7 @@ func liveBitmap(heads []*version) (m bitmap) {
 	return m
 }
 
-// bitmap has a bit for each key of a chunk.
+// bitmap has one bit for each key in a leaf of the key index. The bit is set if the key is live.
 type bitmap [chunkSize / 64]uint64
 
 func (m *bitmap) set(i int, on bool) {
@@ -86,14 +86,14 @@ func (m *bitmap) set(i int, on bool) {
 	}
 }
 
-// insert shifts the bits at positions i and above up by one, and stores the value on at position i.
-func (m *bitmap) insert(i int, on bool) {
+// insert shifts the bits at positions i and above up by one, and stores bitValue at position i.
+func (m *bitmap) insert(i int, bitValue bool) {
 	word, below := i/64, uint64(1)<<(i%64)-1
 	for k := len(m) - 1; k > word; k-- {
 		m[k] = m[k]<<1 | m[k-1]>>63
 	}
 	m[word] = m[word]&below | m[word]&^below<<1
-	m.set(i, on)
+	m.set(i, bitValue)
 }
 
 // count returns the number of set bits in [i, j).

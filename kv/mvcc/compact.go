@@ -76,23 +76,24 @@ func (c *compaction) free(v *version) {
 	}
 }
 
-// relink copies the version chain from v down to base, exclusive, on top of kept, and returns the new head.
-func (c *compaction) relink(v, base, kept *version) *version {
+// relink copies a key's linked list of versions from v back to oldTail, exclusive. It links the oldest copy to
+// newTail, and returns the head of the new list.
+func (c *compaction) relink(v, oldTail, newTail *version) *version {
 	var chain []*version
-	for ; v != base; v = v.older {
+	for ; v != oldTail; v = v.older {
 		chain = append(chain, v)
 	}
-	below := kept
+	below := newTail
 	for i := len(chain) - 1; i >= 0; i-- {
 		below = c.copy(chain[i], below)
 	}
 	return below
 }
 
-// copy returns a copy of v whose previous version is older, and records the copy for rebuildLog.
-func (c *compaction) copy(v, older *version) *version {
+// copy returns a copy of v that links to prevVersion, and records the copy for rebuildLog.
+func (c *compaction) copy(v, prevVersion *version) *version {
 	w := *v
-	w.older = older
+	w.older = prevVersion
 	c.copies[v] = &w
 	return &w
 }

@@ -40,10 +40,10 @@ func (s *Store) LatestEvents() (events []kv.Event) {
 	return events
 }
 
-// changes iterates over the versions written at or after revision since, in order.
-func (s *Store) changes(since kv.Revision) iter.Seq[*version] {
+// changes iterates over the key versions written at or after startRev, in revision order.
+func (s *Store) changes(startRev kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
-		for i := s.log.search(since); i < s.log.len(); {
+		for i := s.log.search(startRev); i < s.log.len(); {
 			run := s.log.sliceFrom(i)
 			for _, v := range run {
 				if !yield(v) {

@@ -21,11 +21,11 @@ func (s *Store) HashAt(r kv.Revision) (uint64, error) {
 	return s.hash(r), nil
 }
 
-// hash returns a hash of the revision at and of all keys that are live at it.
-func (s *Store) hash(at kv.Revision) uint64 {
+// hash returns a hash of rev and of all keys that are live at that revision.
+func (s *Store) hash(rev kv.Revision) uint64 {
 	var h mix.Hash
-	h.Word(uint64(at))
-	for v := range s.liveVersions(kv.Prefix(""), at) {
+	h.Word(uint64(rev))
+	for v := range s.liveVersions(kv.Prefix(""), rev) {
 		h.String(v.key)
 		h.String(v.value)
 		h.Word(uint64(v.create))

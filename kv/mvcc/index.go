@@ -151,19 +151,19 @@ func (x *index) tryMerge(left, right treeItem) bool {
 	return true
 }
 
-// nextChunk returns the successor of the chunk whose lower bound is low.
-func (x *index) nextChunk(low string) (next treeItem, ok bool) {
-	x.tree.AscendGreaterOrEqual(treeItem{low: low}, func(c treeItem) bool {
-		next, ok = c, c.low > low
+// nextChunk returns the index leaf (chunk) after the one that starts at lowKey, or false if there is none.
+func (x *index) nextChunk(lowKey string) (next treeItem, ok bool) {
+	x.tree.AscendGreaterOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
+		next, ok = c, c.low > lowKey
 		return !ok
 	})
 	return next, ok
 }
 
-// previousChunk returns the predecessor of the chunk whose lower bound is low.
-func (x *index) previousChunk(low string) (previous treeItem, ok bool) {
-	x.tree.DescendLessOrEqual(treeItem{low: low}, func(c treeItem) bool {
-		previous, ok = c, c.low < low
+// previousChunk returns the index leaf (chunk) before the one that starts at lowKey, or false if there is none.
+func (x *index) previousChunk(lowKey string) (previous treeItem, ok bool) {
+	x.tree.DescendLessOrEqual(treeItem{low: lowKey}, func(c treeItem) bool {
+		previous, ok = c, c.low < lowKey
 		return !ok
 	})
 	return previous, ok

@@ -19,7 +19,7 @@ type precheck struct {
 	unboundedDeletes []kv.Span
 }
 
-// put returns an error if r names an unknown lease, or keeps the value or lease of a missing key.
+// put returns an error if r names an unknown lease, or sets IgnoreValue or IgnoreLease for a missing key.
 func (c *precheck) put(r kv.PutRequest) error {
 	if r.Lease != 0 && (c.leases == nil || !c.leases.Granted(r.Lease)) {
 		return kv.ErrLeaseNotFound
@@ -66,8 +66,8 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 	return nil
 }
 
-// readInTxn returns an error if a range inside a transaction can't read revision r. As in etcd, only 0 is exempt here,
-// whereas outside a transaction negative revisions are too.
+// readInTxn returns an error if a range inside a transaction can't read revision r. As in etcd, only 0 means the
+// current revision here. Outside a transaction, negative revisions mean that too.
 func (c *precheck) readInTxn(r kv.Revision) error {
 	switch {
 	case r == 0:

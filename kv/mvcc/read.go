@@ -62,34 +62,34 @@ func (s *Store) checkRead(r kv.Revision) error {
 	}
 }
 
-// liveVersions iterates, in key order, over the versions in span that are visible at revision at, without tombstones.
-func (s *Store) liveVersions(span kv.Span, at kv.Revision) iter.Seq[*version] {
+// liveVersions iterates, in key order, over the versions in span that are visible at rev. It skips tombstones.
+func (s *Store) liveVersions(span kv.Span, rev kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(span) {
-			if v := newest.liveAt(at); v != nil && !yield(v) {
+			if v := newest.liveAt(rev); v != nil && !yield(v) {
 				return
 			}
 		}
 	}
 }
 
-// read executes r, whose revision must be readable. current is the revision for the response header: the store's, or
-// the next one inside a transaction that has already written.
-func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
-	at := current
+// read executes r, whose revision must be readable. currentRev goes into the response header. It is the store's
+// revision, plus one inside a transaction that has already written.
+func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse {
+	at := currentRev
 	if r.Revision > 0 {
 		at = r.Revision
 	}
-	response := kv.RangeResponse{Header: kv.Header{Revision: current}}
+	response := kv.RangeResponse{Header: kv.Header{Revision: currentRev}}
 	if r.CountOnly {
-		response.Count = s.count(r.Span, at, current)
+		response.Count = s.count(r.Span, at, currentRev)
 		return response
 	}
 	limit := fetchLimit(r)
 	found := s.fetch(r.Span, at, limit)
 	response.Count = int64(len(found))
 	if limit > 0 && response.Count == limit {
-		response.Count = s.count(r.Span, at, current)
+		response.Count = s.count(r.Span, at, currentRev)
 	}
 	found = filterAndSort(found, r)
 	if r.Limit > 0 && int64(len(found)) > r.Limit {
@@ -99,29 +99,29 @@ func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
 	return response
 }
 
-// fetch returns the first limit keys in span that are live at revision at, or all of them if limit is 0.
-func (s *Store) fetch(span kv.Span, at kv.Revision, limit int64) (found []*version) {
+// fetch returns the first maxKeys keys in span that are live at rev, or all of them if maxKeys is 0.
+func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*version) {
 	if span.End == "" {
-		if v := s.index.get(span.Key).liveAt(at); v != nil {
+		if v := s.index.get(span.Key).liveAt(rev); v != nil {
 			found = []*version{v}
 		}
 		return found
 	}
-	for v := range s.liveVersions(span, at) {
+	for v := range s.liveVersions(span, rev) {
 		found = append(found, v)
-		if int64(len(found)) == limit {
+		if int64(len(found)) == maxKeys {
 			break
 		}
 	}
 	return found
 }
 
-// count returns the number of keys in span that are live at revision at. It is fast if at is the current revision.
-func (s *Store) count(span kv.Span, at, current kv.Revision) (n int64) {
-	if at == current {
+// count returns the number of keys in span that are live at rev. It is fast if rev equals currentRev.
+func (s *Store) count(span kv.Span, rev, currentRev kv.Revision) (n int64) {
+	if rev == currentRev {
 		return s.index.count(span)
 	}
-	for range s.liveVersions(span, at) {
+	for range s.liveVersions(span, rev) {
 		n++
 	}
 	return n
@@ -149,10 +149,10 @@ func inKeyOrder(o kv.SortOrder, t kv.SortTarget) bool {
 	return o == kv.SortNone || o == kv.SortAscend && t == kv.SortByKey
 }
 
-// filterAndSort applies r's revision filters and sort order to found. Ties stay in key order.
-func filterAndSort(found []*version, r kv.RangeRequest) []*version {
+// filterAndSort applies r's revision filters and sort order to versions. Ties stay in key order.
+func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	if hasRevisionBounds(r) {
-		found = slices.DeleteFunc(found, func(v *version) bool {
+		versions = slices.DeleteFunc(versions, func(v *version) bool {
 			return outOfBounds(v.mod, r.MinModRevision, r.MaxModRevision) ||
 				outOfBounds(v.create, r.MinCreateRevision, r.MaxCreateRevision)
 		})
@@ -162,15 +162,15 @@ func filterAndSort(found []*version, r kv.RangeRequest) []*version {
 		order = kv.SortAscend
 	}
 	if inKeyOrder(order, r.Target) {
-		return found
+		return versions
 	}
-	slices.SortStableFunc(found, func(a, b *version) int {
+	slices.SortStableFunc(versions, func(a, b *version) int {
 		if order == kv.SortDescend {
 			a, b = b, a
 		}
 		return compareBy(r.Target, a, b)
 	})
-	return found
+	return versions
 }
 
 // outOfBounds reports whether r is outside [lower, upper]. A bound of 0 is no limit.
@@ -178,6 +178,7 @@ func outOfBounds(r, lower, upper kv.Revision) bool {
 	return lower != 0 && r < lower || upper != 0 && r > upper
 }
 
+// compareBy compares the field that t selects in two key versions, and returns -1, 0 or +1.
 func compareBy(t kv.SortTarget, a, b *version) int {
 	switch t {
 	case kv.SortByVersion:

@@ -86,8 +86,9 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 	return s, s.compact(compacted)
 }
 
-// describeInconsistency returns why v can't follow last in a history, or "" if it can.
-func describeInconsistency(v, last *version, compacted kv.Revision) string {
+// describeInconsistency returns why v can't directly follow prev in an MVCC history compacted at compactedRev, or ""
+// if it can.
+func describeInconsistency(v, prev *version, compactedRev kv.Revision) string {
 	create, number := v.mod, int64(1)
 	if v.older.live() {
 		create, number = v.older.create, v.older.number+1
@@ -95,13 +96,15 @@ func describeInconsistency(v, last *version, compacted kv.Revision) string {
 	switch {
 	case v.key == "":
 		return "the key is empty"
-	case v.sub < 0 || v.sub > maxSubRevision || byRevision(last, v) >= 0:
+	case v.sub < 0 || v.sub > maxSubRevision || byRevision(prev, v) >= 0:
 		return "it is out of order"
 	case v.number != 0 && !v.plausible():
 		return fmt.Sprintf("it has version %d and create revision %d", v.number, v.create)
-	case v.mod <= compacted:
+	case v.mod <= compactedRev:
 		return ""
-	case v.mod > max(last.mod, compacted)+1, v.mod > last.mod && v.sub != 0, v.mod == last.mod && v.sub != last.sub+1:
+	case v.mod > max(prev.mod, compactedRev)+1,
+		v.mod > prev.mod && v.sub != 0,
+		v.mod == prev.mod && v.sub != prev.sub+1:
 		return "a change before it is missing"
 	case !v.live() && !v.older.live():
 		return "it deletes a key that does not exist"

@@ -215,7 +215,7 @@ func (l *loader) loadAfterCompaction() {
 	}
 }
 
-// loadChange reads one change after the compacted revision and applies it.
+// loadChange reads a put or a deletion from the snapshot, depending on tag, and replays it through w.
 func (l *loader) loadChange(w *writer, tag uint64) {
 	key := l.readKey()
 	p := l.store.index.find(key)
@@ -245,9 +245,10 @@ func (l *loader) add(v *version) bool {
 	return true
 }
 
-// readTag reads a tag, which must be tagEnd or one of the expected ones.
-func (l *loader) readTag(expected ...uint64) uint64 {
-	return l.expectTag(l.Uvarint(tagNextRevision), expected)
+// readTag reads the type tag of the next snapshot item. It records an error unless the tag is tagEnd or in
+// allowedTags.
+func (l *loader) readTag(allowedTags ...uint64) uint64 {
+	return l.expectTag(l.Uvarint(tagNextRevision), allowedTags)
 }
 
 // readTagWithSub is like readTag, but also reads the sub-revision that may precede the tag.
@@ -262,17 +263,18 @@ func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 	return tag, sub
 }
 
-// expectTag returns tag if it is tagEnd or in expected. Otherwise it records an error and returns tagEnd.
-func (l *loader) expectTag(tag uint64, expected []uint64) uint64 {
+// expectTag validates the type tag of a snapshot item. It returns tag if that is tagEnd or in allowedTags. Otherwise
+// it records an error and returns tagEnd.
+func (l *loader) expectTag(tag uint64, allowedTags []uint64) uint64 {
 	if tag == tagEnd {
 		return tagEnd
 	}
-	for _, e := range expected {
+	for _, e := range allowedTags {
 		if tag == e {
 			return tag
 		}
 	}
-	l.Fail("the tag %d, expected %d or one of %d", tag, tagEnd, expected)
+	l.Fail("the tag %d, expected %d or one of %d", tag, tagEnd, allowedTags)
 	return tagEnd
 }
 

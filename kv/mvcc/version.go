@@ -30,9 +30,10 @@ func (v *version) plausible() bool {
 	return 2 <= v.create && v.create <= v.mod && v.number >= 1 && (v.create == v.mod) == (v.number == 1)
 }
 
-// newestAt returns the newest version in v's chain written at or before revision at, possibly a tombstone, or nil.
-func (v *version) newestAt(at kv.Revision) *version {
-	for v != nil && v.mod > at {
+// newestAt returns the newest of v and its predecessors that was written at or before rev, or nil if there is none.
+// The result may be a tombstone.
+func (v *version) newestAt(rev kv.Revision) *version {
+	for v != nil && v.mod > rev {
 		v = v.older
 	}
 	return v

@@ -90,11 +90,12 @@ func (w *writer) remove(p keyPosition) {
 	w.addChange(p, &version{key: old.key, mod: w.nextRevision(), older: old})
 }
 
-// txn executes r. taken holds the comparison results of r and its nested transactions, depth first; txn returns the
-// unused rest. The response header stays empty, as in etcd's nested transactions.
-func (w *writer) txn(r kv.TxnRequest, taken []bool) (kv.TxnResponse, []bool) {
-	response := kv.TxnResponse{Succeeded: taken[0]}
-	taken = taken[1:]
+// txn executes r. compareResults says, in depth-first order, whether the comparisons of r and its nested transactions
+// succeeded. txn returns the elements that it did not consume. The response header stays empty, as in etcd's nested
+// transactions.
+func (w *writer) txn(r kv.TxnRequest, compareResults []bool) (kv.TxnResponse, []bool) {
+	response := kv.TxnResponse{Succeeded: compareResults[0]}
+	compareResults = compareResults[1:]
 	for _, op := range branch(r, response.Succeeded) {
 		var result kv.Response
 		switch op := op.(type) {
@@ -105,13 +106,13 @@ func (w *writer) txn(r kv.TxnRequest, taken []bool) (kv.TxnResponse, []bool) {
 		case kv.DeleteRangeRequest:
 			result = w.deleteRange(op)
 		case kv.TxnRequest:
-			result, taken = w.txn(op, taken)
+			result, compareResults = w.txn(op, compareResults)
 		default:
 			panic(fmt.Sprintf("mvcc: unknown operation %T", op))
 		}
 		response.Responses = append(response.Responses, result)
 	}
-	return response, taken
+	return response, compareResults
 }
 
 // branch returns r.Success if succeeded is set, and otherwise r.Failure.

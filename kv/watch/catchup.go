@@ -46,12 +46,12 @@ func (s *Stream) cancelCompacted() {
 	}
 }
 
-// advance moves all lagging watchers past revision reached, and marks them up to date if that is the newest one.
-func (s *Stream) advance(reached kv.Revision) {
+// advance moves all lagging watchers past lastReadRev, and marks them up to date if that is the newest revision.
+func (s *Stream) advance(lastReadRev kv.Revision) {
 	still := s.lagging[:0]
 	for _, w := range s.lagging {
-		w.next = max(w.next, reached+1)
-		w.lagging = reached < s.hub.revision
+		w.next = max(w.next, lastReadRev+1)
+		w.lagging = lastReadRev < s.hub.revision
 		if w.lagging {
 			still = append(still, w)
 		}
@@ -77,14 +77,14 @@ type catchUpBatch struct {
 	reached kv.Revision
 }
 
-// read collects the store's events, starting at revision from, until the batch is full or history ends.
-func (b *catchUpBatch) read(from kv.Revision) {
+// read collects the store's events, starting at startRev, until the batch is full or history ends.
+func (b *catchUpBatch) read(startRev kv.Revision) {
 	store := b.stream.hub.history
-	history, err := store.Events(max(from, store.Compacted()))
+	history, err := store.Events(max(startRev, store.Compacted()))
 	if err != nil {
-		panic(fmt.Sprintf("watch: the events from revision %d on: %v", from, err))
+		panic(fmt.Sprintf("watch: the events from revision %d on: %v", startRev, err))
 	}
-	last := from - 1
+	last := startRev - 1
 	for revision, events := range history {
 		for _, e := range events {
 			if b.isFull() && b.stream.hub.config.Rules.MayEndBatch(last, revision) {

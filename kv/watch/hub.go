@@ -35,7 +35,7 @@ const DefaultBuffer = 1 << 20
 // StreamID identifies a stream within its hub and in clones of the hub.
 type StreamID uint64
 
-// Hub manages all streams of a store. Create one with New.
+// Hub delivers a store's events to all its watch streams. Create one with New.
 type Hub struct {
 	config  Config
 	history History
@@ -64,7 +64,7 @@ func New(config Config, history History) *Hub {
 	}
 }
 
-// Open creates a stream, usually one for each client.
+// Open creates a watch stream without watchers. Usually each client has one stream.
 func (h *Hub) Open() *Stream {
 	h.lastStreamID++
 	s := &Stream{hub: h, id: h.lastStreamID, watchers: map[ID]*watcher{}, index: newIndex()}

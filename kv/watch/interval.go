@@ -136,7 +136,7 @@ func (n *intervalNode) rotateLeft() *intervalNode {
 	return top
 }
 
-// update recomputes maxEnd from the children.
+// update recomputes maxEnd, the greatest range end in n's subtree.
 func (n *intervalNode) update() {
 	n.maxEnd = n.span.End
 	for _, child := range [...]*intervalNode{n.left, n.right} {

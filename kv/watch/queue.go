@@ -41,12 +41,12 @@ func (q *queue) pop() {
 	}
 }
 
-// clone copies the queue for a cloned stream. copies maps the original's watchers to the clone's.
-func (q *queue) clone(s *Stream, copies map[*watcher]*watcher) queue {
+// clone copies the response queue for the cloned stream s. watcherCopies maps original watchers to their copies.
+func (q *queue) clone(s *Stream, watcherCopies map[*watcher]*watcher) queue {
 	c := queue{items: append([]queuedResponse(nil), q.items[q.head:]...), size: q.size}
 	for i := range c.items {
 		if w := c.items[i].watcher; w != nil {
-			c.items[i].watcher = w.copyTo(s, copies)
+			c.items[i].watcher = w.copyTo(s, watcherCopies)
 		}
 	}
 	return c

@@ -2,7 +2,8 @@ package watch
 
 import "github.com/castaway-kv/castaway/kv"
 
-// Rules are the decisions on which the correctness of watches depends. A simulation replaces one to inject a bug.
+// Rules holds the checks that watch guarantees depend on, such as when a progress notification may be sent, as
+// replaceable functions. Production uses StandardRules. A simulation replaces a function to inject a bug.
 type Rules struct {
 	// MayReportProgress reports whether a watcher may be told that it has all events up to revision current. It must
 	// be up to date, and must not start in the future.
@@ -26,5 +27,5 @@ func isCompacted(next, compacted kv.Revision) bool { return next < compacted }
 // mayEndBatch allows a watch response to end only between events of different revisions.
 func mayEndBatch(last, next kv.Revision) bool { return last != next }
 
-// StandardRules returns etcd's rules.
+// StandardRules returns etcd's checks for watch progress, compaction and batching, without injected bugs.
 func StandardRules() Rules { return Rules{mayReportProgress, isCompacted, mayEndBatch} }

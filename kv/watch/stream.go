@@ -218,9 +218,9 @@ func (s *Stream) markReady() {
 // pending reports whether the stream has something to read, now or after catching up.
 func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.lagging) > 0 }
 
-// fallBehind marks w as lagging, so that it catches up from the store's history starting at revision next.
-func (w *watcher) fallBehind(next kv.Revision) {
-	w.lagging, w.next = true, next
+// fallBehind marks w as lagging, so that it catches up from the store's history starting at nextRev.
+func (w *watcher) fallBehind(nextRev kv.Revision) {
+	w.lagging, w.next = true, nextRev
 	w.stream.lagging = append(w.stream.lagging, w)
 	w.stream.markReady()
 }
@@ -242,29 +242,29 @@ func (w *watcher) addToBatch(e kv.Event) {
 	w.batch = append(w.batch, e)
 }
 
-// clone returns a copy of s for the cloned hub h, and records each watcher's copy in copies.
-func (s *Stream) clone(h *Hub, copies map[*watcher]*watcher) *Stream {
+// clone returns a copy of s for the cloned hub h. It maps each original watcher to its copy in watcherCopies.
+func (s *Stream) clone(h *Hub, watcherCopies map[*watcher]*watcher) *Stream {
 	c := &Stream{
 		hub: h, id: s.id, nextID: s.nextID, full: s.full, inReadyList: s.inReadyList,
 		watchers: make(map[ID]*watcher, len(s.watchers)), index: newIndex(),
 	}
 	//castaway:unordered it fills maps
 	for id, w := range s.watchers {
-		c.watchers[id] = w.copyTo(c, copies)
+		c.watchers[id] = w.copyTo(c, watcherCopies)
 	}
 	for _, w := range s.lagging {
-		c.lagging = append(c.lagging, copies[w])
+		c.lagging = append(c.lagging, watcherCopies[w])
 	}
-	c.queue = s.queue.clone(c, copies)
+	c.queue = s.queue.clone(c, watcherCopies)
 	return c
 }
 
-// copyTo returns w's copy for the cloned stream s, creating it unless copies already has one.
-func (w *watcher) copyTo(s *Stream, copies map[*watcher]*watcher) *watcher {
-	if copies[w] == nil {
+// copyTo returns w's copy for the cloned stream s. It creates the copy unless watcherCopies already has one.
+func (w *watcher) copyTo(s *Stream, watcherCopies map[*watcher]*watcher) *watcher {
+	if watcherCopies[w] == nil {
 		twin := *w
 		twin.stream = s
-		copies[w] = &twin
+		watcherCopies[w] = &twin
 	}
-	return copies[w]
+	return watcherCopies[w]
 }

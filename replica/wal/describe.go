@@ -6,14 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Describe formats the last limit records of a segment, one line each. It skips damaged records.
-func Describe(segment []byte, limit int) []string {
+// Describe formats the last maxRecords records of a WAL segment, one line each. It skips damaged records.
+func Describe(segment []byte, maxRecords int) []string {
 	records, err := scan([][]byte{segment})
 	if err != nil {
 		return []string{err.Error()}
 	}
 	var lines []string
-	for i := max(0, len(records)-limit); i < len(records); i++ {
+	for i := max(0, len(records)-maxRecords); i < len(records); i++ {
 		lines = append(lines, records[i].describe())
 	}
 	return lines

@@ -57,7 +57,8 @@ type memberState struct {
 
 func (s memberState) termVote() raft.TermVote { return raft.TermVote{Term: s.term, Vote: s.vote} }
 
-// furthestPosition returns the latest position that the member's log is known to have reached.
+// furthestPosition returns the index and term at which the member's log ends. If the disk has lost entries, it returns
+// the log's former end, provided that is more up to date.
 func (s memberState) furthestPosition() raft.Position {
 	if s.lost == (raft.Position{}) || raft.UpToDate(s.last, s.lost) {
 		return s.last
@@ -65,7 +66,7 @@ func (s memberState) furthestPosition() raft.Position {
 	return s.lost
 }
 
-// appendHeader appends a header whose length, crc and mask are still missing.
+// appendHeader appends the encoded record header h to b. seal fills in its length, crc and mask fields later.
 func appendHeader(b []byte, h *header) []byte {
 	b = append(b, magic...)
 	b = binary.LittleEndian.AppendUint64(b, 0)
@@ -103,7 +104,8 @@ func checksum(record []byte) uint32 {
 	return crc32.Update(c, castagnoli, record[versionOffset:])
 }
 
-// seal masks a record's payload and fills in the length, mask and crc fields. It returns the crc.
+// seal completes an encoded WAL record in place, and returns its CRC. It XORs the payload with a mask so that the
+// payload does not contain the record magic, and fills in the header's length, mask and crc fields.
 func seal(record []byte) uint32 {
 	payload := record[headerSize:]
 	m := chooseMask(payload)

@@ -37,7 +37,7 @@ type LogEnd struct {
 	Size    int64
 }
 
-// Loss is the proof that synced records are missing.
+// Loss identifies a synced WAL record that is damaged or missing, and the later record that proves it was synced.
 type Loss struct {
 	// Number identifies the first damaged or missing record, which should be at Location.
 	Number uint64
@@ -71,11 +71,11 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	return c.recoverIntact(segments, rules)
 }
 
-// findLossProof returns the first record whose header says that the unreadable record with number missing had been
-// synced, which proves data loss rather than a torn write. It returns nil if there is none.
-func findLossProof(records []record, missing uint64, rules Rules) *record {
+// findLossProof returns the first record whose header says that the unreadable record missingNumber had been synced,
+// or nil. Such a record proves data loss rather than a torn write.
+func findLossProof(records []record, missingNumber uint64, rules Rules) *record {
 	for i := range records {
-		if r := &records[i]; r.number > missing && rules.ProvesLoss(r.synced, missing) {
+		if r := &records[i]; r.number > missingNumber && rules.ProvesLoss(r.synced, missingNumber) {
 			return r
 		}
 	}
@@ -136,7 +136,7 @@ func (c *chain) checkBase(base raft.Base) error {
 	return nil
 }
 
-// add checks an intact record against the state so far, and appends it to the chain.
+// add replays the intact WAL record r. It returns an error if r contradicts the records replayed before it.
 func (c *chain) add(r *record) error {
 	payload := r.payload()
 	s := c.last.memberState
@@ -236,16 +236,16 @@ func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, e
 	return &c.recovery, nil
 }
 
-// setEnd records that the intact log stops at end, and sets Torn if any bytes follow. missing is the number of the
-// first unreadable record, for the error.
-func (r *Recovery) setEnd(segments [][]byte, end LogEnd, missing uint64, rules Rules) error {
-	r.End = end
-	for i := end.Segment; i < len(segments); i++ {
+// setEnd records that the intact log stops at logEnd, and sets Torn if any bytes follow. missingNumber identifies the
+// first unreadable record in the returned error.
+func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64, rules Rules) error {
+	r.End = logEnd
+	for i := logEnd.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))
-		r.Torn = r.Torn || size > end.Size || size > 0 && i > end.Segment
+		r.Torn = r.Torn || size > logEnd.Size || size > 0 && i > logEnd.Segment
 	}
 	if r.Torn && !rules.MayTruncateTail() {
-		return &TornTailError{missing, Location{end.Segment, end.Size}}
+		return &TornTailError{missingNumber, Location{logEnd.Segment, logEnd.Size}}
 	}
 	return nil
 }

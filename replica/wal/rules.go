@@ -1,6 +1,7 @@
 package wal
 
-// Rules are the safety decisions of recovery. A simulation can replace a rule to show why it is needed.
+// Rules holds the checks by which recovery handles torn writes and data loss, as replaceable functions. Production
+// uses StandardRules. A simulation replaces a function to inject a bug.
 type Rules struct {
 	// ProvesLoss reports whether the unreadable record with number missing had been synced, given the highest synced
 	// record number that a later record's header reports.
@@ -10,7 +11,7 @@ type Rules struct {
 	MayTruncateTail func() bool
 }
 
-// StandardRules returns the correct rules.
+// StandardRules returns the correct checks for WAL recovery, without injected bugs.
 func StandardRules() Rules {
 	return Rules{
 		ProvesLoss:      func(synced, missing uint64) bool { return synced >= missing },

@@ -19,11 +19,11 @@ type Salvage struct {
 }
 
 // ReadDamaged reads all intact records of a WAL, skipping damaged ones. New records will be numbered above both these
-// records and number. Like Recover, it can return a *VersionError.
+// records and lastUsedNumber. Like Recover, it can return a *VersionError.
 //
 // Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
-func ReadDamaged(segments [][]byte, number uint64) (Salvage, error) {
-	s := Salvage{Writer: Writer{number: number}}
+func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
+	s := Salvage{Writer: Writer{number: lastUsedNumber}}
 	records, err := scan(segments)
 	if err != nil {
 		return s, err

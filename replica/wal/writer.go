@@ -33,8 +33,8 @@ type Writer struct {
 // Number returns the number of the last record.
 func (w *Writer) Number() uint64 { return w.number }
 
-// Synced records that all records up to number are synced.
-func (w *Writer) Synced(number uint64) { w.synced = max(w.synced, number) }
+// Synced tells the writer that all records up to recordNumber are durable. Later record headers carry that number.
+func (w *Writer) Synced(recordNumber uint64) { w.synced = max(w.synced, recordNumber) }
 
 // AppendStart encodes the record that marks a start of the member. incarnation is its restart count.
 func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
@@ -76,7 +76,7 @@ func (w *Writer) begin(kind uint16, payloadSize int) []byte {
 	return appendHeader(make([]byte, 0, headerSize+payloadSize), &h)
 }
 
-// finish fills in the length, mask and CRC of a record from begin, once its payload has been appended.
+// finish fills in the length, mask and CRC of a record that w.begin started, once its payload has been appended.
 func (w *Writer) finish(kind uint16, record []byte) Encoded {
 	w.crc = seal(record)
 	return Encoded{Number: w.number, Data: record, Base: kind == kindBase}

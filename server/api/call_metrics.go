@@ -90,6 +90,7 @@ func (c *callCounter) stream(
 	return err
 }
 
+// countHandled counts a finished gRPC call under the status code of err.
 func (m *methodCounter) countHandled(err error) {
 	s, isStatus := status.FromError(err)
 	if !isStatus {

@@ -90,7 +90,7 @@ func (s *coordinator) findLeader(
 	return s.leaderResponse(found), nil
 }
 
-// observe streams every change of the leader or of its proclaimed value.
+// observe implements the Election service's Observe RPC: it streams every change of the elected client or its value.
 func (s *coordinator) observe(
 	ctx context.Context, r *coordination.LeaderRequest, send func(*coordination.LeaderResponse) error,
 ) error {
@@ -112,10 +112,12 @@ func (s *coordinator) observe(
 	}
 }
 
-func (s *coordinator) leaderResponse(found *kv.KeyValue) *coordination.LeaderResponse {
+// leaderResponse builds the Election service's response from the elected client's key and value.
+func (s *coordinator) leaderResponse(leaderKey *kv.KeyValue) *coordination.LeaderResponse {
 	return &coordination.LeaderResponse{Header: s.emptyResponse().Header, Kv: &coordination.KeyValue{
-		Key: []byte(found.Key), Value: []byte(found.Value), Lease: int64(found.Lease), Version: found.Version,
-		CreateRevision: int64(found.CreateRevision), ModRevision: int64(found.ModRevision),
+		Key: []byte(leaderKey.Key), Value: []byte(leaderKey.Value),
+		Lease: int64(leaderKey.Lease), Version: leaderKey.Version,
+		CreateRevision: int64(leaderKey.CreateRevision), ModRevision: int64(leaderKey.ModRevision),
 	}}
 }
 

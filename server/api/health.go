@@ -68,6 +68,7 @@ func checkRead(ctx context.Context, b server.Backend) error {
 	return err
 }
 
+// checkNotCorrupt is a health check that fails while the CORRUPT alarm is raised.
 func checkNotCorrupt(_ context.Context, b server.Backend) error {
 	for _, a := range b.Status().Alarms {
 		if a.Alarm == kv.Corrupt {

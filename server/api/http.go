@@ -61,13 +61,14 @@ func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
 	return nil
 }
 
-// jsonMethod returns an HTTP handler that decodes a JSON request, calls the unary RPC do, and encodes its response.
-func jsonMethod[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q) (*A, error)) runtime.HandlerFunc {
+// jsonMethod returns an HTTP handler that decodes a JSON request, calls the unary method rpc, and encodes its
+// response.
+func jsonMethod[Q, A any](gateway *runtime.ServeMux, rpc func(context.Context, *Q) (*A, error)) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
 		var resp *A
 		request, err := decodeJSON[Q](r)
 		if err == nil {
-			resp, err = do(r.Context(), request)
+			resp, err = rpc(r.Context(), request)
 		}
 		if err != nil {
 			runtime.DefaultHTTPErrorHandler(r.Context(), gateway, marshaler, w, r, err)

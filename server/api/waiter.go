@@ -31,20 +31,20 @@ type waiter struct {
 	created kv.Revision
 }
 
-// enqueue joins the queue for the lock or election name, by creating the key name/lease with value unless it exists.
-// If lease is 0, it grants a new one.
-func (s *service) enqueue(ctx context.Context, name, value string, lease kv.LeaseID) (c waiter, err error) {
-	if lease == 0 {
+// enqueue joins the queue of a lock or election, by creating the key queueName/leaseID unless it exists. If leaseID is
+// 0, it grants a new lease.
+func (s *service) enqueue(ctx context.Context, queueName, value string, leaseID kv.LeaseID) (c waiter, err error) {
+	if leaseID == 0 {
 		resp, err := s.backend.Do(ctx, kv.LeaseGrantRequest{TTL: sessionTTL})
 		if err != nil {
 			return c, err
 		}
-		lease = resp.(kv.LeaseGrantResponse).ID
+		leaseID = resp.(kv.LeaseGrantResponse).ID
 	}
-	c = waiter{key: fmt.Sprintf("%s/%x", name, int64(lease)), lease: lease}
+	c = waiter{key: fmt.Sprintf("%s/%x", queueName, int64(leaseID)), lease: leaseID}
 	resp, err := s.backend.Do(ctx, kv.TxnRequest{
 		Compare: []kv.Compare{{Key: c.key, Target: kv.TargetCreate}},
-		Success: []kv.Request{kv.PutRequest{Key: c.key, Value: value, Lease: lease}},
+		Success: []kv.Request{kv.PutRequest{Key: c.key, Value: value, Lease: leaseID}},
 		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: c.key}}},
 	})
 	if err != nil {
@@ -57,9 +57,9 @@ func (s *service) enqueue(ctx context.Context, name, value string, lease kv.Leas
 	return c, nil
 }
 
-// acquire blocks until c holds the lock, or wins the election, called name. On failure it deletes c's key.
-func (s *service) acquire(ctx context.Context, name string, c waiter) error {
-	err := s.awaitPredecessors(ctx, name, c)
+// acquire blocks until c holds the lock or wins the election that queueName identifies. On failure it deletes c's key.
+func (s *service) acquire(ctx context.Context, queueName string, c waiter) error {
+	err := s.awaitPredecessors(ctx, queueName, c)
 	if err == nil {
 		return nil
 	}
@@ -68,11 +68,11 @@ func (s *service) acquire(ctx context.Context, name string, c waiter) error {
 	return err
 }
 
-// awaitPredecessors blocks until all keys that were queued under name before c's key are deleted.
-func (s *service) awaitPredecessors(ctx context.Context, name string, c waiter) error {
+// awaitPredecessors blocks until all clients ahead of c in the lock or election queueName have had their keys deleted.
+func (s *service) awaitPredecessors(ctx context.Context, queueName string, c waiter) error {
 	for {
 		resp, err := s.backend.Do(ctx, kv.RangeRequest{
-			Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1,
+			Span: kv.Prefix(queueName + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1,
 			MaxCreateRevision: c.created - 1,
 		})
 		if err != nil {
@@ -100,11 +100,11 @@ func (s *service) checkSession(ctx context.Context, c waiter) error {
 	return nil
 }
 
-// awaitChange blocks until a key in span changes at revision from or later, or that revision is compacted.
-func (s *service) awaitChange(ctx context.Context, span kv.Span, from kv.Revision) error {
+// awaitChange blocks until a key in span changes at or after startRev, or until startRev is compacted.
+func (s *service) awaitChange(ctx context.Context, span kv.Span, startRev kv.Revision) error {
 	w := s.backend.Watch(ctx)
 	defer w.Close()
-	w.Create(watch.CreateRequest{Span: span, Start: from})
+	w.Create(watch.CreateRequest{Span: span, Start: startRev})
 	for {
 		select {
 		case r, open := <-w.Responses():
@@ -121,10 +121,11 @@ func (s *service) awaitChange(ctx context.Context, span kv.Span, from kv.Revisio
 	}
 }
 
-// leader returns the winning (oldest) key of the election name, or nil, and the revision of the read.
-func (s *service) leader(ctx context.Context, name string) (*kv.KeyValue, kv.Revision, error) {
+// leader returns the winning (oldest) key under electionName, or nil if there is none. It also returns the revision of
+// the read.
+func (s *service) leader(ctx context.Context, electionName string) (*kv.KeyValue, kv.Revision, error) {
 	resp, err := s.backend.Do(ctx, kv.RangeRequest{
-		Span: kv.Prefix(name + "/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
+		Span: kv.Prefix(electionName + "/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
 	})
 	if err != nil {
 		return nil, 0, err
@@ -136,11 +137,11 @@ func (s *service) leader(ctx context.Context, name string) (*kv.KeyValue, kv.Rev
 	return &found.KVs[0], found.Revision, nil
 }
 
-// executeIfLeader executes do only if key, an election winner's key, still has the create revision created. Otherwise
-// it returns errNotLeader.
-func (s *service) executeIfLeader(ctx context.Context, key string, created int64, do kv.Request) error {
+// executeIfLeader executes op only if leaderKey, an election winner's key, still has the create revision createRev.
+// Otherwise it returns errNotLeader.
+func (s *service) executeIfLeader(ctx context.Context, leaderKey string, createRev int64, op kv.Request) error {
 	resp, err := s.backend.Do(ctx, kv.TxnRequest{
-		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate, Number: created}}, Success: []kv.Request{do},
+		Compare: []kv.Compare{{Key: leaderKey, Target: kv.TargetCreate, Number: createRev}}, Success: []kv.Request{op},
 	})
 	if err == nil && !resp.(kv.TxnResponse).Succeeded {
 		return errNotLeader

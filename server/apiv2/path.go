@@ -17,12 +17,12 @@ func markerKey(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }
 // pathOf returns the v2 path of a v3 key, by removing the trailing slash that marks a directory.
 func pathOf(key string) string { return strings.TrimSuffix(key, "/") }
 
-// pathsBetween iterates over the paths from below a directory down to a path: "/a/b" and "/a/b/c" for "/a" and
-// "/a/b/c".
-func pathsBetween(dir, to string) iter.Seq[string] {
+// pathsBetween yields each path on the way from dir, exclusive, down to targetPath. For example, pathsBetween("/a",
+// "/a/b/c") yields "/a/b" and "/a/b/c".
+func pathsBetween(dir, targetPath string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for i := len(markerKey(dir)); i <= len(to); i++ {
-			if (i == len(to) || to[i] == '/') && !yield(to[:i]) {
+		for i := len(markerKey(dir)); i <= len(targetPath); i++ {
+			if (i == len(targetPath) || targetPath[i] == '/') && !yield(targetPath[:i]) {
 				return
 			}
 		}
@@ -59,21 +59,21 @@ type pathView struct {
 	contents []kv.KeyValue
 }
 
-// readPath reads a path, its parents, and up to limit keys inside it. A limit of 0 means all.
-func (h *Handler) readPath(ctx context.Context, target string, limit int64) (*pathView, error) {
-	return h.readPathsAt(ctx, slices.Collect(pathsBetween("/", target)), 0, limit)
+// readPath reads targetPath, its parent directories, and up to maxKeys keys inside it. A maxKeys of 0 means all.
+func (h *Handler) readPath(ctx context.Context, targetPath string, maxKeys int64) (*pathView, error) {
+	return h.readPathsAt(ctx, slices.Collect(pathsBetween("/", targetPath)), 0, maxKeys)
 }
 
-// readPathsAt reads paths, a target preceded by its ancestors, at revision at (0 for the newest). It also reads up to
-// limit keys inside the target (0 for all).
-func (h *Handler) readPathsAt(ctx context.Context, paths []string, at kv.Revision, limit int64) (*pathView, error) {
+// readPathsAt reads a key or directory and its ancestors at rev (0 for the newest revision). paths lists the ancestors
+// first. It also reads up to maxKeys keys inside the last path (0 for all).
+func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revision, maxKeys int64) (*pathView, error) {
 	var txn kv.TxnRequest
 	for i, p := range paths {
-		contents := kv.RangeRequest{Span: kv.Prefix(markerKey(p)), Revision: at, Limit: 1}
+		contents := kv.RangeRequest{Span: kv.Prefix(markerKey(p)), Revision: rev, Limit: 1}
 		if i == len(paths)-1 {
-			contents.Limit = limit
+			contents.Limit = maxKeys
 		}
-		txn.Success = append(txn.Success, kv.RangeRequest{Span: kv.Span{Key: p}, Revision: at}, contents)
+		txn.Success = append(txn.Success, kv.RangeRequest{Span: kv.Span{Key: p}, Revision: rev}, contents)
 	}
 	resp, err := execute[kv.TxnResponse](ctx, h, txn)
 	if err != nil {

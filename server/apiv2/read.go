@@ -48,13 +48,13 @@ func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	return n
 }
 
-// changeEvent returns the v2 event for action a, which changed a key or directory from before to after at revision at.
-func (h *Handler) changeEvent(ctx context.Context, a action, at kv.Revision, before, after entry) *event {
-	e := &event{Action: a, PrevNode: h.toNode(ctx, before)}
-	if a.isDelete() {
-		e.Node = &node{Key: before.path, Dir: before.isDir(), Modified: at, Created: before.pair.CreateRevision}
+// changeEvent returns the v2 event for a write that changed a key or directory from oldEntry to newEntry at rev.
+func (h *Handler) changeEvent(ctx context.Context, kind action, rev kv.Revision, oldEntry, newEntry entry) *event {
+	e := &event{Action: kind, PrevNode: h.toNode(ctx, oldEntry)}
+	if kind.isDelete() {
+		e.Node = &node{Key: oldEntry.path, Dir: oldEntry.isDir(), Modified: rev, Created: oldEntry.pair.CreateRevision}
 	} else {
-		e.Node = h.toNode(ctx, after)
+		e.Node = h.toNode(ctx, newEntry)
 	}
 	return e
 }

@@ -18,7 +18,7 @@ const (
 	maxDepth = 60
 )
 
-// action is the kind of a request or an event.
+// action is the "action" field of etcd's v2 API, such as "get", "set" or "compareAndSwap".
 type action string
 
 const (
@@ -32,12 +32,12 @@ const (
 	actionExpire           action = "expire"
 )
 
-// isDelete reports whether a removes a key or directory.
+// isDelete reports whether the v2 action removes a key or directory.
 func (a action) isDelete() bool {
 	return a == actionDelete || a == actionCompareAndDelete || a == actionExpire
 }
 
-// isPut reports whether a creates or updates a key or directory.
+// isPut reports whether the v2 action creates or updates a key or directory.
 func (a action) isPut() bool { return a != actionGet && !a.isDelete() }
 
 // request is a request to /v2/keys. Options that are not set are zero.
@@ -79,45 +79,45 @@ func parseRequest(r *http.Request) (*request, error) {
 	return q, f.err
 }
 
-// form reads the fields of a request, and remembers the first error.
+// form parses the HTTP form fields of a v2 request, and remembers the first error.
 type form struct {
 	url.Values
 	err error
 }
 
-// rejectIf records the error c if wrong is true, unless the form already has an error.
-func (f *form) rejectIf(wrong bool, c errorCode, cause string) {
-	if wrong && f.err == nil {
+// rejectIf records the v2 error c if isInvalid is true, unless the form already has an error.
+func (f *form) rejectIf(isInvalid bool, c errorCode, cause string) {
+	if isInvalid && f.err == nil {
 		f.err = &apiError{errorCode: c, Cause: cause}
 	}
 }
 
-// flag parses the boolean field name, which is false if absent.
-func (f *form) flag(name string) bool {
-	if !f.Has(name) {
+// flag parses a boolean form field. It returns false if the field is absent.
+func (f *form) flag(fieldName string) bool {
+	if !f.Has(fieldName) {
 		return false
 	}
-	value, err := strconv.ParseBool(f.Get(name))
-	if name != "prevExist" && name != "refresh" { // etcd's error messages quote all other field names
-		name = strconv.Quote(name)
+	value, err := strconv.ParseBool(f.Get(fieldName))
+	if fieldName != "prevExist" && fieldName != "refresh" { // etcd's error messages quote all other field names
+		fieldName = strconv.Quote(fieldName)
 	}
-	f.rejectIf(err != nil, invalidField, "invalid value for "+name)
+	f.rejectIf(err != nil, invalidField, "invalid value for "+fieldName)
 	return value
 }
 
-// number parses the unsigned field name and clamps it to limit. If it is malformed, it records the error invalid.
-func (f *form) number(name string, limit uint64, invalid errorCode) uint64 {
-	n, err := strconv.ParseUint(f.Get(name), 10, 64)
-	f.rejectIf(err != nil, invalid, fmt.Sprintf("invalid value for %q", name))
-	return min(n, limit)
+// number parses an unsigned form field and clamps it to maxValue. It records errCode if the field is malformed.
+func (f *form) number(fieldName string, maxValue uint64, errCode errorCode) uint64 {
+	n, err := strconv.ParseUint(f.Get(fieldName), 10, 64)
+	f.rejectIf(err != nil, errCode, fmt.Sprintf("invalid value for %q", fieldName))
+	return min(n, maxValue)
 }
 
-// index parses the field name as a v2 index, which is a revision. It returns 0 if the field is absent.
-func (f *form) index(name string) kv.Revision {
-	if !f.Has(name) {
+// index parses a form field as a v2 index, which is a revision. It returns 0 if the field is absent.
+func (f *form) index(fieldName string) kv.Revision {
+	if !f.Has(fieldName) {
 		return 0
 	}
-	return kv.Revision(f.number(name, math.MaxInt64, invalidIndex))
+	return kv.Revision(f.number(fieldName, math.MaxInt64, invalidIndex))
 }
 
 // ttl parses the TTL field. An empty value means no expiry, and 0 the shortest possible TTL.
@@ -128,18 +128,18 @@ func (f *form) ttl() kv.TTL {
 	return max(1, kv.TTL(f.number("ttl", uint64(kv.MaxTTL), invalidTTL)))
 }
 
-// action returns the v2 action for an HTTP method. compares is set if the request has prevValue or prevIndex.
-func (f *form) action(method string, compares bool) action {
+// action returns the v2 action for an HTTP method. isConditional is set if the request has prevValue or prevIndex.
+func (f *form) action(method string, isConditional bool) action {
 	switch exists := f.flag("prevExist"); {
 	case method == http.MethodGet, method == http.MethodHead:
 		return actionGet
-	case method == http.MethodDelete && compares:
+	case method == http.MethodDelete && isConditional:
 		return actionCompareAndDelete
 	case method == http.MethodDelete:
 		return actionDelete
 	case method == http.MethodPost, f.Has("prevExist") && !exists:
 		return actionCreate
-	case compares:
+	case isConditional:
 		return actionCompareAndSwap
 	case exists:
 		return actionUpdate

@@ -74,7 +74,7 @@ func newStats() stats {
 	return s
 }
 
-// count increments the success counter of a, or its failure counter if err is not nil.
+// count increments the v2 action's success counter, or its failure counter if err is not nil.
 func (s stats) count(a action, err error) {
 	outcome := "Success"
 	if err != nil {

@@ -58,13 +58,13 @@ func (h *Handler) oldestWatchable() kv.Revision {
 	return max(now.Compacted, now.Revision-maxWatchLag) + 1
 }
 
-// streamEvents writes the events of watch q, starting at revision from; only the first unless q.stream is set. On an
-// error it just ends the response, as etcd does, and the client retries.
-func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, from kv.Revision) {
+// streamEvents writes the events of watch q, starting at startRev. It stops after the first event unless q.stream is
+// set. On an error it just ends the response, as etcd does, and the client retries.
+func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, startRev kv.Revision) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
 	flush()
 	span := kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}
-	for changes := range h.watchRevisions(ctx, span, from) {
+	for changes := range h.watchRevisions(ctx, span, startRev) {
 		events, err := h.eventsForWatcher(ctx, q, changes)
 		if err != nil {
 			return
@@ -189,6 +189,6 @@ func (h *Handler) eventFromV3(ctx context.Context, c kv.Event) *event {
 	return h.changeEvent(ctx, a, c.KV.ModRevision, before, entry{before.path, c.KV})
 }
 
-// isExpiry reports whether a change that was not made through v2 counts as an expiry. The store does not record why a
-// key was deleted.
+// isExpiry reports whether v2 watchers should see the v3 event c as an expiry. The store does not record why a key was
+// deleted, so every deletion of a key with a lease counts.
 func isExpiry(c kv.Event) bool { return c.Kind == kv.EventDelete && c.Prev != nil && c.Prev.Lease != 0 }

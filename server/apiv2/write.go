@@ -22,7 +22,7 @@ type pathLocks struct {
 	paths [256]sync.Mutex
 }
 
-// lock locks q's path, or all paths if q creates an in-order key.
+// lock locks q's path. It locks all paths if q is a POST, which creates a key named after the next revision.
 func (t *pathLocks) lock(q *request) (release func()) {
 	if q.inOrder {
 		t.all.Lock()

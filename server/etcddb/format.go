@@ -43,9 +43,10 @@ const (
 // Remaining_TTL holds the full TTL.
 type leaseRecord = pb.LeaseCheckpoint
 
-func encodeRevision(r kv.Revision, sub int64) []byte {
+// encodeRevision encodes a revision as in etcd's "key" bucket: two big-endian integers separated by '_'.
+func encodeRevision(r kv.Revision, subRevision int64) []byte {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, revisionBytes+1), uint64(r))
-	return binary.BigEndian.AppendUint64(append(b, '_'), uint64(sub))
+	return binary.BigEndian.AppendUint64(append(b, '_'), uint64(subRevision))
 }
 
 func decodeRevision(b []byte) (r kv.Revision, sub int64, err error) {

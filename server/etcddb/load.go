@@ -126,6 +126,7 @@ func (o Options) checkSupported(tx *bbolt.Tx) error {
 	return nil
 }
 
+// readState builds a state machine from the keys, history and leases in an etcd database.
 func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	compacted := kv.Revision(-1)
 	for _, key := range compactionKeys {
@@ -155,9 +156,10 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	return machine.Assemble(config, store, maps.All(leases))
 }
 
-func readHistory(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
+// readHistory iterates over the key versions and tombstones in etcd's "key" bucket, in revision order.
+func readHistory(bucket *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 	return func(yield func(mvcc.Change, error) bool) {
-		c := keys.Cursor()
+		c := bucket.Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {
 			// Skip empty records, which only mark a revision bump (etcdutl snapshot restore --bump-revision).
 			if len(value) > 0 && !yield(decodeChange(key, value)) {

@@ -44,6 +44,7 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 	return db.View(func(tx *bbolt.Tx) error { return sendParts(io.NewSectionReader(file, 0, tx.Size()), send) })
 }
 
+// tempFileError wraps a failure to build the snapshot's temporary file, and adds a hint about TMPDIR.
 func tempFileError(err error) error {
 	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory",
 		os.TempDir(), err)

@@ -8,10 +8,10 @@ import (
 	"syscall"
 )
 
-// Backup makes a durable copy of the directory at the new path to. It uses hard links where possible, so existing
-// files must not be modified afterward.
-func (d *Dir) Backup(to string) error {
-	if err := os.Mkdir(to, dirMode); err != nil {
+// Backup makes a durable copy of the directory at backupPath, which must not exist. It uses hard links where possible,
+// so existing files must not be modified afterward.
+func (d *Dir) Backup(backupPath string) error {
+	if err := os.Mkdir(backupPath, dirMode); err != nil {
 		return err
 	}
 	err := filepath.WalkDir(d.path, func(path string, entry fs.DirEntry, err error) error {
@@ -19,34 +19,36 @@ func (d *Dir) Backup(to string) error {
 		if err := errors.Join(err, err2); err != nil || name == "." {
 			return err
 		}
-		return linkOrCopy(path, filepath.Join(to, name), entry)
+		return linkOrCopy(path, filepath.Join(backupPath, name), entry)
 	})
 	if err == nil {
-		err = syncDirs(to)
+		err = syncDirs(backupPath)
 	}
 	if err != nil {
-		_ = os.RemoveAll(to) // report the first error
+		_ = os.RemoveAll(backupPath) // report the first error
 	}
 	return err
 }
 
-func linkOrCopy(path, to string, entry fs.DirEntry) error {
+// linkOrCopy hard-links a file for a backup, or copies it if linking fails. Directories and the lock file are created
+// empty instead.
+func linkOrCopy(srcPath, dstPath string, entry fs.DirEntry) error {
 	switch {
 	case entry.IsDir():
-		return os.Mkdir(to, dirMode)
+		return os.Mkdir(dstPath, dirMode)
 	case entry.Name() == "lock": // a hard link would lock both directories
-		return os.WriteFile(to, nil, fileMode)
-	case os.Link(path, to) == nil:
+		return os.WriteFile(dstPath, nil, fileMode)
+	case os.Link(srcPath, dstPath) == nil:
 		return nil
 	}
-	data, err := os.ReadFile(path)
+	data, err := os.ReadFile(srcPath)
 	if err != nil && !errors.Is(err, syscall.EIO) { // keep the data before an unreadable sector
 		return err
 	}
-	if err := os.WriteFile(to, data, fileMode); err != nil {
+	if err := os.WriteFile(dstPath, data, fileMode); err != nil {
 		return err
 	}
-	return syncFile(to)
+	return syncFile(dstPath)
 }
 
 // syncDirs syncs the directory at path, its subdirectories and its parent.

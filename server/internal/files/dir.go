@@ -79,25 +79,25 @@ func (d *Dir) logPath() string      { return filepath.Join(d.path, "log") }
 func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
 
 // mutate runs the write operation f under the mutex. If f fails, this and all later calls return its error, prefixed
-// with what.
-func (d *Dir) mutate(what string, f func() error) error {
+// with opName.
+func (d *Dir) mutate(opName string, f func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.err != nil {
 		return d.err
 	}
 	if err := f(); err != nil {
-		d.err = fmt.Errorf("files: %s: %w; the member must start again from what the disk holds", what, err)
+		d.err = fmt.Errorf("files: %s: %w; the member must start again from what the disk holds", opName, err)
 	}
 	return d.err
 }
 
-// step runs do, the file system operation called name, through the fault injection hook if there is one.
-func (d *Dir) step(name string, do func() error) error {
+// step runs the file system operation op, through the fault injection hook if there is one.
+func (d *Dir) step(opName string, op func() error) error {
 	if d.hook != nil {
-		return d.hook(name, do)
+		return d.hook(opName, op)
 	}
-	return do()
+	return op()
 }
 
 // Close syncs the log and unlocks the directory.

@@ -38,8 +38,9 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	})
 }
 
-// writeSnapshot creates the file at path, fills it by calling save, and syncs it. It returns the name that save chose.
-func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error)) (name string, err error) {
+// writeSnapshot creates the file at path, fills it by calling saveFn, and syncs it. It returns the snapshot name that
+// saveFn chose.
+func (d *Dir) writeSnapshot(path string, saveFn func(w io.Writer) (string, error)) (name string, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, fileMode)
 	if err != nil {
 		return "", err
@@ -47,7 +48,7 @@ func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error))
 	defer func() { err = errors.Join(err, f.Close()) }()
 	err = d.step("save", func() (err error) {
 		w := bufio.NewWriterSize(f, 1<<16)
-		if name, err = save(w); err != nil {
+		if name, err = saveFn(w); err != nil {
 			return err
 		}
 		if err := w.Flush(); err != nil {
@@ -76,12 +77,12 @@ func (d *Dir) OpenSnapshot(name string) (*os.File, error) {
 	return os.Open(path)
 }
 
-// RemoveSnapshots removes the snapshots whose names sort before newest, except those in others. Later ones are kept,
-// because they may have just been saved. Removed snapshots may reappear after a crash.
-func (d *Dir) RemoveSnapshots(newest string, others ...string) error {
+// RemoveSnapshots removes the snapshots whose names sort before newestName, except for keepNames. Later snapshots are
+// kept, because they may have just been saved. Removed snapshots may reappear after a crash.
+func (d *Dir) RemoveSnapshots(newestName string, keepNames ...string) error {
 	return d.mutate("removing snapshots", func() error {
 		return d.removeSnapshotsIf(func(name string) bool {
-			return name < newest && !strings.HasSuffix(name, partSuffix) && !slices.Contains(others, name)
+			return name < newestName && !strings.HasSuffix(name, partSuffix) && !slices.Contains(keepNames, name)
 		})
 	})
 }

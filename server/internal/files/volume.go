@@ -177,13 +177,13 @@ func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	return len(records)
 }
 
-// first returns the number of the first record of the current volume.
+// first returns the number of the first record in the open tidwall/wal log.
 func (v *volumeLog) first() uint64 {
 	number, _ := strconv.ParseUint(filepath.Base(v.path), 10, 64) // the name was made from a number
 	return number
 }
 
-// write appends records to the current volume, in one write.
+// write appends records to the open tidwall/wal log, in one batch.
 func (d *Dir) write(records []wal.Encoded) error {
 	v := &d.log
 	size := 0
@@ -200,11 +200,11 @@ func (d *Dir) write(records []wal.Encoded) error {
 	return err
 }
 
-// trackSize accounts for an appended record of length bytes. It mirrors when tidwall/wal starts a new file, so that
-// Sync knows when to sync the directory.
-func (v *volumeLog) trackSize(length int) {
+// trackSize adds an appended record to the size of the current WAL file. It mirrors when tidwall/wal starts a new
+// file, so that Sync knows when to sync the directory.
+func (v *volumeLog) trackSize(recordBytes int) {
 	var prefix [binary.MaxVarintLen64]byte
-	if v.size += binary.PutUvarint(prefix[:], uint64(length)) + length; v.size >= segmentSize {
+	if v.size += binary.PutUvarint(prefix[:], uint64(recordBytes)) + recordBytes; v.size >= segmentSize {
 		v.numFiles, v.size = v.numFiles+1, 0
 	}
 }
@@ -278,16 +278,16 @@ func (d *Dir) Sync() error {
 	})
 }
 
-// Trim removes the WAL directories (volumes) that contain only records below number, which should be a durable
+// Trim removes the WAL directories that contain only records before recordNumber, which should identify a durable
 // checkpoint record. Removed directories may reappear after a crash.
-func (d *Dir) Trim(number uint64) error {
+func (d *Dir) Trim(recordNumber uint64) error {
 	return d.mutate("trimming the log", func() error {
 		names, err := listNumbered(d.logPath())
 		if err != nil {
 			return err
 		}
-		next, _ := slices.BinarySearch(names, volumeName(number))
-		if next < len(names) && names[next] == volumeName(number) {
+		next, _ := slices.BinarySearch(names, volumeName(recordNumber))
+		if next < len(names) && names[next] == volumeName(recordNumber) {
 			next++
 		}
 		for i := range max(0, next-1) {
