@@ -37,7 +37,7 @@ linters:
             - pkg: log
               desc: cores emit events, edges log
             - pkg: math/rand
-              desc: random numbers come from raftsim's Choose
+              desc: random numbers come from raftsim/random
             - pkg: hash/maphash
               desc: its seed differs from run to run; use internal/mix
     exhaustive:
@@ -74,6 +74,9 @@ linters:
       - linters: [revive]
         text: "^exported: comment on exported"
         source: '^\s*// \w+: '
+      # Only World.exec must handle every action. Other switches select a few.
+      - linters: [gochecksumtype]
+        path-except: raftsim/exec\.go
       # They read as users write them.
       - linters: [errcheck]
         path: etcdtest/programs/

@@ -120,6 +120,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 		w.sendToClient(x.member, scheduledEvent{
 			kind: doStreamLost, client: x.client, number: x.number, cause: trace.CauseDown,
 		})
+	case x.kind == doWatchCreate && c.watcher.watch == nil: // canceled while the request was in flight
 	case x.kind == doWatchCreate:
 		w.stepMember(h, replica.WatchCreate{
 			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,

@@ -42,7 +42,7 @@ func Quote(s string) string {
 		return strconv.Quote(s)
 	}
 	end := maxLength
-	for !utf8.RuneStart(s[end]) {
+	for end > 0 && !utf8.RuneStart(s[end]) {
 		end--
 	}
 	return strconv.Quote(s[:end]) + "…"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -81,5 +82,11 @@ func TestOptionSet(t *testing.T) {
 	args, err := set.Parse(&r)
 	if err != nil || !prefix || fmt.Sprint(args, values) != "[stop --prefix] [1 2]" || r.Peek() != "stop" {
 		t.Errorf("args %q, values %q, prefix %v, next word %q: %v", args, values, prefix, r.Peek(), err)
+	}
+}
+
+func TestQuoteInvalidUTF8(t *testing.T) {
+	if got, want := Quote(strings.Repeat("\x80", 50)), `""…`; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

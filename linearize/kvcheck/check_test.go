@@ -322,14 +322,20 @@ func TestLogIsOnlyAHint(t *testing.T) {
 	write, read := kvtest.Put("a", "1"), kvtest.Completed(2, 5, 6, kvtest.Get("b"), kvtest.NotFound(3))
 	refused := linearize.Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: linearize.Refused, Err: kv.ErrNoLeader}
 	noEffect := kvtest.Unknown(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
-	log := []linearize.AppliedEntry{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
+	log := []linearize.AppliedEntry{
+		{Index: 1, Revision: 2, Op: 0, Request: write, Changed: true},
+		{Index: 2, Revision: 3, Op: 0, Request: write, Changed: true},
+	}
 	for _, first := range []linearize.Operation{kvtest.Completed(1, 1, 2, write, kvtest.PutOK(3)), kvtest.Unknown(1, 1, write), refused} {
 		h := linearize.History{first, noEffect, kvtest.Unknown(4, 1, noEffect.Request), read}
 		wantFromPorcupine(t, crosscheck.ForStore, h, linearize.Violation)
 		if v := Check(h, linearize.Options{Applied: log}); v.Result != linearize.Violation {
 			t.Errorf("%v put, applied twice: %v", first.Outcome, v)
 		}
-		anonymous := []linearize.AppliedEntry{{1, 2, -1, write, true}, {2, 3, -1, write, true}}
+		anonymous := []linearize.AppliedEntry{
+			{Index: 1, Revision: 2, Op: -1, Request: write, Changed: true},
+			{Index: 2, Revision: 3, Op: -1, Request: write, Changed: true},
+		}
 		if v := Check(h, linearize.Options{Applied: anonymous}); v.Result != linearize.Violation {
 			t.Errorf("%v put, and one that nobody sent: %v", first.Outcome, v)
 		}

@@ -20,18 +20,18 @@ import (
 func TestCommandChecker(t *testing.T) {
 	found := map[linearize.Result]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		j := generateCommands(t)
+		c := generateCommands(t)
 		want := linearize.Violation
-		if bruteForce(j, nil, 0, j.queryOps()) {
+		if bruteForce(c, nil, 0, c.queryOps()) {
 			want = linearize.Linearizable
 		}
-		j.boundQueries()
-		j.replay()
-		if j.verdict.Result != want {
-			t.Fatalf("%+v; got %v, want %v", j.history, j.verdict, want)
+		c.boundQueries()
+		c.replay()
+		if c.verdict.Result != want {
+			t.Fatalf("%+v; got %v, want %v", c.history, c.verdict, want)
 		}
-		if want == linearize.Linearizable && len(j.verdict.Order) != len(j.history) {
-			t.Fatalf("the order is %v", j.verdict.Order)
+		if want == linearize.Linearizable && len(c.verdict.Order) != len(c.history) {
+			t.Fatalf("the order is %v", c.verdict.Order)
 		}
 		found[want]++
 	})
@@ -44,31 +44,31 @@ func TestCommandChecker(t *testing.T) {
 func generateCommands(t *rapid.T) *commandChecker {
 	n := rapid.IntRange(1, 7).Draw(t, "operations")
 	times := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "times")
-	j := &commandChecker{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
+	c := &commandChecker{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
 	for i := range n {
 		op := linearize.Operation{Client: i, Call: min(times[2*i], times[2*i+1]), Return: max(times[2*i], times[2*i+1]), Outcome: linearize.Completed}
 		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
-		j.history = append(j.history, op)
+		c.history = append(c.history, op)
 	}
-	slices.SortFunc(j.history, func(a, b linearize.Operation) int { return int(a.Call - b.Call) })
+	slices.SortFunc(c.history, func(a, b linearize.Operation) int { return int(a.Call - b.Call) })
 	sum := 0
-	for i := range j.history {
-		op := &j.history[i]
+	for i := range c.history {
+		op := &c.history[i]
 		if op.Request.(kv.CommandRequest).Query {
 			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "result"))}
-			j.queries = append(j.queries, boundedQuery{op: i})
+			c.queries = append(c.queries, boundedQuery{op: i})
 			continue
 		}
-		j.commands = append(j.commands, i)
+		c.commands = append(c.commands, i)
 	}
 	if rapid.Bool().Draw(t, "shuffled") {
-		j.commands = rapid.Permutation(j.commands).Draw(t, "commands")
+		c.commands = rapid.Permutation(c.commands).Draw(t, "commands")
 	}
-	for _, i := range j.commands {
+	for _, i := range c.commands {
 		sum++
-		j.history[i].Response = kv.CommandResponse{Result: strconv.Itoa(sum)}
+		c.history[i].Response = kv.CommandResponse{Result: strconv.Itoa(sum)}
 	}
-	return j
+	return c
 }
 
 func countTo(n int) func(func(int64) bool) {
@@ -81,8 +81,8 @@ func countTo(n int) func(func(int64) bool) {
 	}
 }
 
-func (j *commandChecker) queryOps() (list []int) {
-	for _, q := range j.queries {
+func (c *commandChecker) queryOps() (list []int) {
+	for _, q := range c.queries {
 		list = append(list, q.op)
 	}
 	return list
@@ -90,25 +90,25 @@ func (j *commandChecker) queryOps() (list []int) {
 
 // bruteForce tries all orders of the remaining operations. The state is the number of commands
 // in the order.
-func bruteForce(j *commandChecker, order []int, commands int, queries []int) bool {
+func bruteForce(c *commandChecker, order []int, commands int, queries []int) bool {
 	ok := func(i int) bool { // operations that returned before i was called must come first
-		for k := range j.history {
-			if j.history[k].Return < j.history[i].Call && !slices.Contains(order, k) {
+		for k := range c.history {
+			if c.history[k].Return < c.history[i].Call && !slices.Contains(order, k) {
 				return false
 			}
 		}
 		return true
 	}
-	if len(order) == len(j.history) {
+	if len(order) == len(c.history) {
 		return true
 	}
-	if commands < len(j.commands) && ok(j.commands[commands]) &&
-		bruteForce(j, append(slices.Clip(order), j.commands[commands]), commands+1, queries) {
+	if commands < len(c.commands) && ok(c.commands[commands]) &&
+		bruteForce(c, append(slices.Clip(order), c.commands[commands]), commands+1, queries) {
 		return true
 	}
 	for k, i := range queries {
-		if ok(i) && commandResult(j.history[i].Response) == fmt.Sprint(commands) &&
-			bruteForce(j, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {
+		if ok(i) && commandResult(c.history[i].Response) == fmt.Sprint(commands) &&
+			bruteForce(c, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {
 			return true
 		}
 	}

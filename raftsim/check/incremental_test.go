@@ -106,13 +106,13 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 // corrupt changes one observation of a client.
 func corrupt(w *raftsim.World, rng simtestutil.Rand) {
 	if deliveries := w.Record().Deliveries().Slice(); rng("watch", 5) == 0 && len(deliveries) > 1 {
-		i, j := rng("delivery", len(deliveries)), rng("delivery", len(deliveries))
-		deliveries[i].Response = deliveries[j].Response
+		i, c := rng("delivery", len(deliveries)), rng("delivery", len(deliveries))
+		deliveries[i].Response = deliveries[c].Response
 		w.Record().SetDelivery(i, deliveries[i])
 		return
 	}
-	i, j := rng("operation", w.NumOps()), rng("operation", w.NumOps())
-	op, other := w.Op(i), w.Op(j)
+	i, c := rng("operation", w.NumOps()), rng("operation", w.NumOps())
+	op, other := w.Op(i), w.Op(c)
 	switch how := rng("how", 4); {
 	case how == 0 && op.Outcome == linearize.Completed:
 		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrKeyNotFound

@@ -274,7 +274,9 @@ func (p *runDiagram) writeLegend(w *markup.Writer) {
 	spacetime.StateLegend(w)
 	spacetime.MessageLegend(w, spacetime.AllClasses())
 	for _, k := range []struct{ kind, words string }{
-		{"succeeded", "succeeded"}, {"failed", "a compare failed"}, {"unknown", "no response: unknown"},
+		{"succeeded", "succeeded"},
+		{"failed", "a compare failed"},
+		{"unknown", "no response: unknown"},
 		{"refused", "refused: it did not happen"},
 	} {
 		w.Printf(`<span><svg class="key"><rect class="%s" x="1" y="1" width="24" height="10"/></svg>%s</span>`,

@@ -71,8 +71,8 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if err := serveCoordination(gateway, &coordinator{service{c, b}}); err != nil {
 		return nil, err
 	}
-	collectors := append(c.Metrics, calls.started, calls.handled, messages.received, messages.sent)
-	metrics := newMetrics(b, c.Quota, collectors...)
+	metrics := newMetrics(b, c.Quota,
+		append(c.Metrics, calls.started, calls.handled, messages.received, messages.sent)...)
 	handler := newHTTPMux(b, gateway, metrics)
 	if c.Profile {
 		handler.Handle("/debug/pprof/", http.DefaultServeMux)

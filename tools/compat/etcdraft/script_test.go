@@ -130,7 +130,8 @@ func newScriptedCluster(t rapid.TB, kinds string) *scriptedCluster {
 	c := &scriptedCluster{t: t, cores: make([]replica.Core, len(kinds))}
 	config := s.Config()
 	config.Core = func(config raft.Config, base raft.Base, tail []raft.Record,
-		i raft.Incarnation) (replica.Core, error) {
+		i raft.Incarnation,
+	) (replica.Core, error) {
 		// Every scene ends before this timeout, the longest that etcd's Raft can have.
 		config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return 2*scriptElectionTimeout - tick }
 		core, err := o.Restore(config, base, tail, i)

@@ -360,7 +360,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S2 leads, and commits a new x", text: "By the clocks of S2 and S3, that second is over.", at: 1934510000 },
       { title: "S1 responds with the stale x", text: "By its slow clock, the lease has not expired yet.", at: 2052000000 },
     ],
-    rule: { wrong: "now < sent+timeout", right: "now < sent+timeout-(timeout/million+1)*time.Duration(drift)" },
+    rule: { wrong: "now < sent+timeout", right: "now < leaseStart+electionTimeout-(electionTimeout/million+1)*time.Duration(driftPPM)" },
   },
   "retry-without-session": {
     title: "A request sent twice",
@@ -481,7 +481,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S1 restarts with a corrupt log", text: "An early record is damaged. S1 mistakes it for a torn write, and truncates the log there.", at: 600000000 },
       { title: "S1 leads without the writes", text: "The later records proved that the damaged one had been synced. S1 should have noticed.", at: 750510000 },
     ],
-    rule: { wrong: "false", right: "synced >= bad" },
+    rule: { wrong: "false", right: "synced >= missing" },
   },
   "applied-index-first": {
     title: "An applied index without its data",

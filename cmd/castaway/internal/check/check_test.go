@@ -1,8 +1,12 @@
 package check
 
 import (
+	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/anishathalye/porcupine"
@@ -31,5 +35,27 @@ func TestAssignRows(t *testing.T) {
 	}
 	if want := []int{1, 2, 0, 1}; !slices.Equal(got, want) {
 		t.Errorf("got rows %v, want %v", got, want)
+	}
+}
+
+// The streaming checker relies on revisions, so it must not take over a long history that has none.
+func TestLongHistoryWithoutRevisions(t *testing.T) {
+	defer func(n int) { maxInMemoryOps = n }(maxInMemoryOps)
+	maxInMemoryOps = 2
+	var lines []byte
+	for i := range 3 {
+		lines = fmt.Appendf(lines, `{"type":"operation","client":"a","call":%d,"return":%d,"outcome":"answered",`+
+			`"request":"put x 1","response":{}}`+"\n", 2*i+1, 2*i+2)
+	}
+	file := filepath.Join(t.TempDir(), "history.jsonl")
+	if err := os.WriteFile(file, lines, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	cmd := newCheckCommand()
+	cmd.SetOut(&out)
+	cmd.SetArgs([]string{"--model", valuesModel, file})
+	if err := cmd.ExecuteContext(t.Context()); err != nil || !strings.HasPrefix(out.String(), "linearizable") {
+		t.Errorf("%v\n%s", err, &out)
 	}
 }

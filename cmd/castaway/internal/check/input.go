@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,8 +118,9 @@ func (c *fileChecker) readAndCheck() error {
 			return c.reportTimeout("while reading the history")
 		}
 		c.entries = append(c.entries, *e)
-		// Switch to streaming for a long history, except with porcupine, which needs all operations in memory.
-		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker {
+		// Switch to streaming for a long history, except with the checkers that need all operations in memory.
+		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker &&
+			cmp.Or(c.flags.model, c.reader.Model()) != valuesModel {
 			return c.checkStreaming()
 		}
 	}

@@ -33,18 +33,18 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 	}
 }
 
-// checkerBugs are changes to the main checker, each active if $PLANTED is its name. storeBug makes
+// checkerBugs are changes to the main checker, each active if $INJECTED is its name. storeBug makes
 // the histories that a false pass needs; without one, the change causes false alarms.
 var checkerBugs = []struct{ name, file, old, injected, storeBug string }{
-	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !PLANTED", "local-leader-read"},
-	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !PLANTED", "retry-without-session"},
-	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !PLANTED", ""},
-	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif PLANTED { return 0 }", ""},
+	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !INJECTED", "local-leader-read"},
+	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !INJECTED", "retry-without-session"},
+	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !INJECTED", ""},
+	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif INJECTED { return 0 }", ""},
 }
 
 // buildWithCheckerBugs returns the path of a castaway that contains all checkerBugs.
 func buildWithCheckerBugs(t *testing.T) string {
-	sources := map[string]string{"injected.go": `package kvcheck; import "os"; var injected = os.Getenv("PLANTED")`}
+	sources := map[string]string{"injected.go": `package kvcheck; import "os"; var injected = os.Getenv("INJECTED")`}
 	for _, b := range checkerBugs {
 		if sources[b.file] == "" {
 			source, err := os.ReadFile("../../../../linearize/kvcheck/" + b.file)
@@ -56,7 +56,7 @@ func buildWithCheckerBugs(t *testing.T) string {
 		if strings.Count(sources[b.file], b.old) != 1 {
 			t.Fatalf("%s: %s must contain %q once", b.name, b.file, b.old)
 		}
-		injected := strings.ReplaceAll(b.injected, "PLANTED", `(injected == "`+b.name+`")`)
+		injected := strings.ReplaceAll(b.injected, "INJECTED", `(injected == "`+b.name+`")`)
 		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+injected, 1)
 	}
 	dir, replace := t.TempDir(), map[string]string{}
@@ -89,7 +89,7 @@ func TestInjectedCheckerBugs(t *testing.T) {
 	binary := buildWithCheckerBugs(t)
 	for _, b := range checkerBugs {
 		t.Run(b.name, func(t *testing.T) {
-			t.Setenv("PLANTED", b.name)
+			t.Setenv("INJECTED", b.name)
 			out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
 				"--shrink=20", "--cross-check=1", "--profile=leases", "--bug="+b.storeBug).Output()
 			var s struct {
