@@ -44,5 +44,5 @@ type AlarmResponse struct {
 	Alarms []MemberAlarm
 }
 
-func (AlarmRequest) request()   {}
-func (AlarmResponse) response() {}
+func (AlarmRequest) isRequest()   {}
+func (AlarmResponse) isResponse() {}

@@ -19,7 +19,7 @@ import (
 // change the encodings of earlier requests, so no version number is needed. An unknown field is an error, because a
 // member must not apply only half of a request.
 
-// ErrMalformed: the bytes are not the encoding of a request.
+// ErrMalformed is returned when the input is not the encoding of a request.
 var ErrMalformed = errors.New("kv: malformed request")
 
 // The wire tags that identify the type of an encoded request.
@@ -142,6 +142,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 	return append(dst, 0)
 }
 
+// appendRange appends the binary encoding of r's nonzero fields to dst.
 func appendRange(dst []byte, r RangeRequest) []byte {
 	dst = appendSpan(dst, r.Span)
 	dst = appendNumber(dst, rangeRevision, uint64(r.Revision))
@@ -157,6 +158,7 @@ func appendRange(dst []byte, r RangeRequest) []byte {
 	return appendNumber(dst, rangeMaxCreateRevision, uint64(r.MaxCreateRevision))
 }
 
+// appendPut appends the binary encoding of r's nonzero fields to dst.
 func appendPut(dst []byte, r PutRequest) []byte {
 	dst = appendText(dst, putKey, r.Key)
 	dst = appendText(dst, putValue, r.Value)
@@ -166,10 +168,12 @@ func appendPut(dst []byte, r PutRequest) []byte {
 	return appendFlag(dst, putIgnoreLease, r.IgnoreLease)
 }
 
+// appendSpan appends the binary encoding of s's key and range end to dst.
 func appendSpan(dst []byte, s Span) []byte {
 	return appendText(appendText(dst, spanKey, s.Key), spanEnd, s.End)
 }
 
+// appendCompare appends the binary encoding of c's nonzero fields to dst, followed by a terminating 0.
 func appendCompare(dst []byte, c Compare) []byte {
 	dst = appendText(dst, compareKey, c.Key)
 	dst = appendNumber(dst, compareTarget, uint64(c.Target))
@@ -225,7 +229,7 @@ func decode(reader wire.Reader) (Request, error) {
 	return r, nil
 }
 
-// decoder reads requests. After the first error nextField returns 0, so that all loops end.
+// decoder reads the binary encoding that AppendRequest produces. It remembers its first error.
 type decoder struct{ wire.Reader }
 
 // request decodes a request that may contain up to maxNesting levels of transactions.
@@ -256,6 +260,7 @@ func (d *decoder) request(maxNesting int) Request {
 	}
 }
 
+// rangeRequest decodes the fields of a RangeRequest. It records errors in d.
 func (d *decoder) rangeRequest() (r RangeRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -292,6 +297,7 @@ func (d *decoder) rangeRequest() (r RangeRequest) {
 	return r
 }
 
+// putRequest decodes the fields of a PutRequest. It records errors in d.
 func (d *decoder) putRequest() (r PutRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -314,6 +320,7 @@ func (d *decoder) putRequest() (r PutRequest) {
 	return r
 }
 
+// deleteRangeRequest decodes the fields of a DeleteRangeRequest. It records errors in d.
 func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -370,6 +377,7 @@ func (d *decoder) compare() (c Compare) {
 	return c
 }
 
+// compactRequest decodes the fields of a CompactRequest. It records errors in d.
 func (d *decoder) compactRequest() (r CompactRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -412,6 +420,7 @@ func (d *decoder) leaseRequest(kind uint64) Request {
 	}
 }
 
+// alarmRequest decodes the fields of an AlarmRequest. It records errors in d.
 func (d *decoder) alarmRequest() (r AlarmRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -428,6 +437,7 @@ func (d *decoder) alarmRequest() (r AlarmRequest) {
 	return r
 }
 
+// commandRequest decodes the fields of a CommandRequest. It records errors in d.
 func (d *decoder) commandRequest() (r CommandRequest) {
 	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
@@ -442,7 +452,8 @@ func (d *decoder) commandRequest() (r CommandRequest) {
 	return r
 }
 
-// nextField reads the next field number, which must be at least minField. It returns 0 after the last field.
+// nextField reads the next field number, which must be at least minField. It returns 0 after the last field or an
+// error.
 func (d *decoder) nextField(minField uint64) uint64 {
 	field := d.Uvarint()
 	if field != 0 && field < minField {
@@ -454,10 +465,10 @@ func (d *decoder) nextField(minField uint64) uint64 {
 	return field
 }
 
-// text reads a string. It can't be empty, because empty strings are not encoded.
+// text reads a string field. An empty string is an error, because the encoder omits empty fields.
 func (d *decoder) text() string { return d.Text(d.number()) }
 
-// flag reads a flag. It can't be false, because false flags are not encoded.
+// flag reads a boolean field. False is an error, because the encoder omits false fields.
 func (d *decoder) flag() bool { return d.boundedNumber(1) == 1 }
 
 // boundedNumber reads a nonzero integer. If it exceeds maxValue, the decoder records an error and returns 0.
@@ -470,7 +481,7 @@ func (d *decoder) boundedNumber(maxValue uint64) uint64 {
 	return n
 }
 
-// number reads an integer. It can't be zero, because zeros are not encoded.
+// number reads an integer field. Zero is an error, because the encoder omits zero fields.
 func (d *decoder) number() uint64 {
 	n := d.Uvarint()
 	if n == 0 {

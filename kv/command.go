@@ -15,8 +15,8 @@ type CommandResponse struct {
 	Result string
 }
 
-func (CommandRequest) request()   {}
-func (CommandResponse) response() {}
+func (CommandRequest) isRequest()   {}
+func (CommandResponse) isResponse() {}
 
 // String returns the command, in quotes if necessary.
 func (r CommandRequest) String() string {

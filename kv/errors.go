@@ -4,79 +4,82 @@ import "errors"
 
 // The errors of requests on keys. They have etcd's texts, because clients compare them exactly.
 var (
-	// ErrEmptyKey: a request names no key.
+	// ErrEmptyKey is returned when a request names no key.
 	ErrEmptyKey = errors.New("etcdserver: key is not provided")
-	// ErrKeyNotFound: a put with IgnoreValue or IgnoreLease names a key that does not exist, or an operation of a
-	// transaction is a nil Request (in etcd's protocol, an empty RequestOp).
+	// ErrKeyNotFound is returned when a put with IgnoreValue or IgnoreLease names a key that does not exist, or an
+	// operation of a transaction is a nil Request (in etcd's protocol, an empty RequestOp).
 	ErrKeyNotFound = errors.New("etcdserver: key not found")
-	// ErrValueProvided: a put has both IgnoreValue and a value.
+	// ErrValueProvided is returned when a put has both IgnoreValue and a value.
 	ErrValueProvided = errors.New("etcdserver: value is provided")
-	// ErrLeaseProvided: a put has both IgnoreLease and a lease.
+	// ErrLeaseProvided is returned when a put has both IgnoreLease and a lease.
 	ErrLeaseProvided = errors.New("etcdserver: lease is provided")
-	// ErrTooManyOps: a transaction has more than MaxTxnOps comparisons or operations.
+	// ErrTooManyOps is returned when a transaction has more than MaxTxnOps comparisons or operations.
 	ErrTooManyOps = errors.New("etcdserver: too many operations in txn request")
-	// ErrDuplicateKey: a transaction changes a key twice.
+	// ErrDuplicateKey is returned when a transaction changes a key twice.
 	ErrDuplicateKey = errors.New("etcdserver: duplicate key given in txn request")
-	// ErrInvalidSort: a range has an unknown sort order or sort target.
+	// ErrInvalidSort is returned when a range has an unknown sort order or sort target.
 	ErrInvalidSort = errors.New("etcdserver: invalid sort option")
-	// ErrTooLarge: the encoded request is larger than MaxRequestBytes.
+	// ErrTooLarge is returned when the encoded request is larger than MaxRequestBytes.
 	ErrTooLarge = errors.New("etcdserver: request is too large")
-	// ErrCompacted: a read at a revision that has been compacted, or a compaction that has already been done.
+	// ErrCompacted is returned when a read names a compacted revision, or a compaction has already been done.
 	ErrCompacted = errors.New("etcdserver: mvcc: required revision has been compacted")
-	// ErrFutureRevision: a read or a compaction at a revision that does not exist yet.
+	// ErrFutureRevision is returned when a read or a compaction names a revision that does not exist yet.
 	ErrFutureRevision = errors.New("etcdserver: mvcc: required revision is a future revision")
-	// ErrNoSpace: a request could make the store grow, but the quota is used up or the alarm NoSpace is raised.
+	// ErrNoSpace is returned when a request could make the store grow, but the quota is used up or the alarm NoSpace
+	// is raised.
 	ErrNoSpace = errors.New("etcdserver: mvcc: database space exceeded")
-	// ErrNoStateMachine: a CommandRequest was sent, but no user-defined state machine is configured.
+	// ErrNoStateMachine is returned when a CommandRequest was sent, but no user-defined state machine is configured.
 	ErrNoStateMachine = errors.New("castaway: there is no state machine for commands")
-	// ErrCorrupt: the alarm Corrupt is raised.
+	// ErrCorrupt is returned when the alarm Corrupt is raised.
 	ErrCorrupt = errors.New("etcdserver: corrupt cluster")
 )
 
 // The errors of requests on leases, with etcd's texts.
 var (
-	// ErrLeaseNotFound: a put or a revoke names a lease that does not exist.
+	// ErrLeaseNotFound is returned when a put or a revoke names a lease that does not exist.
 	ErrLeaseNotFound = errors.New("etcdserver: requested lease not found")
-	// ErrLeaseExists: a grant names a lease that exists.
+	// ErrLeaseExists is returned when a grant names a lease that exists.
 	ErrLeaseExists = errors.New("etcdserver: lease already exists")
-	// ErrTTLTooLarge: a grant requests more than MaxTTL.
+	// ErrTTLTooLarge is returned when a grant requests more than MaxTTL.
 	ErrTTLTooLarge = errors.New("etcdserver: too large lease TTL")
 )
 
 // The errors of requests to a cluster, with etcd's texts.
 var (
-	// ErrNoLeader: the request requires a leader, and the member knows none.
+	// ErrNoLeader is returned when a request requires a leader, and the member knows none.
 	ErrNoLeader = errors.New("etcdserver: no leader")
-	// ErrNotLeader: only the leader can do this, and this member is not the leader.
+	// ErrNotLeader is returned when a request that needs the leader reaches another member.
 	ErrNotLeader = errors.New("etcdserver: not leader")
-	// ErrLeaderChanged: the leader changed before the request was committed, or before the read was confirmed.
+	// ErrLeaderChanged is returned when the leader changed before the request was committed, or before the read was
+	// confirmed.
 	ErrLeaderChanged = errors.New("etcdserver: leader changed")
-	// ErrTimeout: a read timed out while waiting for a leader.
+	// ErrTimeout is returned when a read timed out while waiting for a leader.
 	ErrTimeout = errors.New("etcdserver: request timed out")
-	// ErrDeadlineExceeded: a write timed out while waiting for a leader, and has not taken effect. etcd uses the text
-	// of context.DeadlineExceeded.
+	// ErrDeadlineExceeded is returned when a write timed out while waiting for a leader, and has not taken effect.
+	// etcd uses the text of context.DeadlineExceeded.
 	ErrDeadlineExceeded = errors.New("context deadline exceeded")
-	// ErrNotSupportedForLearner: a learner serves only serializable reads.
+	// ErrNotSupportedForLearner is returned when a learner gets a request other than a serializable read.
 	ErrNotSupportedForLearner = errors.New("etcdserver: rpc not supported for learner")
-	// ErrMemberNotFound: the cluster has no such member.
+	// ErrMemberNotFound is returned when the cluster has no such member.
 	ErrMemberNotFound = errors.New("etcdserver: member not found")
-	// ErrMemberNotLearner: the member to be promoted is a voter already.
+	// ErrMemberNotLearner is returned when the member to be promoted is a voter already.
 	ErrMemberNotLearner = errors.New("etcdserver: can only promote a learner member")
 )
 
 // Authentication errors, with etcd's texts.
 var (
-	// ErrAuthNotEnabled: the request requires authentication, which is off.
+	// ErrAuthNotEnabled is returned when a request requires authentication, which is off.
 	ErrAuthNotEnabled = errors.New("etcdserver: authentication is not enabled")
-	// ErrRootUserNotExist: authentication can't be turned on without the user root.
+	// ErrRootUserNotExist is returned when a client tries to enable authentication without the user root.
 	ErrRootUserNotExist = errors.New("etcdserver: root user does not exist")
 )
 
 // The errors of requests that etcd's protocol can't express, or that no client of etcd sends.
 var (
-	// ErrNotAnOperation: a transaction holds something other than a range, a put, a delete or a transaction.
+	// ErrNotAnOperation is returned when a transaction holds something other than a range, a put, a delete or a
+	// transaction.
 	ErrNotAnOperation = errors.New("kv: a transaction may hold only ranges, puts, deletes and transactions")
-	// ErrUnknownAlarm: an alarm request has an unknown action or alarm.
+	// ErrUnknownAlarm is returned when an alarm request has an unknown action or alarm.
 	ErrUnknownAlarm = errors.New("kv: unknown alarm or alarm action")
 )
 

@@ -268,6 +268,7 @@ func quoteIfNeeded(s string) string {
 	return s
 }
 
+// needsQuotes reports whether a key or value that contains r must be quoted when printed.
 func needsQuotes(r rune) bool {
 	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) ||
 		strings.ContainsRune(`"'\;()=`, r)

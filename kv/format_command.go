@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Command returns r on one line in the syntax of etcdctl, as scenarios and consoles read it. Except for a transaction,
-// that is its String. etcdctl reads the parts of a transaction from its input; here they are options:
+// Command formats r as a one-line etcdctl command. etcdctl reads the parts of a transaction from standard input, but
+// Command writes them as options:
 //
 //	txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
 func Command(r Request) string {

@@ -38,6 +38,7 @@ func JSON(r Response) string {
 	return fields + "}"
 }
 
+// pairsJSON formats key-value pairs as a JSON array.
 func pairsJSON(pairs []KeyValue) string {
 	var list []string
 	for i := range pairs {
@@ -46,6 +47,7 @@ func pairsJSON(pairs []KeyValue) string {
 	return "[" + strings.Join(list, ",") + "]"
 }
 
+// json formats p as a JSON object with etcdctl's field names.
 func (p *KeyValue) json() string {
 	text := fmt.Sprintf(`{"key":%s,"create_revision":%d,"mod_revision":%d,"version":%d,"value":%s`,
 		quoteJSON(p.Key), p.CreateRevision, p.ModRevision, p.Version, quoteJSON(p.Value))
@@ -55,6 +57,7 @@ func (p *KeyValue) json() string {
 	return text + "}"
 }
 
+// quoteJSON returns s as a JSON string literal. Invalid UTF-8 becomes U+FFFD.
 func quoteJSON(s string) string {
 	var text strings.Builder
 	text.WriteByte('"')

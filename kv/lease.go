@@ -88,14 +88,14 @@ type LeaseListResponse struct {
 	Leases []LeaseID
 }
 
-func (LeaseGrantRequest) request()      {}
-func (LeaseRevokeRequest) request()     {}
-func (LeaseKeepAliveRequest) request()  {}
-func (LeaseTimeToLiveRequest) request() {}
-func (LeaseListRequest) request()       {}
+func (LeaseGrantRequest) isRequest()      {}
+func (LeaseRevokeRequest) isRequest()     {}
+func (LeaseKeepAliveRequest) isRequest()  {}
+func (LeaseTimeToLiveRequest) isRequest() {}
+func (LeaseListRequest) isRequest()       {}
 
-func (LeaseGrantResponse) response()      {}
-func (LeaseRevokeResponse) response()     {}
-func (LeaseKeepAliveResponse) response()  {}
-func (LeaseTimeToLiveResponse) response() {}
-func (LeaseListResponse) response()       {}
+func (LeaseGrantResponse) isResponse()      {}
+func (LeaseRevokeResponse) isResponse()     {}
+func (LeaseKeepAliveResponse) isResponse()  {}
+func (LeaseTimeToLiveResponse) isResponse() {}
+func (LeaseListResponse) isResponse()       {}

@@ -16,7 +16,7 @@ type KeyValue struct {
 	ModRevision Revision
 	// Version is the number of puts since the key was created. A new key has version 1.
 	Version int64
-	// Lease that the key is attached to, or 0.
+	// Lease that the key is attached to, or 0 if there is none.
 	Lease LeaseID
 }
 
@@ -32,7 +32,7 @@ type KeyValue struct {
 //
 // String formats the request as an etcdctl command.
 type Request interface {
-	request()
+	isRequest()
 	String() string
 }
 
@@ -167,11 +167,11 @@ func allRanges(ops []Request) bool {
 	return true
 }
 
-func (RangeRequest) request()       {}
-func (PutRequest) request()         {}
-func (DeleteRangeRequest) request() {}
-func (TxnRequest) request()         {}
-func (CompactRequest) request()     {}
+func (RangeRequest) isRequest()       {}
+func (PutRequest) isRequest()         {}
+func (DeleteRangeRequest) isRequest() {}
+func (TxnRequest) isRequest()         {}
+func (CompactRequest) isRequest()     {}
 
 // Target selects the field of a key that a transaction's Compare tests, such as its value or mod revision.
 type Target uint8

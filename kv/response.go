@@ -3,13 +3,13 @@ package kv
 // Response is the result of a Request: a RangeResponse for a RangeRequest, and so on. String formats it on one line,
 // in the style of etcdctl.
 type Response interface {
-	response()
+	isResponse()
 	String() string
 	// At is the revision in the response's header: the store's revision after the request.
 	At() Revision
 }
 
-// Header is part of every response.
+// Header holds the store revision that every response carries, like etcd's ResponseHeader.
 type Header struct {
 	// Revision of the store after the request. It is the newest revision even if the
 	// request read an older one. In a nested transaction it is 0.
@@ -60,11 +60,11 @@ type TxnResponse struct {
 	Responses []Response
 }
 
-func (RangeResponse) response()       {}
-func (PutResponse) response()         {}
-func (DeleteRangeResponse) response() {}
-func (TxnResponse) response()         {}
-func (CompactResponse) response()     {}
+func (RangeResponse) isResponse()       {}
+func (PutResponse) isResponse()         {}
+func (DeleteRangeResponse) isResponse() {}
+func (TxnResponse) isResponse()         {}
+func (CompactResponse) isResponse()     {}
 
 // Event is one change of one key, as watchers receive it.
 type Event struct {

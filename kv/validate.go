@@ -49,6 +49,7 @@ func checkOp(r Request, maxOps int) error {
 	}
 }
 
+// checkRange returns an error if r has an empty key, or an unknown sort order or sort target.
 func checkRange(r RangeRequest) error {
 	if r.Order > SortDescend || r.Target > SortByValue {
 		return cmp.Or(checkKey(r.Key), ErrInvalidSort)
@@ -56,6 +57,7 @@ func checkRange(r RangeRequest) error {
 	return checkKey(r.Key)
 }
 
+// checkPut returns an error if r has an empty key, a value with IgnoreValue, or a lease with IgnoreLease.
 func checkPut(r PutRequest) error {
 	switch {
 	case r.Key == "":
@@ -69,6 +71,7 @@ func checkPut(r PutRequest) error {
 	}
 }
 
+// checkKey returns ErrEmptyKey if key is empty.
 func checkKey(key string) error {
 	if key == "" {
 		return ErrEmptyKey
@@ -76,6 +79,7 @@ func checkKey(key string) error {
 	return nil
 }
 
+// checkTxn validates r's comparisons and both branches. Each of these three lists may have up to maxOps elements.
 func checkTxn(r TxnRequest, maxOps int) error {
 	used := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if used > maxOps {
@@ -194,7 +198,7 @@ func directDeletes(ops []Request) (spans []Span) {
 	return spans
 }
 
-// isDeleted reports whether key lies in one of the deleted spans.
+// isDeleted reports whether key lies in a range that the transaction branch may delete.
 func (c *writeSet) isDeleted(key string) bool {
 	after, _ := slices.BinarySearchFunc(c.dels, key, func(s Span, key string) int {
 		if s.Key <= key {

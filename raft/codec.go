@@ -35,7 +35,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func AppendMessage(dst []byte, from, to ID, m Message) []byte {
 	start := len(dst)
 	c := &codec{out: append(dst, make([]byte, headerSize)...)}
-	for _, x := range [...]uint64{m.kind(), uint64(from), uint64(to)} {
+	for _, x := range [...]uint64{m.wireTag(), uint64(from), uint64(to)} {
 		c.out = binary.AppendUvarint(c.out, x)
 	}
 	m.encodeOrDecode(c)
@@ -158,17 +158,20 @@ func (c *codec) entries(list *[]Entry) {
 	}
 }
 
+// encodeOrDecode writes p's fields to c, or reads them from c if c is decoding.
 func (p *Position) encodeOrDecode(c *codec) {
 	codeUvarint(c, &p.Term)
 	codeUvarint(c, &p.Index)
 }
 
+// encodeOrDecode writes id's fields to c, or reads them from c if c is decoding.
 func (id *RequestID) encodeOrDecode(c *codec) {
 	codeUvarint(c, &id.Member)
 	codeUvarint(c, &id.Incarnation)
 	codeUvarint(c, &id.Sequence)
 }
 
+// encodeOrDecode writes e's fields to c, or reads them from c if c is decoding.
 func (e *ReplyHeader) encodeOrDecode(c *codec) {
 	codeUvarint(c, &e.Round)
 	codeUvarint(c, &e.Sent)
@@ -176,6 +179,7 @@ func (e *ReplyHeader) encodeOrDecode(c *codec) {
 	c.flag(&e.Lost)
 }
 
+// encodeOrDecode writes s's fields to c, or reads them from c if c is decoding.
 func (s *Snapshot) encodeOrDecode(c *codec) {
 	s.Last.encodeOrDecode(c)
 	codeUvarint(c, &s.Size)

@@ -49,40 +49,45 @@ func (c *codec) message() Message {
 	}
 }
 
-func (*RequestVote) kind() uint64          { return kindRequestVote }
-func (*RequestVoteReply) kind() uint64     { return kindRequestVoteReply }
-func (*RequestPreVote) kind() uint64       { return kindRequestPreVote }
-func (*RequestPreVoteReply) kind() uint64  { return kindRequestPreVoteReply }
-func (*AppendEntries) kind() uint64        { return kindAppendEntries }
-func (*AppendEntriesReply) kind() uint64   { return kindAppendEntriesReply }
-func (*InstallSnapshot) kind() uint64      { return kindInstallSnapshot }
-func (*InstallSnapshotReply) kind() uint64 { return kindInstallSnapshotReply }
-func (*TimeoutNow) kind() uint64           { return kindTimeoutNow }
-func (*ForwardProposal) kind() uint64      { return kindForwardProposal }
-func (*ReadIndex) kind() uint64            { return kindReadIndex }
-func (*ReadIndexReply) kind() uint64       { return kindReadIndexReply }
+func (*RequestVote) wireTag() uint64          { return kindRequestVote }
+func (*RequestVoteReply) wireTag() uint64     { return kindRequestVoteReply }
+func (*RequestPreVote) wireTag() uint64       { return kindRequestPreVote }
+func (*RequestPreVoteReply) wireTag() uint64  { return kindRequestPreVoteReply }
+func (*AppendEntries) wireTag() uint64        { return kindAppendEntries }
+func (*AppendEntriesReply) wireTag() uint64   { return kindAppendEntriesReply }
+func (*InstallSnapshot) wireTag() uint64      { return kindInstallSnapshot }
+func (*InstallSnapshotReply) wireTag() uint64 { return kindInstallSnapshotReply }
+func (*TimeoutNow) wireTag() uint64           { return kindTimeoutNow }
+func (*ForwardProposal) wireTag() uint64      { return kindForwardProposal }
+func (*ReadIndex) wireTag() uint64            { return kindReadIndex }
+func (*ReadIndexReply) wireTag() uint64       { return kindReadIndexReply }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Last.encodeOrDecode(c)
 	c.flag(&m.Transfer)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestPreVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Last.encodeOrDecode(c)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestPreVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *AppendEntries) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Prev.encodeOrDecode(c)
@@ -92,6 +97,7 @@ func (m *AppendEntries) encodeOrDecode(c *codec) {
 	c.entries(&m.Entries)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *AppendEntriesReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Success)
@@ -101,6 +107,7 @@ func (m *AppendEntriesReply) encodeOrDecode(c *codec) {
 	m.ReplyHeader.encodeOrDecode(c)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *InstallSnapshot) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Snapshot.encodeOrDecode(c)
@@ -111,6 +118,7 @@ func (m *InstallSnapshot) encodeOrDecode(c *codec) {
 	c.text(&m.Data)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *InstallSnapshotReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Checksum)
@@ -119,8 +127,10 @@ func (m *InstallSnapshotReply) encodeOrDecode(c *codec) {
 	m.ReplyHeader.encodeOrDecode(c)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *TimeoutNow) encodeOrDecode(c *codec) { codeUvarint(c, &m.Term) }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ForwardProposal) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Leader)
@@ -129,12 +139,14 @@ func (m *ForwardProposal) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Number)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ReadIndex) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Request.encodeOrDecode(c)
 	c.text(&m.Query)
 }
 
+// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ReadIndexReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Request.encodeOrDecode(c)

@@ -110,6 +110,7 @@ func defaultElectionTimeout(minTimeout time.Duration) func(ID, Term, int) time.D
 	}
 }
 
+// validate returns an error that names the first missing or invalid setting.
 func (c *Config) validate() error {
 	switch {
 	case c.ID == 0:

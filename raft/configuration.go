@@ -178,6 +178,7 @@ func containsID(list []ID, id ID) bool {
 	return false
 }
 
+// intersects reports whether a and b have a member in common. b must be sorted.
 func intersects(a, b []ID) bool {
 	return slices.ContainsFunc(a, func(id ID) bool { return containsID(b, id) })
 }

@@ -67,7 +67,7 @@ func (n *Node) mayBeVoter() bool {
 	return false
 }
 
-// campaign starts an election, or a pre-vote if that option is set.
+// campaign starts an election, or a pre-vote if Options.PreVote is set.
 func (n *Node) campaign() {
 	n.setAttempt(n.election.attempt + 1)
 	if !n.mayCampaign() {
@@ -146,6 +146,7 @@ func (n *Node) handleRequestVoteReply(from ID, m *RequestVoteReply) {
 	n.countVote(from, m.Term, m.Granted)
 }
 
+// handleRequestPreVoteReply counts a pre-vote, unless m is stale or this member is no longer a pre-candidate.
 func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
 	if n.role != PreCandidate || m.Granted && m.Term != n.term+1 {
 		n.ignore(Stale)

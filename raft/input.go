@@ -2,7 +2,7 @@ package raft
 
 // Input is an event for a member to process: a value of one of the types Wake, Campaign, Receive,
 // Propose, ProposeBatch, Read, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
-type Input interface{ input() }
+type Input interface{ isInput() }
 
 // Wake is the input that fires expired timers. Pass it to Step no later than Output.Wake. An early one does no harm.
 type Wake struct{}
@@ -58,7 +58,7 @@ type Transfer struct {
 	To ID
 }
 
-// Written is the input by which the driver reports that all Output.Writes up to Number are durable.
+// Written is the input that tells a node that all its Output.Writes up to Number are durable.
 type Written struct {
 	Number uint64
 }
@@ -78,15 +78,15 @@ type SnapshotReceived struct {
 	OK       bool
 }
 
-func (Wake) input()             {}
-func (Campaign) input()         {}
-func (Receive) input()          {}
-func (Propose) input()          {}
-func (ProposeBatch) input()     {}
-func (Read) input()             {}
-func (QueryResponse) input()    {}
-func (Change) input()           {}
-func (Transfer) input()         {}
-func (Written) input()          {}
-func (SnapshotTaken) input()    {}
-func (SnapshotReceived) input() {}
+func (Wake) isInput()             {}
+func (Campaign) isInput()         {}
+func (Receive) isInput()          {}
+func (Propose) isInput()          {}
+func (ProposeBatch) isInput()     {}
+func (Read) isInput()             {}
+func (QueryResponse) isInput()    {}
+func (Change) isInput()           {}
+func (Transfer) isInput()         {}
+func (Written) isInput()          {}
+func (SnapshotTaken) isInput()    {}
+func (SnapshotReceived) isInput() {}

@@ -18,7 +18,7 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("raft: invariant %d, %s: %s", v.Number, v.Name, v.Detail)
 }
 
-// invariantState is the part of the previous step's state that the invariants compare with.
+// invariantState is a copy of a node's term, vote, role, log end and commit index, kept to detect illegal changes.
 type invariantState struct {
 	term   Term
 	vote   ID
@@ -27,6 +27,7 @@ type invariantState struct {
 	commit Index
 }
 
+// invariantState captures the term, vote, role, log end and commit index, to check later how a step changed them.
 func (n *Node) invariantState() invariantState {
 	return invariantState{n.term, n.vote, n.role, n.log.last(), n.commit}
 }
@@ -89,7 +90,7 @@ func (n *Node) hasOrCompacted(p Position) bool {
 	return p.Index < n.log.base.Index || n.log.contains(p)
 }
 
-// checkConfigurations checks that the configurations' indexes ascend and lie within the log (invariant 10).
+// checkConfigurations checks that the indexes of membership changes ascend and lie within the log (invariant 10).
 func (n *Node) checkConfigurations() *Violation {
 	last := n.log.last().Index
 	for k := range n.configurations {
@@ -151,6 +152,7 @@ func isPreVoteForNextTerm(m Message) bool {
 	return false
 }
 
+// newViolation returns a Violation of the invariant with the given number and name; checkInvariants lists them.
 func newViolation(number int, name, format string, args ...any) *Violation {
 	return &Violation{number, name, fmt.Sprintf(format, args...)}
 }

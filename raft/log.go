@@ -33,6 +33,7 @@ type pendingWrite struct {
 	last   Index
 }
 
+// last returns the index and term at which the log ends.
 func (l *log) last() Position { return l.end }
 
 // first returns the index of the first entry.
@@ -158,8 +159,8 @@ func (l *log) writeCovering(i Index) uint64 {
 	return l.pending[k].number
 }
 
-// conflictHint returns where the leader should continue when prev does not match: the term at prev
-// with its first index, or the end of a log that is too short (§5.3).
+// conflictHint tells a leader where to retry after a log mismatch at index prev (§5.3). It returns the local term at
+// prev with that term's first index. If the log ends before prev, it returns term 0 and the next free index.
 func (l *log) conflictHint(prev Index) Position {
 	if last := l.last().Index; prev > last {
 		return Position{Index: last + 1}
@@ -174,6 +175,7 @@ func (l *log) firstOfTerm(t Term) Index {
 	return l.first() + Index(k)
 }
 
+// clone returns an independent copy of the log.
 func (l *log) clone() log {
 	c := *l
 	c.entries = l.entries.Clone()

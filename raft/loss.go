@@ -22,7 +22,8 @@ func (n *Node) lastForVoting() Position {
 // hasLostEntries reports whether the disk has lost log entries that this member has not received again yet.
 func (n *Node) hasLostEntries() bool { return n.lost != Position{} }
 
-// checkRecovered clears the record of entries lost by the disk once the durable log has regained its former end.
+// checkRecovered ends this member's recovery from disk data loss, once its durable log is at least as up to date as it
+// was before the loss. The member may then campaign again.
 func (n *Node) checkRecovered() {
 	if !n.hasLostEntries() {
 		return

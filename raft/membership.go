@@ -12,8 +12,8 @@ type configurationEntry struct {
 	Configuration
 }
 
-// refreshMembers updates the configuration in force: the newest one in the log, committed or
-// not (thesis §4.1). A leader then also updates its list of followers.
+// refreshMembers adopts the newest membership configuration in the log, committed or not (thesis §4.1). A leader also
+// updates its list of followers.
 func (n *Node) refreshMembers() {
 	k := len(n.configurations) - 1
 	for k > 0 && !n.config.Rules.ConfigurationCounts(n.configurations[k].index, n.commit) {
@@ -47,7 +47,7 @@ func (n *Node) progressFor(c Configuration, oldProgress []progress, nextIndex In
 	return list
 }
 
-// trackConfigurations records the configurations in entries that were added to the log.
+// trackConfigurations records any membership changes among entries, which were just appended to the log.
 func (n *Node) trackConfigurations(entries []Entry) {
 	for i := range entries {
 		e := &entries[i]

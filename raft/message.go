@@ -5,8 +5,8 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// kind and encodeOrDecode describe the message's encoding.
-	kind() uint64
+	// wireTag and encodeOrDecode describe the message's encoding.
+	wireTag() uint64
 	encodeOrDecode(*codec)
 	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that the sender would start.
 	MessageTerm() Term

@@ -124,7 +124,7 @@ func (n *Node) startTimers() {
 	n.checkRecovered()
 }
 
-// finishStep returns newly committed entries to the driver and computes the next wake-up time.
+// finishStep fills in the step's Output with the newly committed entries and the next timer deadline.
 func (n *Node) finishStep() {
 	if n.delivered < n.commit {
 		n.out.Committed = n.log.between(n.delivered, n.commit)
@@ -254,7 +254,7 @@ func (n *Node) setTermVote(term Term, vote ID) {
 	n.termWrite = n.write(TermVote{term, vote})
 }
 
-// write queues r for the driver to persist, and returns the Write.Number that it assigned.
+// write adds r to Output.Writes for the caller of Step to persist, and returns the write's sequence number.
 func (n *Node) write(r Record) uint64 {
 	n.lastWrite++
 	n.out.Writes = append(n.out.Writes, Write{n.lastWrite, r})

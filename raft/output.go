@@ -2,8 +2,9 @@ package raft
 
 import "time"
 
-// Output is the work that Step returns to the driver. It and its slices are valid until the
-// next Step. The records, entries and messages in them are immutable and can be kept.
+// Output is the work that the caller of Step (the driver) must do, such as persisting records and sending messages. It
+// and its slices are valid until the next Step. The records, entries and messages in them are immutable and can be
+// kept.
 type Output struct {
 	// Writes are records to write to disk, in this order.
 	Writes []Write
@@ -18,7 +19,8 @@ type Output struct {
 	// Chunks are parts of a snapshot to write to a file, in order. After the last one, the
 	// driver reports the result with SnapshotReceived.
 	Chunks []Chunk
-	// Installed is a snapshot that replaces the state of the state machine before Committed is applied, or nil.
+	// Installed is a snapshot that replaces the state of the state machine before Committed is applied, or nil if
+	// there is none.
 	Installed *Snapshot
 	// Ignored says why the input was ignored, or NotIgnored.
 	Ignored IgnoreReason
@@ -51,7 +53,7 @@ type Write struct {
 }
 
 // Record is a write-ahead log record: Base, TermVote, *Append, Truncate or Loss. Restore replays them.
-type Record interface{ record() }
+type Record interface{ isRecord() }
 
 // Base is a checkpoint of all persistent state, which replaces all earlier records. Every log on disk starts with one.
 type Base struct {
@@ -99,21 +101,21 @@ type TermVote struct {
 	Vote ID
 }
 
-// Append adds entries to the end of the log.
+// Append is a WAL record that adds entries to the end of the Raft log.
 type Append struct {
 	Entries []Entry
 }
 
-// Truncate removes all entries after Last.
+// Truncate is a WAL record that removes all Raft log entries after Last.
 type Truncate struct {
 	Last Position
 }
 
-func (Base) record()     {}
-func (TermVote) record() {}
-func (*Append) record()  {}
-func (Truncate) record() {}
-func (Loss) record()     {}
+func (Base) isRecord()     {}
+func (TermVote) isRecord() {}
+func (*Append) isRecord()  {}
+func (Truncate) isRecord() {}
+func (Loss) isRecord()     {}
 
 // Send is a message to another member.
 type Send struct {
@@ -123,8 +125,8 @@ type Send struct {
 	Message Message
 }
 
-// ReadReady reports that a linearizable read may be served once Index is applied. On a leader, it may instead carry a
-// follower's Query for the driver to evaluate.
+// ReadReady reports that a linearizable read may be served once Index is applied. If Query is set, it is a request
+// from a follower, such as a lease keep-alive, that the leader must then evaluate.
 type ReadReady struct {
 	Request RequestID
 	// Index must be applied before the read is served.

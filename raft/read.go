@@ -49,11 +49,12 @@ func (n *Node) retryReads() {
 	}
 }
 
+// sendReadIndex asks the leader for the commit index that the linearizable read r must wait for.
 func (n *Node) sendReadIndex(r Read) {
 	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query}, 0)
 }
 
-// handleReadIndex handles a follower's read.
+// handleReadIndex handles a follower's request for the commit index that a linearizable read must wait for.
 func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 	if n.role != Leader || m.Term != n.term {
 		n.ignore(Stale)
@@ -159,7 +160,8 @@ func (n *Node) releaseRead(r queuedRead) {
 	n.send(r.from, &ReadIndexReply{Term: n.term, Request: r.request, Index: r.index}, 0)
 }
 
-// sendQueryResponse sends the driver's result to the follower that sent the query, if this member still leads.
+// sendQueryResponse replies to a follower that forwarded a request for the leader to evaluate, such as a lease
+// keep-alive. It does nothing if this member no longer leads.
 func (n *Node) sendQueryResponse(in QueryResponse) {
 	if n.role == Leader {
 		r := in.Read

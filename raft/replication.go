@@ -76,7 +76,7 @@ func (n *Node) stageEntry(e Entry) {
 	n.log.add(e)
 }
 
-// writeStaged queues the leader's entries from index i on for the driver to persist.
+// writeStaged adds the leader's in-memory log entries, starting at index i, to Output.Writes to be persisted.
 func (n *Node) writeStaged(i Index) {
 	for last := n.log.last().Index; i <= last; {
 		entries := n.log.slice(i, int(last-i)+1)

@@ -51,7 +51,7 @@ func (n *Node) isReceiving(p *progress) bool {
 	return p.offset > 0 || n.now < p.lastContact+n.config.MinElectionTimeout
 }
 
-// snapshotMembers returns the configuration for a snapshot that ends at i.
+// snapshotMembers returns the cluster membership to store in a snapshot that ends at log index i.
 func (n *Node) snapshotMembers(i Index) Configuration {
 	newest := n.configurations[len(n.configurations)-1].Configuration
 	return n.config.Rules.SnapshotMembers(n.configurationAt(i), newest)

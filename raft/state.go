@@ -130,5 +130,5 @@ func (n *Node) Durable() Index { return n.log.durable }
 // Snapshot describes the newest snapshot. Its Last is zero if there is none.
 func (n *Node) Snapshot() Snapshot { return n.snapshot }
 
-// Members returns the configuration in force.
+// Members returns the current cluster membership: the newest configuration in the log, committed or not.
 func (n *Node) Members() Configuration { return n.members }

@@ -32,7 +32,7 @@ func (n *Node) transferTo(targetID ID) {
 	n.tryTransfer(p)
 }
 
-// bestTransferTarget returns the voter with the highest match, 0 if there is no other voter.
+// bestTransferTarget returns the other voter with the highest match index, or 0 if there is none.
 func (n *Node) bestTransferTarget() ID {
 	var best ID
 	var match Index

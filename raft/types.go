@@ -96,6 +96,7 @@ func DecodeEntries(b []byte) ([]Entry, error) {
 	return entries, nil
 }
 
+// readEntries decodes a count followed by that many log entries. It records errors in r.
 func readEntries(r *wire.Reader) []Entry {
 	n := r.Uvarint()
 	if n == 0 {
@@ -139,10 +140,12 @@ func (e *Entry) Hash(h *mix.Hash) {
 	h.String(e.Data)
 }
 
+// hash adds all fields of id to h.
 func (id RequestID) hash(h *mix.Hash) {
 	hashUints(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
 }
 
+// hashUints adds each of the given integers to h.
 func hashUints(h *mix.Hash, words ...uint64) {
 	for _, w := range words {
 		h.Word(w)

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Backup describes a new cluster that starts from a saved state, see machine.Machine.Save.
+// Backup holds the parameters for starting a new cluster from a state machine saved by machine.Machine.Save.
 type Backup struct {
 	// Last is the position of the last entry that the state includes.
 	Last raft.Position

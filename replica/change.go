@@ -12,12 +12,12 @@ import (
 
 // Errors of membership changes. When one is returned, nothing has changed.
 var (
-	// ErrMemberExists: a member to be added already exists.
+	// ErrMemberExists is returned when a member to be added already exists.
 	ErrMemberExists = errors.New("etcdserver: member ID already exist")
-	// ErrChangePending: the previous change is not finished, or the leader has not committed an
-	// entry in its term yet. Try again.
+	// ErrChangePending is returned when the previous membership change is not finished, or the leader has not
+	// committed an entry in its term yet. Try again.
 	ErrChangePending = errors.New("etcdserver: a configuration change is pending")
-	// ErrNoVoter: no voter would be left.
+	// ErrNoVoter is returned when a membership change would leave no voter.
 	ErrNoVoter = errors.New("etcdserver: re-configuration failed due to not enough started members")
 )
 
@@ -110,7 +110,7 @@ func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 	return &members
 }
 
-// ErrRemoved: the member was removed from the cluster, and must not start again.
+// ErrRemoved is returned when the member was removed from the cluster, and must not start again.
 var ErrRemoved = errors.New("it was removed from the cluster")
 
 // setAppliedMembers records the configuration as of the last applied entry. If this member was removed, it sets

@@ -39,6 +39,7 @@ func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 	}
 }
 
+// validate returns an error if c.Rules or c.Machine has not been initialized.
 func (c *Config) validate() error {
 	switch {
 	case !c.Rules.allSet():

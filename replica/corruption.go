@@ -16,7 +16,7 @@ import (
 type corruptionCheck struct {
 	// nextAt is when the next check starts.
 	nextAt time.Duration
-	// sequence is the RequestID.Sequence of the pending request for the leader's hash, or 0.
+	// sequence is the RequestID.Sequence of the pending request for the leader's hash, or 0 if there is none.
 	sequence uint64
 	// hash is the hash of the local store at the queried revision.
 	hash string
@@ -48,8 +48,8 @@ func (r *Replica) checkCorruption(now time.Duration) {
 	r.out.Wake = min(r.out.Wake, c.nextAt)
 }
 
-// compareHash ends the pending check, and records whether leaderHash differs from the local hash. An empty leaderHash
-// means that the leader has compacted the revision, and is no mismatch.
+// compareHash records whether leaderHash, the hash of the leader's store, differs from the local hash at the same
+// revision. An empty leaderHash counts as a match: the leader has compacted that revision.
 func (c *corruptionCheck) compareHash(leaderHash string) {
 	c.sequence, c.mismatch = 0, leaderHash != "" && leaderHash != c.hash
 }

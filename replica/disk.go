@@ -19,8 +19,8 @@ type diskState struct {
 	// durable is the number of the last synced WAL record. syncing is the last record that the sync in flight covers,
 	// or 0 if none is in flight.
 	durable, syncing uint64
-	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0. Once it is synced,
-	// all earlier WAL records can be deleted.
+	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0 if there is none.
+	// Once it is synced, all earlier WAL records can be deleted.
 	base uint64
 	// waiting holds outgoing messages, in order, until the WAL records that they depend on (Send.After) are synced.
 	waiting []raft.Send
@@ -76,7 +76,7 @@ func (r *Replica) handleSynced(now time.Duration) {
 	r.stepRaft(now, raft.Written{Number: d.durable - d.offset})
 }
 
-// holdUntilDurable queues messages until the records that they depend on are durable.
+// holdUntilDurable queues outgoing Raft messages until the WAL records that they depend on are synced.
 func (d *diskState) holdUntilDurable(sends []raft.Send) {
 	for _, s := range sends {
 		s.After += d.offset
@@ -84,7 +84,7 @@ func (d *diskState) holdUntilDurable(sends []raft.Send) {
 	}
 }
 
-// releaseSends sends the messages whose records are durable.
+// releaseSends sends the Raft messages that were held back for WAL writes that are now durable.
 func (r *Replica) releaseSends() {
 	d := &r.disk
 	if len(d.waiting) == 0 {

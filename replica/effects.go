@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Input is an event for a member to process: a value of one of the types below, not a pointer.
-type Input interface{ input() }
+// Input is an event for Replica.Step, such as a Request, Receive or Synced. Pass it by value.
+type Input interface{ isInput() }
 
 // Wake is the input that fires expired timers. Pass it to Step no later than Effects.Wake.
 type Wake struct{}
@@ -47,7 +47,7 @@ type Reconfigure struct {
 // one with the most entries. It gives up after an election timeout. There is no reply.
 type Transfer struct{ To raft.ID }
 
-// Synced reports that the requested Sync is complete: everything written before it is durable.
+// Synced is the input that reports a completed WAL sync (Effects.Sync). All records written before it are durable.
 type Synced struct{}
 
 // SnapshotSaved reports that the file of a SnapshotJob is durable, with the size and checksum that Encode returned.
@@ -103,23 +103,23 @@ type WatchProgress struct{ Stream uint64 }
 // WatchClose closes a client's watch stream, with all its watchers.
 type WatchClose struct{ Stream uint64 }
 
-func (Wake) input()               {}
-func (Campaign) input()           {}
-func (Receive) input()            {}
-func (Request) input()            {}
-func (Reconfigure) input()        {}
-func (Transfer) input()           {}
-func (Synced) input()             {}
-func (SnapshotSaved) input()      {}
-func (SnapshotReceived) input()   {}
-func (SnapshotUnreadable) input() {}
-func (WatchCreate) input()        {}
-func (WatchCredit) input()        {}
-func (WatchProgress) input()      {}
-func (WatchCancel) input()        {}
-func (WatchTick) input()          {}
-func (TakeSnapshot) input()       {}
-func (WatchClose) input()         {}
+func (Wake) isInput()               {}
+func (Campaign) isInput()           {}
+func (Receive) isInput()            {}
+func (Request) isInput()            {}
+func (Reconfigure) isInput()        {}
+func (Transfer) isInput()           {}
+func (Synced) isInput()             {}
+func (SnapshotSaved) isInput()      {}
+func (SnapshotReceived) isInput()   {}
+func (SnapshotUnreadable) isInput() {}
+func (WatchCreate) isInput()        {}
+func (WatchCredit) isInput()        {}
+func (WatchProgress) isInput()      {}
+func (WatchCancel) isInput()        {}
+func (WatchTick) isInput()          {}
+func (TakeSnapshot) isInput()       {}
+func (WatchClose) isInput()         {}
 
 // Effects is the I/O that the caller of Step must perform, such as WAL writes, messages and client replies. It is
 // valid until the next Step.
@@ -132,12 +132,13 @@ type Effects struct {
 	// Trim, if not 0, is a WAL record number. The driver may delete all earlier records, and all snapshot files
 	// except the newest and those in Core.Snapshots.
 	Trim uint64
-	// Save is a snapshot to write, or nil. No other one is requested until the driver reports SnapshotSaved.
+	// Save is a snapshot to write, or nil if there is none. No other one is requested until the driver reports
+	// SnapshotSaved.
 	Save *SnapshotJob
 	// Chunks are parts of another member's snapshot to write to a file, in order. After the
 	// last one, the driver must report SnapshotReceived.
 	Chunks []raft.Chunk
-	// Installed is another member's snapshot that has replaced the state, or nil.
+	// Installed is another member's snapshot that has replaced the state, or nil if there is none.
 	Installed *raft.Snapshot
 	// Removed means that this member has applied its own removal from the cluster. After the other
 	// effects, the driver must stop it permanently.
@@ -158,7 +159,7 @@ type Effects struct {
 	Ignored raft.IgnoreReason
 	// Wake is the latest time for the next Step.
 	Wake time.Duration
-	// Violation is a Raft invariant that this step violated, or nil.
+	// Violation is a Raft invariant that this step violated, or nil if there is none.
 	Violation *raft.Violation
 }
 
@@ -188,7 +189,7 @@ type Reply struct {
 // AppliedEntry is a log entry that was applied.
 type AppliedEntry struct {
 	Position raft.Position
-	// Members is the configuration that the entry introduced, or nil.
+	// Members is the configuration that the entry introduced, or nil if there is none.
 	Members *raft.Configuration
 	// Ticket is the driver's ID for the client's Request. It is 0 if no client proposed the entry. Request is nil for
 	// no-op and configuration entries.

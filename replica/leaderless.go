@@ -46,7 +46,8 @@ func (r *Replica) awaitLeader(now time.Duration, in Request) {
 	r.leaderless.requests = append(r.leaderless.requests, x)
 }
 
-// serveWaiting submits the waiting requests if there is a leader, and otherwise drops those that have timed out.
+// serveWaiting submits the client requests that were queued while no leader was known. If there is still no leader, it
+// drops the requests that have timed out.
 func (r *Replica) serveWaiting(now time.Duration) {
 	list := r.leaderless.requests
 	if len(list) == 0 {
@@ -101,7 +102,7 @@ func (r *Replica) cancelLeaderlessWatches(now time.Duration) {
 	}
 }
 
-// watchCancelTime returns when the streams that require a leader are canceled if none is elected.
+// watchCancelTime returns when this leaderless member will cancel the watch streams that set RequireLeader.
 func (r *Replica) watchCancelTime() time.Duration {
 	if !r.leaderless.noLeader || !slices.ContainsFunc(r.streams, func(s watchStream) bool { return s.requireLeader }) {
 		return never

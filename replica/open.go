@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// ErrWiped: the disk of a member that was started before is empty. The member has lost its
-// votes and its log, and must not start again. Replace it by a new member with another ID.
+// ErrWiped is returned when the disk of a member that was started before is empty. The member has lost its votes and
+// its log, and must not start again. Replace it by a new member with another ID.
 var ErrWiped = errors.New("replica: the disk is empty, but this member has been started before: " +
 	"its votes and its log are gone, and it must be replaced under a new id")
 

@@ -71,7 +71,7 @@ func (r *Replica) takeRead(sequence uint64) (pendingRead, bool) {
 	return q, true
 }
 
-// serveReads serves the reads whose index has been applied.
+// serveReads responds to the pending linearizable reads whose read index has been applied.
 func (r *Replica) serveReads(now time.Duration) {
 	if len(r.reads) == 0 {
 		return

@@ -46,7 +46,7 @@ type Replica struct {
 	out Effects
 }
 
-// Step processes one input at local time now and returns the work for the driver.
+// Step processes one input at local time now, and returns the I/O that the caller must perform.
 func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	r.beginStep()
 	switch in := in.(type) {

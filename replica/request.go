@@ -12,7 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// ErrTooManyRequests: too many requests are waiting for a majority. The request has not taken effect and never will.
+// ErrTooManyRequests is returned when too many requests are waiting for a majority. The request has not taken effect
+// and never will.
 var ErrTooManyRequests = errors.New("etcdserver: too many requests")
 
 // ErrTransferring means that the leader accepts no requests because a leadership transfer is in progress. The text
@@ -85,8 +86,7 @@ func (r *Replica) submit(now time.Duration, in Request) {
 	r.stepRaft(now, raft.Propose{Request: id, Data: encodeEntry(in)})
 }
 
-// isLearner reports whether this member has no vote. Like etcd's, it then serves only serializable
-// reads, because it may be far behind.
+// isLearner reports whether this member is a non-voter. As in etcd, a learner serves only serializable reads.
 func (r *Replica) isLearner() bool { return slices.Contains(r.node.Members().Learners, r.id) }
 
 // refuse replies with err to the client request that ticket identifies.
@@ -166,7 +166,7 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	r.refuseStaleProposals(e.Term)
 }
 
-// replyToProposer replies to the client if the entry came from this member.
+// replyToProposer sends the result of applying e to the waiting client, if this member proposed e.
 func (r *Replica) replyToProposer(e *raft.Entry, response kv.Response, err error) {
 	if e.Request.Member != r.id || e.Request.Incarnation != r.incarnation {
 		return
@@ -240,5 +240,5 @@ func refusalError(x raft.Refusal) error {
 	panic(fmt.Sprintf("replica: unknown reason %d", x.Reason))
 }
 
-// reply queues x in Effects.Replies.
+// reply queues x, the outcome of a client request, for the caller of Step to deliver.
 func (r *Replica) reply(x Reply) { r.out.Replies = append(r.out.Replies, x) }

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// ErrChecksum: the size or checksum of a snapshot file differs from those in the log.
+// ErrChecksum is returned when the size or checksum of a snapshot file differs from those in the log.
 var ErrChecksum = errors.New("replica: size or checksum of the snapshot is not what the log says: the file is damaged")
 
 var crcTable = crc64.MakeTable(crc64.ECMA)

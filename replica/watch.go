@@ -19,6 +19,8 @@ type watchStream struct {
 	requireLeader bool
 }
 
+// createWatcher adds a watcher to a client's stream, opening the stream if necessary. It rejects the watch on a
+// learner, or if the client requires a leader and none is known.
 func (r *Replica) createWatcher(in WatchCreate) {
 	switch {
 	case r.isLearner():
@@ -48,6 +50,7 @@ func (r *Replica) openStream(streamID uint64) *watch.Stream {
 	return s
 }
 
+// cancelWatcher removes watcher in.ID from a client's watch stream, if that stream is open.
 func (r *Replica) cancelWatcher(in WatchCancel) {
 	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Cancel(in.ID)
@@ -68,12 +71,14 @@ func (r *Replica) addCredit(in WatchCredit) {
 	}
 }
 
+// requestProgress requests a progress notification on a client's watch stream, if that stream is open.
 func (r *Replica) requestProgress(in WatchProgress) {
 	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).RequestProgress()
 	}
 }
 
+// closeStream closes a client's watch stream and removes its watchers.
 func (r *Replica) closeStream(in WatchClose) {
 	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Close()
@@ -81,7 +86,7 @@ func (r *Replica) closeStream(in WatchClose) {
 	}
 }
 
-// findStream returns the client's watch stream with streamID, or nil.
+// findStream returns the client's watch stream with streamID, or nil if there is none.
 func (r *Replica) findStream(streamID uint64) *watchStream {
 	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == streamID })
 	if i < 0 {

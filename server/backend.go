@@ -12,7 +12,8 @@ import (
 // ClientKey is the gRPC metadata key under which the JSON gateway forwards the client's address.
 const ClientKey = "castaway-client"
 
-// Backend is a member as the API layers see it. Node implements it, and so do simulated members.
+// Backend is the cluster member on which the gRPC and HTTP handlers execute requests. Node implements it, and so do
+// simulated members.
 type Backend interface {
 	// Do executes a request. The errors are documented at Node.Do.
 	Do(ctx context.Context, request kv.Request) (kv.Response, error)

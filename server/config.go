@@ -40,10 +40,11 @@ type Limits struct {
 	Quota int64
 }
 
-// unlimited disables the limits for requests that are already in the log.
+// unlimited disables the limits on request size and transaction length, so that logged requests can always be
+// replayed.
 var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
 
-// fitsQuota reports whether the quota has room for a request.
+// fitsQuota reports whether the store would stay within its size quota if r were applied.
 func (n *Node) fitsQuota(r kv.Request) bool {
 	return n.replica.Machine().FitsQuota(r, cmp.Or(n.config.Limits.Quota, machine.DefaultQuota))
 }

@@ -21,7 +21,8 @@ func (e *DamagedError) Error() string {
 		e.Dir, e.Detail, e.Dir)
 }
 
-// asDamagedError converts an error of wal.Recover to a *DamagedError if only damage can have caused it.
+// asDamagedError converts err to a *DamagedError if it says that the WAL's checkpoint record is lost. It returns other
+// errors unchanged.
 func asDamagedError(dir string, log files.Log, err error) error {
 	if x := (*wal.NoBaseError)(nil); errors.As(err, &x) {
 		return &DamagedError{dir, fmt.Sprintf(

@@ -22,6 +22,7 @@ type Identity struct {
 // identityFile stores the Identity in the data directory.
 const identityFile = "identity.json"
 
+// newIdentity returns random, nonzero cluster and member IDs.
 func newIdentity() Identity {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // it never fails
@@ -34,6 +35,7 @@ type savedIdentity struct {
 	Checksum uint32 `json:"checksum"`
 }
 
+// checksum returns the CRC-32 of the cluster and member IDs.
 func (i Identity) checksum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%x %x", i.Cluster, i.Member))
 }
@@ -63,6 +65,7 @@ func loadIdentity(dir string, dst storage) (Identity, error) {
 	return i, writeIdentity(dst, i)
 }
 
+// writeIdentity persists the cluster and member IDs, with a checksum, in the data directory's identity.json.
 func writeIdentity(to storage, i Identity) error {
 	data, err := json.Marshal(savedIdentity{i, i.checksum()})
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // memory.
 const minSnapshotLogBytes = 16 << 20
 
-// task is a function to run on the goroutine that steps the replica.
+// task is a function to run on the node's event loop goroutine.
 type task func()
 
 // Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
@@ -55,7 +55,7 @@ func (n *Node) stepRequest(request kv.Request, onReply func(replica.Reply)) {
 	n.step(replica.Request{Ticket: n.lastTicket, Request: request})
 }
 
-// submit queues t to run on the goroutine that steps the replica. It does not block.
+// submit queues t to run on the node's event loop goroutine. It does not block.
 func (n *Node) submit(t task) {
 	n.mu.Lock()
 	n.queue = append(n.queue, t)
@@ -66,7 +66,7 @@ func (n *Node) submit(t task) {
 	}
 }
 
-// run steps the replica until the node stops.
+// run is the node's event loop. It feeds requests and timer events to the replica until the node stops.
 func (n *Node) run() {
 	defer n.workers.Done()
 	defer close(n.jobs)
@@ -99,7 +99,7 @@ func (n *Node) run() {
 // now returns the replica's monotonic clock: the time since Open.
 func (n *Node) now() time.Duration { return time.Since(n.startTime) }
 
-// untilWake returns how long the replica can wait for its next step.
+// untilWake returns the time until the replica's next timer fires.
 func (n *Node) untilWake() time.Duration {
 	const longest = time.Hour
 	if wait := n.wakeAt - n.now(); wait < longest {

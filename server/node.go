@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// ErrStopped: the node has stopped. A request that it was working on may have taken effect.
+// ErrStopped is returned when the node has stopped. A request that it was working on may have taken effect.
 var ErrStopped = errors.New("etcdserver: server stopped")
 
 // memberID is the Raft ID of the only member. Clients see Identity.Member instead.
@@ -93,7 +93,7 @@ func Open(config Config) (*Node, error) {
 	return n, nil
 }
 
-// open reads the storage and starts the replica.
+// open recovers the node's state from its WAL and snapshot, and truncates a torn WAL tail if there is one.
 func (n *Node) open() (err error) {
 	if n.storage, err = n.openStorage(); err != nil {
 		return err
@@ -128,6 +128,7 @@ func (n *Node) open() (err error) {
 	return nil
 }
 
+// openStorage opens the data directory. If none is configured, it returns a storage that discards all writes.
 func (n *Node) openStorage() (storage, error) {
 	switch {
 	case n.config.open != nil:
@@ -142,6 +143,7 @@ func (n *Node) openStorage() (storage, error) {
 	return dir, nil
 }
 
+// replicaConfig returns the configuration for running the node as a single-member Raft cluster.
 func (n *Node) replicaConfig() replica.Config {
 	c := replica.DefaultConfig(memberID, memberID)
 	c.FirstStart = true    // findDamage notices a log that is missing
@@ -153,7 +155,7 @@ func (n *Node) replicaConfig() replica.Config {
 	return c
 }
 
-// campaign elects the only member immediately, and waits until it has applied its log.
+// campaign makes the node the leader of its single-member cluster, and waits until it has applied its log.
 func (n *Node) campaign() error {
 	n.submit(func() { n.step(replica.Campaign{}) })
 	select {

@@ -24,6 +24,7 @@ type syncMarker struct {
 	Checksum uint32 `json:"checksum"`
 }
 
+// checksum returns the CRC-32 of the WAL record number in s.
 func (s syncMarker) checksum() uint32 { return crc32.ChecksumIEEE(fmt.Append(nil, s.Record)) }
 
 // readSyncMarker returns the record number in a directory's syncMarkerFile, or 0 if there is no such file.

@@ -31,7 +31,8 @@ type Report struct {
 	Torn int64
 }
 
-// Verify reads a data directory as Open would, without modifying it. The error describes the damage and its location.
+// Verify checks the integrity of a data directory without modifying it. If data is corrupt or missing, the error says
+// what and where.
 func Verify(dir string) (Report, error) {
 	var r Report
 	log, err := files.Read(dir)

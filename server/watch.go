@@ -77,8 +77,8 @@ func (s *nodeStream) Close() {
 	})
 }
 
-// submit passes an input to the replica. The input is built on the replica's goroutine, which assigns the stream's
-// number.
+// submit builds an input and passes it to the replica, both on the node's event loop. The input can't be built
+// earlier, because the event loop assigns the stream's ID.
 func (s *nodeStream) submit(in func() replica.Input) {
 	s.node.submit(func() { s.node.step(in()) })
 }

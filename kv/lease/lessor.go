@@ -44,7 +44,7 @@ type attachment struct {
 	key   string
 }
 
-// timer tracks the expiry of one lease on the primary.
+// timer tracks when one lease expires. Only the Raft leader keeps timers.
 type timer struct {
 	// deadline is when the lease expires.
 	deadline time.Duration
@@ -59,7 +59,7 @@ type queueItem struct {
 	lease  kv.LeaseID
 }
 
-// New returns a lessor without leases that is not primary.
+// New returns a lessor without leases. It does not expire leases until Promote is called.
 func New(config Config) *Lessor {
 	return &Lessor{
 		config:  config,
@@ -73,6 +73,7 @@ func New(config Config) *Lessor {
 	}
 }
 
+// newTimers returns an empty map from lease ID to expiry timer.
 func newTimers() cow.Map[kv.LeaseID, timer] {
 	return cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
 }

@@ -65,12 +65,13 @@ func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration) {
 	l.setTimer(id, timer{deadline: deadline, fireAt: deadline})
 }
 
-// postpone makes Expired report lease id again at fireAt, without changing the lease's deadline.
+// postpone schedules another attempt to revoke the expired lease id at fireAt. The lease's deadline is unchanged.
 func (l *Lessor) postpone(id kv.LeaseID, fireAt time.Duration) {
 	t, _ := l.timers.Get(id)
 	l.setTimer(id, timer{deadline: t.deadline, fireAt: fireAt})
 }
 
+// setTimer replaces the expiry timer of lease id with t, and updates the expiry queue.
 func (l *Lessor) setTimer(id kv.LeaseID, t timer) {
 	l.unschedule(id)
 	l.timers.Set(id, t)
@@ -156,7 +157,7 @@ func (l *Lessor) Expired(now time.Duration) iter.Seq[kv.LeaseID] {
 	}
 }
 
-// Wake returns when the caller should next call Expired, or Never.
+// Wake returns when the next lease is due for revocation, or Never if there is none. Call Expired at that time.
 func (l *Lessor) Wake() time.Duration {
 	next, _, ok := l.queue.Min()
 	if !ok {
@@ -181,7 +182,7 @@ func saturatingAdd(now, d time.Duration) time.Duration {
 	return Never
 }
 
-// ttlDuration converts a time to live. It is at most kv.MaxTTL, so it does not overflow.
+// ttlDuration converts ttl from seconds to a Duration. It can't overflow, because ttl is at most kv.MaxTTL.
 func ttlDuration(ttl kv.TTL) time.Duration { return time.Duration(ttl) * time.Second }
 
 // MinTTL returns etcd's minimum lease TTL: 1.5 × electionTimeout, rounded up to whole seconds, so that a lease

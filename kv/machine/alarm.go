@@ -18,8 +18,7 @@ const (
 	putCost   = 256
 )
 
-// Size returns the size that counts against the quota, in bytes: that of the store, and an
-// allowance for each lease. A compaction makes it smaller.
+// Size returns the bytes that count against the storage quota: the store's size plus a fixed amount per lease.
 func (m *Machine) Size() int64 { return m.store.Size() + leaseCost*int64(m.leases.Len()) }
 
 // Alarms returns the alarms that are raised, by member and kind.

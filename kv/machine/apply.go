@@ -62,6 +62,7 @@ func (m *Machine) publish(prevRevision kv.Revision) {
 	m.watches.Notify(events)
 }
 
+// grant creates the lease that r requests, and responds with the TTL that was granted.
 func (m *Machine) grant(now time.Duration, r kv.LeaseGrantRequest) (kv.Response, error) {
 	ttl, err := m.leases.Grant(now, r.ID, r.TTL)
 	if err != nil {
@@ -82,6 +83,7 @@ func (m *Machine) revoke(r kv.LeaseRevokeRequest) (kv.Response, error) {
 	return kv.LeaseRevokeResponse{Header: m.header()}, nil
 }
 
+// keepAlive renews lease r.ID. As in etcd, the response has TTL 0 if the lease does not exist.
 func (m *Machine) keepAlive(now time.Duration, r kv.LeaseKeepAliveRequest) (kv.Response, error) {
 	ttl, err := m.leases.Renew(now, r.ID)
 	if err != nil && !errors.Is(err, kv.ErrLeaseNotFound) {
@@ -90,6 +92,7 @@ func (m *Machine) keepAlive(now time.Duration, r kv.LeaseKeepAliveRequest) (kv.R
 	return kv.LeaseKeepAliveResponse{Header: m.header(), ID: r.ID, TTL: ttl}, nil
 }
 
+// timeToLive responds with the remaining time of lease r.ID. As in etcd, that is -1 if the lease does not exist.
 func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest) (kv.Response, error) {
 	response := kv.LeaseTimeToLiveResponse{Header: m.header(), ID: r.ID}
 	remaining, err := m.leases.Remaining(now, r.ID)

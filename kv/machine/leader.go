@@ -37,7 +37,8 @@ func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	}
 }
 
-// Wake returns when the caller should next call DueProposals, or lease.Never.
+// Wake returns when the leader must next propose a lease revocation or an alarm (see DueProposals). It returns
+// lease.Never if neither is scheduled.
 func (m *Machine) Wake() time.Duration {
 	if !m.leases.Primary() {
 		return lease.Never

@@ -21,7 +21,7 @@ type Config struct {
 	Limits kv.Limits
 	Lease  lease.Config
 	Watch  watch.Config
-	// User is the initial state of a user-defined state machine, or nil.
+	// User is the initial state of a user-defined state machine, or nil if there is none.
 	User StateMachine
 }
 
@@ -47,7 +47,7 @@ type Machine struct {
 	// proposeAlarmAt is when to propose the alarm NoSpace. It is lease.Never if the store is not
 	// full or the alarm is already raised.
 	proposeAlarmAt time.Duration
-	// user is the user's state machine, or nil.
+	// user is the user's state machine, or nil if there is none.
 	user StateMachine
 }
 
@@ -61,7 +61,7 @@ func New(config Config) *Machine {
 	return m
 }
 
-// Store returns the store. The caller must not modify it.
+// Store returns the machine's MVCC key-value store. The caller must not modify it.
 func (m *Machine) Store() *mvcc.Store { return m.store }
 
 // Leases returns the lessor. The caller must not modify it.
@@ -70,7 +70,7 @@ func (m *Machine) Leases() *lease.Lessor { return m.leases }
 // Watches returns the watch hub, which is notified of every change that Apply makes.
 func (m *Machine) Watches() *watch.Hub { return m.watches }
 
-// User returns the user-defined state machine, or nil. The caller must not modify it.
+// User returns the user-defined state machine, or nil if there is none. The caller must not modify it.
 func (m *Machine) User() StateMachine { return m.user }
 
 // Clone returns an independent copy of the machine. The cost depends only on the number of

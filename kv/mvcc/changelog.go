@@ -52,7 +52,7 @@ func (l *changelog) sealedLen() int {
 	return (l.newest.number + 1) * segmentSize
 }
 
-// append adds a change at the end.
+// append adds v to the changelog as its newest change.
 func (l *changelog) append(v *version) {
 	if len(l.tail) == segmentSize {
 		l.seal()
@@ -99,7 +99,8 @@ func (l *changelog) segment(segmentIndex int) *segment {
 	return s
 }
 
-// sliceFrom returns the changes from position i to the end of their segment, or none if i is the log's length.
+// sliceFrom returns the key versions from changelog position i to the end of the fixed-size block that contains i. The
+// result is empty if i is the changelog's length.
 func (l *changelog) sliceFrom(i int) []*version {
 	if full := l.sealedLen(); i >= full {
 		return l.tail[i-full:]

@@ -39,7 +39,7 @@ func (c *chunk) insert(i int, v *version) {
 	c.live.insert(i, v.live())
 }
 
-// remove removes key i.
+// remove deletes the key at position i from this leaf of the key index.
 func (c *chunk) remove(i int) {
 	c.keys = slices.Delete(c.keys, i, i+1)
 	c.heads = slices.Delete(c.heads, i, i+1)
@@ -79,6 +79,7 @@ func liveBitmap(heads []*version) (m bitmap) {
 // bitmap has one bit for each key in a leaf of the key index. The bit is set if the key is live.
 type bitmap [chunkSize / 64]uint64
 
+// set sets bit i if on is true, and otherwise clears it.
 func (m *bitmap) set(i int, on bool) {
 	m[i/64] &^= 1 << (i % 64)
 	if on {

@@ -37,7 +37,8 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 type compaction struct {
 	store *Store
 	at    kv.Revision
-	// bases maps each key compacted so far to its one surviving version at or before the compaction revision, or nil.
+	// bases maps each key compacted so far to its one surviving version at or before the compaction revision, or nil
+	// if there is none.
 	bases map[string]*version
 	// copies maps each version that had to be copied, to change its link to older versions, to its copy.
 	copies map[*version]*version
@@ -90,7 +91,7 @@ func (c *compaction) relink(v, oldTail, newTail *version) *version {
 	return below
 }
 
-// copy returns a copy of v that links to prevVersion, and records the copy for rebuildLog.
+// copy returns a copy of v whose predecessor is prevVersion. It records in c.copies that the copy replaces v.
 func (c *compaction) copy(v, prevVersion *version) *version {
 	w := *v
 	w.older = prevVersion

@@ -32,7 +32,7 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 	}, nil
 }
 
-// LatestEvents returns the events of the newest revision, as Events does.
+// LatestEvents returns the puts and deletions of the newest revision, in the order in which they were made.
 func (s *Store) LatestEvents() (events []kv.Event) {
 	for v := range s.changes(s.revision) {
 		events = append(events, v.event())

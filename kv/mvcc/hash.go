@@ -5,7 +5,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Hash returns HashAt for the current revision.
+// Hash returns a 64-bit hash of the current revision number and all live keys.
 func (s *Store) Hash() uint64 { return s.hash(s.revision) }
 
 // HashAt returns a 64-bit hash of a revision and all keys that exist at it. It depends on nothing else, so members that

@@ -24,7 +24,7 @@ type index struct {
 	owner *owner
 }
 
-// treeItem is a chunk with a lower bound for its keys, by which the tree orders the chunks.
+// treeItem is an item of the key index's B-tree: a run of sorted keys (chunk), ordered by a lower bound of those keys.
 type treeItem struct {
 	low string
 	*chunk
@@ -38,6 +38,7 @@ type keyPosition struct {
 	found bool
 }
 
+// newIndex returns an empty key index.
 func newIndex() index {
 	return index{tree: btree.NewG(degree, func(a, b treeItem) bool { return a.low < b.low })}
 }

@@ -140,6 +140,7 @@ func fetchLimit(r kv.RangeRequest) int64 {
 	}
 }
 
+// hasRevisionBounds reports whether r filters keys by a minimum or maximum mod revision or create revision.
 func hasRevisionBounds(r kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }

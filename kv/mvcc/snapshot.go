@@ -37,8 +37,8 @@ const (
 	tagSubRevision
 )
 
-// ErrDamaged: the bytes are not a valid snapshot. Errors that wrap it name the block and
-// the byte, and say what is wrong.
+// ErrDamaged is returned when the input is not a valid snapshot. Errors that wrap it name the block and the byte, and
+// say what is wrong.
 var ErrDamaged = blocks.ErrDamaged
 
 // Save writes the store, with all revisions that are kept, in the format of Restore. To
@@ -53,7 +53,7 @@ func (s *Store) Save(w io.Writer) error {
 	return b.Close()
 }
 
-// saveBeforeCompaction writes the versions from before the compacted revision.
+// saveBeforeCompaction writes the snapshot section with the surviving versions older than the compacted revision.
 func (s *Store) saveBeforeCompaction(b *blocks.Writer) {
 	for v := range s.versionsBeforeCompaction() {
 		saveKept(b, v)
@@ -235,7 +235,8 @@ func (l *loader) loadChange(w *writer, tag uint64) {
 	}
 }
 
-// add adds a key's oldest version to the index. It returns false after an error.
+// add inserts v, the oldest version of its key, into the store being restored. If reading the snapshot has already
+// failed, it does nothing and returns false.
 func (l *loader) add(v *version) bool {
 	if l.Err() != nil {
 		return false
@@ -251,7 +252,8 @@ func (l *loader) readTag(allowedTags ...uint64) uint64 {
 	return l.expectTag(l.Uvarint(tagNextRevision), allowedTags)
 }
 
-// readTagWithSub is like readTag, but also reads the sub-revision that may precede the tag.
+// readTagWithSub reads the type tag of the next snapshot item, and the sub-revision that may precede it. It records an
+// error unless the tag is tagEnd or one of the expected tags.
 func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 	if tag = l.Uvarint(tagSubRevision); tag != tagSubRevision {
 		return l.expectTag(tag, expected), 0

@@ -51,7 +51,8 @@ func (s *Store) Clone() *Store {
 	}
 }
 
-// ErrNotForStore: Apply received a request on leases or alarms, which the store does not manage. Package machine does.
+// ErrNotForStore is returned when Apply receives a request on leases or alarms, which the store does not manage.
+// Package machine does.
 var ErrNotForStore = fmt.Errorf("mvcc: the store has no leases and no alarms: apply the request to a machine.Machine")
 
 // Leases knows which leases exist. A put can attach its key only to these.
@@ -60,7 +61,7 @@ type Leases interface {
 	Granted(id kv.LeaseID) bool
 }
 
-// Apply is like Execute for a store without leases: a put that names a lease fails.
+// Apply executes a request on keys atomically, assuming that no leases exist. Use Execute if a put may name a lease.
 func (s *Store) Apply(r kv.Request) (kv.Response, error) { return s.Execute(r, nil) }
 
 // Execute applies a request on keys as one atomic step and returns the response of the corresponding type. If it makes

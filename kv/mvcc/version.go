@@ -50,8 +50,7 @@ func (v *version) liveAt(revision kv.Revision) *version {
 // previousLive returns the key's version just before v's revision, or nil if it was absent or has been compacted.
 func (v *version) previousLive() *version { return v.older.liveAt(v.mod - 1) }
 
-// keyValue returns the version as a pair of the API. For a deletion, all fields except the
-// key and ModRevision are zero.
+// keyValue converts v to a kv.KeyValue. For a tombstone, only Key and ModRevision are set.
 func (v *version) keyValue() kv.KeyValue {
 	return kv.KeyValue{
 		Key:            v.key,

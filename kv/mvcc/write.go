@@ -24,6 +24,7 @@ func (w *writer) revision() kv.Revision {
 // nextRevision returns the revision that this request's writes get.
 func (w *writer) nextRevision() kv.Revision { return w.store.revision + 1 }
 
+// header returns a response header whose revision reflects the request's writes so far.
 func (w *writer) header() kv.Header { return kv.Header{Revision: w.revision()} }
 
 // addChange gives v the next sub-revision, and adds it to the store at index position p.
@@ -40,6 +41,7 @@ func (s *Store) add(p keyPosition, v *version) {
 	s.size += v.size()
 }
 
+// put writes a new version of r.Key at the next revision.
 func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	p := w.store.index.find(r.Key)
 	old := p.newest()
@@ -67,6 +69,7 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	return response
 }
 
+// deleteRange writes a tombstone at the next revision for every live key in r.Span.
 func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 	var deleted []*version
 	for newest := range w.store.index.scan(r.Span) {

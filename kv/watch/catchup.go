@@ -97,6 +97,7 @@ func (b *catchUpBatch) read(startRev kv.Revision) {
 	}
 }
 
+// isFull reports whether the batch has reached its limit on revisions or on bytes.
 func (b *catchUpBatch) isFull() bool {
 	return b.revisions >= maxBatchRevisions || b.size >= b.stream.hub.config.Buffer
 }

@@ -72,7 +72,7 @@ func (h *Hub) Open() *Stream {
 	return s
 }
 
-// Stream returns the open stream with the given id, or nil.
+// Stream returns the open stream with the given id, or nil if there is none.
 func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 
 // Notify sends the events of one revision to the watchers. The events are in order and contain their previous pairs.

@@ -9,8 +9,10 @@ type index struct {
 	ranges intervalTree
 }
 
+// newIndex returns an empty index from keys to their watchers.
 func newIndex() index { return index{keys: map[string][]*watcher{}} }
 
+// add registers w under the key or key range that it watches.
 func (x *index) add(w *watcher) {
 	if w.span.End != "" {
 		x.ranges.add(w)
@@ -19,6 +21,7 @@ func (x *index) add(w *watcher) {
 	x.keys[w.span.Key] = append(x.keys[w.span.Key], w)
 }
 
+// remove unregisters w from the key or key range that it watches.
 func (x *index) remove(w *watcher) {
 	if w.span.End != "" {
 		x.ranges.remove(w)

@@ -28,7 +28,7 @@ type intervalNode struct {
 	watchers []*watcher
 }
 
-// endGreater compares two range ends. An unbounded end is greater than any other.
+// endGreater reports whether range end a is greater than range end b. An unbounded end is greater than any other.
 func endGreater(a, b string) bool { return b != unbounded && (a == unbounded || a > b) }
 
 // endsAfter reports whether key is below the exclusive range end, which may be unbounded.
@@ -37,13 +37,16 @@ func endsAfter(end, key string) bool { return end == unbounded || key < end }
 // spanLess orders spans by key and end.
 func spanLess(a, b kv.Span) bool { return a.Key < b.Key || a.Key == b.Key && a.End < b.End }
 
+// add inserts w under the key range that it watches.
 func (t *intervalTree) add(w *watcher) { t.root = t.root.insert(w) }
 
+// remove deletes w from the tree.
 func (t *intervalTree) remove(w *watcher) { t.root = t.root.without(w) }
 
 // find yields the watchers whose span contains key.
 func (t *intervalTree) find(key string, yield func(*watcher)) { t.root.find(key, yield) }
 
+// find calls yield for each watcher in n's subtree whose key range contains key. n may be nil.
 func (n *intervalNode) find(key string, yield func(*watcher)) {
 	if n == nil || !endsAfter(n.maxEnd, key) {
 		return
@@ -120,6 +123,7 @@ func merge(a, b *intervalNode) *intervalNode {
 	}
 }
 
+// rotateRight makes n's left child the root of the subtree, and returns that new root.
 func (n *intervalNode) rotateRight() *intervalNode {
 	top := n.left
 	n.left, top.right = top.right, n
@@ -128,6 +132,7 @@ func (n *intervalNode) rotateRight() *intervalNode {
 	return top
 }
 
+// rotateLeft makes n's right child the root of the subtree, and returns that new root.
 func (n *intervalNode) rotateLeft() *intervalNode {
 	top := n.right
 	n.right, top.left = top.left, n

@@ -16,9 +16,9 @@ const NoID ID = -1
 
 // The reasons for refusing a watcher, with etcd's texts.
 var (
-	// ErrDuplicateID: the stream already has a watcher with the requested ID.
+	// ErrDuplicateID is returned when the stream already has a watcher with the requested ID.
 	ErrDuplicateID = errors.New("mvcc: duplicate watch ID provided on the WatchStream")
-	// ErrEmptyRange: the span contains no key.
+	// ErrEmptyRange is returned when a watch's range end is not after its key.
 	ErrEmptyRange = errors.New("mvcc: watcher range is empty")
 )
 
@@ -82,6 +82,7 @@ func (r Response) String() string {
 	return fmt.Sprintf("%d @%d %s", r.ID, r.Revision, strings.Join(parts, ", "))
 }
 
+// formatEvent formats e with its revision and any previous value, such as "7 put a=2 (was a=1)".
 func formatEvent(e kv.Event) string {
 	text := fmt.Sprintf("%d put %v", e.KV.ModRevision, e.KV)
 	if e.Kind == kv.EventDelete {

@@ -18,10 +18,13 @@ type queue struct {
 	size int
 }
 
+// len returns the number of unread responses.
 func (q *queue) len() int { return len(q.items) - q.head }
 
+// front returns the oldest unread response. The queue must not be empty.
 func (q *queue) front() *queuedResponse { return &q.items[q.head] }
 
+// push adds d to the back of the queue.
 func (q *queue) push(d queuedResponse) {
 	if q.head > 0 && len(q.items) == cap(q.items) {
 		n := copy(q.items, q.items[q.head:])
@@ -32,6 +35,7 @@ func (q *queue) push(d queuedResponse) {
 	q.size += d.size
 }
 
+// pop discards the oldest response. The queue must not be empty.
 func (q *queue) pop() {
 	q.size -= q.front().size
 	q.items[q.head] = queuedResponse{}

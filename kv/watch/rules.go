@@ -15,8 +15,8 @@ type Rules struct {
 	MayEndBatch func(last, next kv.Revision) bool
 }
 
-// mayReportProgress allows a progress notification only for a watcher that has caught up and does not start in the
-// future.
+// mayReportProgress reports whether a watcher may get a progress notification: it must have caught up, and the store
+// must have reached its start revision.
 func mayReportProgress(upToDate bool, start, current kv.Revision) bool {
 	return upToDate && start <= current
 }

@@ -33,7 +33,7 @@ type watcher struct {
 	id       ID
 	sequence uint64
 	span     kv.Span
-	// start is the requested first revision, or 0.
+	// start is the requested first revision, or 0 if there is none.
 	start kv.Revision
 	// next is the lowest revision whose events the watcher accepts. A lagging watcher resumes reading history there.
 	// It is not advanced while the watcher is up to date.
@@ -78,6 +78,7 @@ func (s *Stream) Create(r CreateRequest) {
 	}
 }
 
+// validateCreate returns an error if r has a negative start revision, an empty key range, or a watch ID in use.
 func (s *Stream) validateCreate(r CreateRequest) error {
 	if r.Start < 0 {
 		return kv.ErrCompacted
@@ -91,6 +92,7 @@ func (s *Stream) validateCreate(r CreateRequest) error {
 	return nil
 }
 
+// newWatcher builds the watcher that r requests on stream s. It allocates a watch ID if r.ID is 0.
 func (h *Hub) newWatcher(s *Stream, r CreateRequest) *watcher {
 	if r.ID == 0 {
 		r.ID = s.allocateID()
@@ -184,7 +186,7 @@ func (s *Stream) Close() {
 	s.watchers, s.queue = nil, queue{}
 }
 
-// respond adds a response without events to the queue.
+// respond queues r, a response without events, for the client to read.
 func (s *Stream) respond(r Response) {
 	r.Revision = s.hub.revision
 	s.push(nil, r)
@@ -215,7 +217,7 @@ func (s *Stream) markReady() {
 	}
 }
 
-// pending reports whether the stream has something to read, now or after catching up.
+// pending reports whether s has unread responses, or watchers that must still catch up on past events.
 func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.lagging) > 0 }
 
 // fallBehind marks w as lagging, so that it catches up from the store's history starting at nextRev.

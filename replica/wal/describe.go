@@ -19,6 +19,7 @@ func Describe(segment []byte, maxRecords int) []string {
 	return lines
 }
 
+// describe returns a one-line, human-readable summary of the WAL record.
 func (r *record) describe() string {
 	text := ""
 	switch r.kind {
@@ -48,6 +49,7 @@ func (r *record) describe() string {
 	return fmt.Sprintf("%d: %s", r.number, text)
 }
 
+// formatVote returns the name of the member voted for, such as "S2", or "none" if id is 0.
 func formatVote(id raft.ID) string {
 	if id == 0 {
 		return "none"
@@ -55,6 +57,7 @@ func formatVote(id raft.ID) string {
 	return fmt.Sprintf("S%d", id)
 }
 
+// formatEntries summarizes entries by their first and last log positions.
 func formatEntries(entries []raft.Entry) string {
 	switch len(entries) {
 	case 0:

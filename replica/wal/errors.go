@@ -21,7 +21,7 @@ func (e *NoBaseError) Error() string {
 		e.Records, e.First, e.Offset, e.Segment)
 }
 
-// VersionError means that a record has another version of the format.
+// VersionError is returned when a WAL record has an unsupported format version.
 type VersionError struct {
 	Location
 	Version uint16
@@ -61,6 +61,7 @@ func (e *TornTailError) Error() string {
 	return fmt.Sprintf("wal: record %d at byte %d of segment %d is torn", e.Number, e.Offset, e.Segment)
 }
 
+// errRules is returned when recovery is given incomplete Rules.
 var errRules = errors.New("wal: rules are missing; see StandardRules")
 
 // The reasons for a ContradictionError.

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Version is the version of the format, for writing and reading.
+// Version is the WAL format version that this package reads and writes.
 const Version = 2
 
 // The kinds of records.
@@ -55,6 +55,7 @@ type memberState struct {
 	lost raft.Position
 }
 
+// termVote returns the Raft term and vote stored in s.
 func (s memberState) termVote() raft.TermVote { return raft.TermVote{Term: s.term, Vote: s.vote} }
 
 // furthestPosition returns the index and term at which the member's log ends. If the disk has lost entries, it returns

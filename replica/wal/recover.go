@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Recovery is the content of a log after a restart.
+// Recovery is the Raft state that Recover read from a WAL, with any torn tail or data loss that it found.
 type Recovery struct {
 	// Base is the checkpoint record from which replay starts. It is nil if nothing was ever synced.
 	Base *raft.Base
@@ -30,8 +30,7 @@ type Recovery struct {
 	Writer Writer
 }
 
-// LogEnd is the end of a log: earlier segments are kept, Segment is truncated to Size bytes, and later
-// ones are deleted.
+// LogEnd is where the intact part of a WAL ends: after Size bytes of segment number Segment. Later data is discarded.
 type LogEnd struct {
 	Segment int
 	Size    int64
@@ -93,7 +92,7 @@ type chain struct {
 	recovery Recovery
 }
 
-// findBase starts the chain at the newest checkpoint record, and reports whether there is one.
+// findBase selects the WAL's newest checkpoint record as the start of replay, and reports whether there is one.
 func (c *chain) findBase() bool {
 	for i := range c.records {
 		if r := &c.records[i]; r.kind == kindBase && (c.last == nil || r.number > c.last.number) {
@@ -125,7 +124,7 @@ func (c *chain) replay() error {
 	return nil
 }
 
-// checkBase returns an error if the decoded checkpoint contradicts its record's header.
+// checkBase returns an error if base, a decoded WAL checkpoint, contradicts the header of the record that held it.
 func (c *chain) checkBase(base raft.Base) error {
 	switch {
 	case baseState(base, c.last.incarnation) != c.last.memberState:
@@ -181,7 +180,7 @@ func (c *chain) add(r *record) error {
 	return nil
 }
 
-// appendTail adds r to the recovered records that follow the checkpoint.
+// appendTail adds r to Recovery.Tail, the records that Raft replays on top of the WAL's newest checkpoint.
 func (c *chain) appendTail(r raft.Record) { c.recovery.Tail = append(c.recovery.Tail, r) }
 
 // recoverIntact completes the recovery of a log that has lost at most a torn tail.
@@ -253,7 +252,7 @@ func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64
 // end returns the position just after the last replayed record.
 func (c *chain) end() LogEnd { return LogEnd{c.last.at.Segment, c.last.end()} }
 
-// newestIncarnation returns the highest incarnation in any record.
+// newestIncarnation returns the member's highest start count (incarnation) in any intact WAL record.
 func (c *chain) newestIncarnation() raft.Incarnation {
 	var incarnation raft.Incarnation
 	for i := range c.records {

@@ -23,7 +23,8 @@ type record struct {
 // end returns the offset just after the record.
 func (r *record) end() int64 { return r.at.Offset + int64(len(r.data)) }
 
-// payload returns the bytes after the header, with the XOR mask removed.
+// payload returns the WAL record's bytes after its header. It undoes the XOR mask that keeps the record magic out of
+// stored payloads.
 func (r *record) payload() []byte {
 	b := r.data[headerSize:]
 	if m := binary.LittleEndian.Uint32(r.data[maskOffset:]); m != 0 {

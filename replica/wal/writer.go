@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Encoded is one record as bytes. Data is immutable and can be kept.
+// Encoded is a serialized WAL record. Data is immutable and can be kept.
 type Encoded struct {
 	// Number is the record's sequence number. There are no gaps.
 	Number uint64
@@ -69,7 +69,8 @@ func (w *Writer) Append(r raft.Record) Encoded {
 	panic(fmt.Sprintf("wal: unknown record %T", r))
 }
 
-// begin makes the header of the next record, with room for its payload.
+// begin assigns the next record number, and returns that record's encoded header with capacity for payloadSize more
+// bytes.
 func (w *Writer) begin(kind uint16, payloadSize int) []byte {
 	w.number++
 	h := header{kind: kind, number: w.number, synced: w.synced, memberState: w.state, previousCRC: w.crc}

@@ -22,7 +22,7 @@ const (
 	storageVersion = "3.7.0"
 )
 
-// Config configures the services.
+// Config configures the etcd-compatible gRPC and HTTP services.
 type Config struct {
 	// Name of the member, and the URLs under which clients reach it.
 	Name       string

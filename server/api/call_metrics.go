@@ -23,6 +23,7 @@ type methodCounter struct {
 	handled [codes.Unauthenticated + 1]prometheus.Counter
 }
 
+// newCallCounter returns Prometheus counters for started and finished gRPC calls, with no methods added yet.
 func newCallCounter() *callCounter {
 	labels := []string{"grpc_type", "grpc_service", "grpc_method"}
 	return &callCounter{

@@ -10,8 +10,10 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// errSingleMember is returned for every membership change.
 var errSingleMember = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
 
+// clusterService implements etcd's Cluster gRPC service. It lists members, and rejects membership changes.
 type clusterService struct {
 	pb.UnimplementedClusterServer
 	service

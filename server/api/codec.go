@@ -14,6 +14,7 @@ type codec struct {
 	received, sent prometheus.Counter
 }
 
+// newCodec returns a gRPC protobuf codec that counts sent and received bytes under etcd's metric names.
 func newCodec() *codec {
 	return &codec{
 		encoding.GetCodecV2(proto.Name),
@@ -47,6 +48,7 @@ func (c *codec) Marshal(v any) (data mem.BufferSlice, err error) {
 	return data, err
 }
 
+// marshalGogo encodes m with its gogo/protobuf marshaler. Large messages use gRPC's buffer pool.
 func marshalGogo(m gogoMessage) (mem.BufferSlice, error) {
 	size := m.Size()
 	if mem.IsBelowBufferPoolingThreshold(size) {

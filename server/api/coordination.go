@@ -15,6 +15,7 @@ import (
 // these services are clients of the store.
 type coordinator struct{ service }
 
+// errNoLeaderKey is returned when an Election request lacks the key that identifies the elected client.
 var errNoLeaderKey = status.Error(codes.Unknown, `"leader" field must be provided`)
 
 // lock implements the Lock RPC: it blocks until the caller holds the named lock.
@@ -29,6 +30,7 @@ func (s *coordinator) lock(ctx context.Context, r *coordination.LockRequest) (*c
 	return &coordination.LockResponse{Header: s.emptyResponse().Header, Key: []byte(c.key)}, nil
 }
 
+// unlock implements the Unlock RPC: it deletes the lock holder's key.
 func (s *coordinator) unlock(ctx context.Context, r *coordination.UnlockRequest) (*coordination.DoneResponse, error) {
 	_, err := s.backend.Do(ctx, kv.DeleteRangeRequest{Span: kv.Span{Key: string(r.Key)}})
 	return s.emptyResponse(), err

@@ -24,6 +24,7 @@ func serveHealth(w http.ResponseWriter, r *http.Request, b server.Backend) {
 	_ = json.NewEncoder(w).Encode(resp) // fails only if the client has disconnected
 }
 
+// healthResponse is the JSON body of /health.
 type healthResponse struct {
 	Health string `json:"health"`
 	Reason string `json:"reason"`
@@ -78,7 +79,7 @@ func checkNotCorrupt(_ context.Context, b server.Backend) error {
 	return nil
 }
 
-// checkNotLearner always passes, because the only member is a voter.
+// checkNotLearner is a health check that always passes, because a single-member cluster has no learners.
 func checkNotLearner(context.Context, server.Backend) error { return nil }
 
 // serveChecks registers a handler at path that runs all health checks, and one at path/name for each single check.

@@ -43,7 +43,7 @@ func newGateway(ctx context.Context, conn *grpc.ClientConn) (*runtime.ServeMux, 
 	return mux, nil
 }
 
-// serveCoordination adds locks and elections to the gateway.
+// serveCoordination registers the JSON endpoints of etcd's Lock and Election services on gateway.
 func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
 	for path, handler := range map[string]runtime.HandlerFunc{
 		"/v3/lock/lock":         jsonMethod(gateway, c.lock),
@@ -98,6 +98,7 @@ func jsonStream[Q, A any](
 	}
 }
 
+// decodeJSON decodes r's body into a new request of type Q. An empty body yields the zero request.
 func decodeJSON[Q any](r *http.Request) (*Q, error) {
 	request := new(Q)
 	if err := marshaler.NewDecoder(r.Body).Decode(request); err != nil && !errors.Is(err, io.EOF) {
@@ -153,6 +154,7 @@ func newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	return mux
 }
 
+// versionResponse is the JSON body of /version.
 type versionResponse struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`

@@ -6,6 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
+// kvService implements etcd's KV gRPC service.
 type kvService struct {
 	pb.UnimplementedKVServer
 	service

@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
+// leaseService implements etcd's Lease gRPC service.
 type leaseService struct {
 	pb.UnimplementedLeaseServer
 	service

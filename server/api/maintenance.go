@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/server/etcddb"
 )
 
+// maintenanceService implements etcd's Maintenance gRPC service.
 type maintenanceService struct {
 	pb.UnimplementedMaintenanceServer
 	service
@@ -52,6 +53,7 @@ func (*maintenanceService) Defragment(context.Context, *pb.DefragmentRequest) (*
 	return &pb.DefragmentResponse{}, nil
 }
 
+// Hash returns a hash of all replicated state, including leases and alarms.
 func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.HashResponse, error) {
 	state, err := s.backend.State(ctx)
 	if err != nil {
@@ -60,6 +62,7 @@ func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.H
 	return &pb.HashResponse{Header: s.newHeader(), Hash: foldHash(state.Hash())}, nil
 }
 
+// HashKV returns etcd's hash of the key history up to r.Revision, or up to the current revision if that is 0.
 func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	state, err := s.backend.State(ctx)
 	if err != nil {

@@ -53,6 +53,7 @@ func RequestFromWire(request any) kv.Request {
 	}
 }
 
+// spanFromWire converts the key and range_end fields of an etcd request to a kv.Span.
 func spanFromWire(key, end []byte) kv.Span { return kv.Span{Key: string(key), End: string(end)} }
 
 func rangeFromWire(r *pb.RangeRequest) kv.RangeRequest {
@@ -113,6 +114,7 @@ func compareOperand(c *pb.Compare) int64 {
 	}
 }
 
+// operationsFromWire converts the operations of a transaction branch from etcd's protobuf types.
 func operationsFromWire(ops []*pb.RequestOp) (requests []kv.Request) {
 	for _, op := range ops {
 		var r kv.Request
@@ -180,6 +182,7 @@ func ResponseToWire(response kv.Response) any {
 	}
 }
 
+// operationToWire converts the result of one operation in a transaction to etcd's protobuf type.
 func operationToWire(response kv.Response) *pb.ResponseOp {
 	switch r := ResponseToWire(response).(type) {
 	case *pb.RangeResponse:

@@ -53,6 +53,7 @@ func ResponseFromWire(response any) kv.Response {
 	}
 }
 
+// operationFromWire converts the result of one operation in a transaction from etcd's protobuf type.
 func operationFromWire(op *pb.ResponseOp) kv.Response {
 	switch r := op.Response.(type) {
 	case *pb.ResponseOp_ResponseRange:

@@ -88,7 +88,8 @@ func (s *service) awaitPredecessors(ctx context.Context, queueName string, c wai
 	}
 }
 
-// checkSession returns errSessionExpired if the waiter's key has been deleted.
+// checkSession returns errSessionExpired if c has lost its place in a lock or election queue because its key was
+// deleted.
 func (s *service) checkSession(ctx context.Context, c waiter) error {
 	resp, err := s.backend.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: c.key}})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// watchService implements etcd's Watch gRPC service.
 type watchService struct {
 	pb.UnimplementedWatchServer
 	service

@@ -11,7 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// markerKey returns the key that represents a directory. It is also the prefix of all keys in the directory.
+// markerKey returns the v3 key that represents the v2 directory dir, such as "/a/". All keys in dir have it as a
+// prefix.
 func markerKey(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }
 
 // pathOf returns the v2 path of a v3 key, by removing the trailing slash that marks a directory.
@@ -45,11 +46,16 @@ type entry struct {
 	pair kv.KeyValue
 }
 
+// exists reports whether there is a v2 key or directory at e.path.
 func (e *entry) exists() bool { return e.isFile() || e.isDir() }
-func (e *entry) isFile() bool { return e.pair.Key == e.path && e.path != "/" }
-func (e *entry) isDir() bool  { return len(e.pair.Key) > len(e.path) || e.path == "/" }
 
-// pathView is the state of a path and its parents at one revision.
+// isFile reports whether e is a v2 key with a value, as opposed to a directory or a missing path.
+func (e *entry) isFile() bool { return e.pair.Key == e.path && e.path != "/" }
+
+// isDir reports whether e is a v2 directory: the root, or a path with v3 keys below it.
+func (e *entry) isDir() bool { return len(e.pair.Key) > len(e.path) || e.path == "/" }
+
+// pathView is a consistent read of one v2 key or directory (the target) and its parent directories.
 type pathView struct {
 	revision kv.Revision
 	// parents are the ancestor directories of the target path, outermost first, without the root.
@@ -92,11 +98,11 @@ func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revisi
 	return v, nil
 }
 
-// newError returns the v2 error c, with the revision of the view as its index.
+// newError returns a v2 error response with code c. Its index is the revision at which v was read.
 func (v *pathView) newError(c errorCode, cause string) error { return &apiError{c, cause, v.revision} }
 
-// checkReachable returns an error if a parent of the target is a file, or if mustExist is set and the target is
-// missing.
+// checkReachable returns an error if an ancestor of the path v.target is a file rather than a directory. If mustExist
+// is set, a missing path is an error too.
 func (v *pathView) checkReachable(mustExist bool) error {
 	for _, e := range v.parents {
 		switch {
@@ -112,7 +118,8 @@ func (v *pathView) checkReachable(mustExist bool) error {
 	return nil
 }
 
-// unchangedGuards returns comparisons that hold as long as the target and its parents are unchanged.
+// unchangedGuards returns transaction comparisons that fail if the path v.target or its parent directories have
+// changed since v was read.
 func (v *pathView) unchangedGuards() (all []kv.Compare) {
 	for _, e := range append(slices.Clip(v.parents), v.target) {
 		same := kv.Compare{Key: cmp.Or(e.pair.Key, e.path), Target: kv.TargetMod, Number: int64(e.pair.ModRevision)}

@@ -78,7 +78,8 @@ func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, err
 	return &event{Action: actionGet, Node: nodes[q.path]}, v.revision, nil
 }
 
-// list returns the non-hidden children of the target directory by path, or all descendants if recursive is set.
+// list returns the children of the directory v.target by path, or all descendants if recursive is set. It omits hidden
+// names, such as those that start with _.
 func (v *pathView) list(recursive bool) map[string]entry {
 	entries := map[string]entry{}
 	for _, pair := range v.contents {

@@ -53,6 +53,7 @@ type request struct {
 	dir, recursive, refresh, noValue, wait, stream bool
 }
 
+// parseRequest parses the method, path and form fields of an HTTP request to /v2/keys.
 func parseRequest(r *http.Request) (*request, error) {
 	if err := r.ParseForm(); err != nil {
 		return nil, &apiError{errorCode: invalidForm, Cause: err.Error()}

@@ -66,6 +66,7 @@ var counterNames = map[action]string{
 	actionCompareAndSwap: "compareAndSwap", actionCompareAndDelete: "compareAndDelete",
 }
 
+// newStats returns the counters of /v2/stats/store, all at zero.
 func newStats() stats {
 	s := stats{statWatchers: {}, statExpirations: {}}
 	for _, name := range counterNames {

@@ -143,8 +143,8 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 	return events, nil
 }
 
-// eventsFromV2 returns the event for a v2 write, if it concerns the watcher. That includes the deletion of a
-// directory that contains the watched path.
+// eventsFromV2 returns the event that the watch request q receives for the v2 action a on path, if any. A watch also
+// sees the deletion of a directory that contains its path.
 func (h *Handler) eventsFromV2(
 	ctx context.Context, q *request, a action, path string, changes []kv.Event,
 ) ([]*event, error) {

@@ -12,11 +12,12 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// errConflict: the path has changed between the read and the transaction.
+// errConflict is returned when an optimistic write must be retried, because another client changed the key or one of
+// its parent directories after the write had read them.
 var errConflict = errors.New("the path has changed")
 
-// pathLocks serializes writes to the same path, so that they need not retry. Creating an in-order key excludes all
-// other writes, because its name is the next index.
+// pathLocks serializes v2 writes to the same path, so that they need not retry. A POST locks all paths, because it
+// names its new key after the store's next revision.
 type pathLocks struct {
 	all   sync.RWMutex
 	paths [256]sync.Mutex
@@ -52,7 +53,8 @@ func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, e
 	return nil, 0, ctx.Err()
 }
 
-// tryWrite makes one optimistic attempt at q. It returns errConflict if the path changes between read and commit.
+// tryWrite reads q's path, and then applies q in a transaction. It returns errConflict if another write changed the
+// path in between.
 func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	target := q.path
 	if q.inOrder {
@@ -75,13 +77,14 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	return h.put(ctx, q, v)
 }
 
-// currentIndex reads the current revision. Backend.Status can lag behind the last response.
+// currentIndex returns the store's revision, which v2 calls the index. It performs a read, because Backend.Status may
+// be stale.
 func (h *Handler) currentIndex(ctx context.Context) (kv.Revision, error) {
 	resp, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: actionKey}, CountOnly: true})
 	return resp.Revision, err
 }
 
-// checkPreconditions returns etcd's error for a write that is not allowed in state v, or nil.
+// checkPreconditions returns etcd's v2 error if the write q is not allowed, given v, the current state of its path.
 func (q *request) checkPreconditions(v *pathView) error {
 	t := &v.target
 	if t.path == "/" {

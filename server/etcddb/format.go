@@ -49,6 +49,7 @@ func encodeRevision(r kv.Revision, subRevision int64) []byte {
 	return binary.BigEndian.AppendUint64(append(b, '_'), uint64(subRevision))
 }
 
+// decodeRevision decodes a revision and sub-revision from a key of etcd's "key" bucket.
 func decodeRevision(b []byte) (r kv.Revision, sub int64, err error) {
 	if len(b) != revisionBytes || b[8] != '_' {
 		return 0, 0, fmt.Errorf("%.40q is not a revision", b)
@@ -103,6 +104,7 @@ func marshal(m protoadapt.MessageV1) []byte {
 	return data
 }
 
+// unmarshal decodes protobuf data into m. It works with the generated types of both etcd 3.6 and 3.7.
 func unmarshal(data []byte, m protoadapt.MessageV1) error {
 	return proto.Unmarshal(data, protoadapt.MessageV2Of(m))
 }

@@ -24,24 +24,24 @@ import (
 
 // Errors of Load. They don't name the file.
 var (
-	// ErrNotSnapshot: the file is not an etcd database.
+	// ErrNotSnapshot is returned when the file passed to Load is not an etcd database.
 	ErrNotSnapshot = errors.New("it is not a snapshot of etcd")
-	// ErrNoChecksum: the file is incomplete, or was copied from a data directory.
+	// ErrNoChecksum is returned when the file passed to Load is incomplete, or was copied from a data directory.
 	ErrNoChecksum = errors.New("it does not end with a checksum")
-	// ErrDamaged: the checksum is wrong, or the database can't be read.
+	// ErrDamaged is returned when a snapshot's checksum is wrong, or the database can't be read.
 	ErrDamaged = errors.New("it is damaged")
-	// ErrInconsistent: the records do not form a valid history. A bug in etcd can cause that.
+	// ErrInconsistent is returned when a snapshot's records do not form a valid history. A bug in etcd can cause that.
 	ErrInconsistent = errors.New("its records are inconsistent")
-	// ErrInUse: the file is locked by a running etcd.
+	// ErrInUse is returned when the file passed to Load is locked by a running etcd.
 	ErrInUse = errors.New("another process uses it")
-	// ErrAuth: the snapshot has authentication enabled, which Castaway would not enforce.
+	// ErrAuth is returned when the snapshot has authentication enabled, which Castaway would not enforce.
 	ErrAuth = errors.New("it comes from a cluster with authentication")
 )
 
 // knownVersions are the storage versions that Load reads. Up to etcd 3.5, a database has none.
 var knownVersions = []string{"", "3.6.0", "3.7.0"}
 
-// Options relaxes the checks of Load.
+// Options lets Load accept etcd snapshots that lack a checksum or have authentication enabled.
 type Options struct {
 	// NoChecksum accepts a database without a checksum. A wrong one is never accepted.
 	NoChecksum bool
@@ -169,6 +169,7 @@ func readHistory(bucket *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 	}
 }
 
+// readLeases returns the TTL of each lease in etcd's "lease" bucket, which may be nil.
 func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
 	leases := map[kv.LeaseID]kv.TTL{}
 	if bucket == nil {

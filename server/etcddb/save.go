@@ -50,6 +50,7 @@ func tempFileError(err error) error {
 		os.TempDir(), err)
 }
 
+// writeBuckets writes state to db in the bucket layout of an etcd database.
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
 	for c := range store.Versions() {
@@ -80,7 +81,7 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 	return cmp.Or(keys.commit(ctx), leases.commit(ctx), meta.commit(ctx))
 }
 
-// batch gathers records for one transaction on a bucket.
+// batch buffers key-value records, to write them to a bbolt bucket in one transaction.
 type batch struct {
 	db      *bbolt.DB
 	bucket  []byte
@@ -88,6 +89,7 @@ type batch struct {
 	bytes   int
 }
 
+// put buffers a record until the next commit.
 func (b *batch) put(key, value []byte) {
 	b.records = append(b.records, [2][]byte{key, value})
 	b.bytes += len(key) + len(value)

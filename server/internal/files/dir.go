@@ -11,10 +11,10 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// ErrLocked: another process has opened the directory.
+// ErrLocked is returned when another process has opened the directory.
 var ErrLocked = errors.New("the directory is in use by another process: stop that one first")
 
-// ErrClosed: the directory has been closed.
+// ErrClosed is returned when a Dir is used after Close.
 var ErrClosed = errors.New("files: closed")
 
 const (
@@ -75,7 +75,10 @@ func (d *Dir) prepare() error {
 	return nil
 }
 
-func (d *Dir) logPath() string      { return filepath.Join(d.path, "log") }
+// logPath returns the subdirectory that holds the WAL.
+func (d *Dir) logPath() string { return filepath.Join(d.path, "log") }
+
+// snapshotPath returns the subdirectory that holds the snapshots.
 func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
 
 // mutate runs the write operation f under the mutex. If f fails, this and all later calls return its error, prefixed
