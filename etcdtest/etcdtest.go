@@ -139,7 +139,7 @@ func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cl
 // faultPhaseLength is how long random faults are injected.
 const faultPhaseLength = time.Minute
 
-// startInjecting injects the seed's random faults in the background.
+// startInjecting starts a goroutine that injects random faults, derived from seed, for faultPhaseLength.
 func (c *Cluster) startInjecting(seed uint64) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	c.stopInjecting = cancel

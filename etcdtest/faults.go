@@ -59,7 +59,8 @@ func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
 	c.sendAsOperator(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
 }
 
-// sendAsOperator sends a request to the leader without recording it in the program's history.
+// sendAsOperator sends r to the leader on behalf of the test itself. The request is left out of the recorded history
+// of the program under test.
 func (c *Cluster) sendAsOperator(r kv.Request) {
 	c.t.Helper()
 	ctx := metadata.NewIncomingContext(c.ctx, metadata.Pairs(server.ClientKey, "operator"))

@@ -70,7 +70,8 @@ func (c *Cluster) recordLockViolation(err error) {
 	}
 }
 
-// firstLockViolation returns the error for the first access with a stale token, or nil.
+// firstLockViolation returns an error for the first use of a Lock with a stale fencing token, or nil if there was
+// none.
 func (c *Cluster) firstLockViolation() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,7 +63,7 @@ func isStoreRequest(request any) bool {
 	return false
 }
 
-// pprofLabels returns the labels that runtime/pprof has put into a context.
+// pprofLabels formats the runtime/pprof labels of ctx as comma-separated key=value pairs.
 func pprofLabels(ctx context.Context) string {
 	var text []string
 	pprof.ForLabels(ctx, func(key, value string) bool {
@@ -116,7 +116,7 @@ func isDefinite(err error) bool {
 	}
 }
 
-// snapshot returns a copy of the history so far.
+// snapshot returns a copy of the client operations recorded so far.
 func (r *historyRecorder) snapshot() linearize.History {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -42,13 +42,14 @@ func (s *traceTail) observe(e *trace.Event) {
 	s.events = append(s.events, *e)
 }
 
-// freeze ignores all later events. It is called when the test is certain to fail.
+// freeze stops recording, so that s keeps the events that led up to a test failure.
 func (s *traceTail) freeze() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.frozen = true
 }
 
+// String formats the most recent cluster events, one per line.
 func (s *traceTail) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,13 +14,15 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
-// scenarioFileEnv is set in the child processes of shrink. It names the file in which the child saves its run.
+// scenarioFileEnv is the environment variable that tells a child process, which reruns a failed test with fewer
+// faults, where to save its run as a scenario file.
 const scenarioFileEnv = "CASTAWAY_RUN"
 
-// hasShrunk is set once this process has shrunk a failure. Shrinking every failure would take too long.
+// hasShrunk is set once this process has minimized the faults of a failed test. Doing so for every failure would be
+// too slow.
 var hasShrunk atomic.Bool
 
-// maxShrinkRuns limits how often a test is repeated to shrink it.
+// maxShrinkRuns limits how often a failed test is rerun to find a minimal set of faults.
 const maxShrinkRuns = 40
 
 // shrink repeats the failed test in child processes with fewer faults, and describes the smallest set that still fails.
@@ -51,14 +53,15 @@ func (c *Cluster) shrink() string {
 	return text
 }
 
-// failsWith reports whether the test fails if only the given faults are injected. It saves that run in scenarioFile.
+// failsWith reruns the current test in a child process with only the given faults, and reports whether it fails. The
+// child saves its run in scenarioFile.
 func (c *Cluster) failsWith(faults []simserver.Fault, scenarioFile string) bool {
 	child := seedtest.Reexec(c.t.Name(), time.Minute, seedtest.SeedFlag(c.seed), faultsFlag(faults))
 	child.Env = append(child.Env, scenarioFileEnv+"="+scenarioFile)
 	return child.Run() != nil
 }
 
-// faultsFlag returns the flag that enables only the given faults.
+// faultsFlag returns the -castaway.faults command-line flag that enables only the given faults.
 func faultsFlag(faults []simserver.Fault) string {
 	var numbers []int
 	for _, f := range faults {
@@ -67,8 +70,8 @@ func faultsFlag(faults []simserver.Fault) string {
 	return seedtest.FaultsFlag(numbers)
 }
 
-// saveForParent writes this child process's run to scenarioFile, so that the shrinking parent can compare it with its
-// own. Errors are ignored, because the comparison is optional.
+// saveForParent writes this run to scenarioFile. It is called in a child process that reruns a failed test, so that
+// the parent can compare the two runs. Errors are ignored, because the comparison is optional.
 func (c *Cluster) saveForParent(scenarioFile string) {
 	text, _ := c.Scenario()
 	_ = os.WriteFile(scenarioFile, []byte(text), 0o600)

@@ -50,6 +50,7 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 // with crypto/rand.
 type seededReader struct{}
 
+// Read fills b from math/rand's seeded global source.
 func (seededReader) Read(b []byte) (int, error) {
 	return rand.Read(b) //nolint:staticcheck // the global source is seeded
 }

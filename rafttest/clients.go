@@ -197,8 +197,8 @@ func (c *cluster) formatClients(ids []int) string {
 	return strings.Join(names, " and ")
 }
 
-// checkHistory returns a finding if the clients' history is not linearizable. If the underlying Raft has deviated
-// from Figure 2, that is reported as the cause.
+// checkHistory describes why the clients' history is not linearizable, or returns nil if it finds no violation. If the
+// underlying Raft has broken a rule of the Raft paper, that is reported as the cause.
 func (c *cluster) checkHistory() *trace.Finding {
 	f := clients.Check(c.history, c.snapshotEvery > 0)
 	if f != nil {

@@ -155,7 +155,8 @@ func (c *cluster) step() {
 	}
 }
 
-// processOutputs waits until all goroutines are blocked, and then handles their replies, callbacks and requests.
+// processOutputs waits until all of the members' goroutines are blocked. It then handles the RPC replies, callbacks
+// and RPC requests that they have queued.
 func (c *cluster) processOutputs() {
 	synctest.Wait()
 	virtual.NoteProgress()
@@ -181,8 +182,8 @@ func (c *cluster) processOutputs() {
 	}
 }
 
-// finish ends the run with the failure f. If f is nil, the run passes, unless the checker has seen an unsafe deviation
-// from Figure 2.
+// finish ends the run with failure f. A nil f means success, but the run still fails if a member has broken a safety
+// rule of the Raft paper's Figure 2.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	if f == nil {
@@ -237,6 +238,8 @@ type scheduledEvent struct {
 type eventQueue []scheduledEvent
 
 func (a eventQueue) Len() int { return len(a) }
+
+// Less orders events by time, and simultaneous events by the order in which they were scheduled.
 func (a eventQueue) Less(i, k int) bool {
 	return a[i].at < a[k].at || a[i].at == a[k].at && a[i].order < a[k].order
 }

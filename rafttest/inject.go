@@ -106,7 +106,8 @@ func (c *cluster) observeRequest(call *rpcCall) {
 	}
 }
 
-// observeReply injects the faults that wait for a granted vote or for accepted entries, if reply is one of those.
+// observeReply injects any faults whose trigger is a granted vote or an accepted AppendEntries, if reply grants a vote
+// or accepts entries.
 func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	if !reply.OK {
 		return
@@ -245,7 +246,7 @@ func (a *activeFault) String() string {
 // dropRate returns the probability with which a Drop fault loses each message.
 func (a *activeFault) dropRate() float64 { return 0.1 + 0.5*min(a.Strength, 1) }
 
-// isolates reports whether the member or client id is on the isolated side of the partition.
+// isolates reports whether this partition fault has cut off the member or client id from the rest.
 func (a *activeFault) isolates(id int) bool {
 	return slices.Contains(a.members, id) || slices.Contains(a.clients, id)
 }

@@ -67,6 +67,11 @@ func (n *Node) maxRaftState() int {
 // wrong types.
 type invalidRaft struct{ err error }
 
+// Propose rejects every command, because this placeholder Raft is never the leader.
 func (u invalidRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false }
-func (u invalidRaft) State() (term int, leader bool)             { return 0, false }
-func (u invalidRaft) Stop()                                      {}
+
+// State always reports term 0 and no leadership.
+func (u invalidRaft) State() (term int, leader bool) { return 0, false }
+
+// Stop does nothing, because this placeholder Raft has no goroutines.
+func (u invalidRaft) Stop() {}

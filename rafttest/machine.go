@@ -137,7 +137,7 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 	c.trackRecovery(n.id, index, command)
 }
 
-// snapshotTaken records that a state machine has allowed its member to compact the log up to index.
+// snapshotTaken tells the safety checker and the trace that node n has taken a snapshot of the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
 	c.record(trace.Event{

@@ -46,7 +46,8 @@ func (c *cluster) boot(m *member) {
 	}()
 }
 
-// memberStarted is called when a member's Start function has returned, so it can receive requests.
+// memberStarted attaches raft, which the user's Start function has just returned for node, to member m so that m can
+// receive RPCs. It does not attach raft if m has crashed in the meantime.
 func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	if u, ok := raft.(invalidRaft); ok {
 		c.setupErr, c.finished = u.err, true
@@ -119,7 +120,7 @@ func (m *member) rpcReceivers() []any {
 	}
 }
 
-// findHandler returns the method for an RPC name such as "Raft.RequestVote" or "RequestVote".
+// findHandler returns m's handler for an RPC name such as "Raft.RequestVote" or "RequestVote", and whether it exists.
 func (m *member) findHandler(name string) (reflect.Value, bool) {
 	for _, r := range m.rpcReceivers() {
 		f := reflect.ValueOf(r).MethodByName(name[strings.LastIndexByte(name, '.')+1:])

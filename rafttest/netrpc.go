@@ -8,7 +8,7 @@ import (
 	"net/rpc"
 )
 
-// errNoReply is the error of a net/rpc call whose request or reply was dropped.
+// errNoReply is returned by a net/rpc call when the simulated network drops its request or reply.
 var errNoReply = errors.New("no reply came")
 
 // clientCodec is an rpc.ClientCodec that sends calls through the simulated network.
@@ -83,7 +83,7 @@ func gobEncode(value any) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// gobDecode is the inverse of gobEncode.
+// gobDecode decodes the gob stream in data into value, which must be a pointer.
 func gobDecode(data []byte, value any) error {
 	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
 }

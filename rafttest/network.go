@@ -110,7 +110,7 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 	return a.reply, a.ok
 }
 
-// sendRequest records and checks a new request, and schedules its delivery or loss.
+// sendRequest traces call's request, checks it against Raft's rules, and schedules its delivery or loss.
 func (c *cluster) sendRequest(call *rpcCall) {
 	c.network.callCount++
 	call.number = c.network.callCount
@@ -148,7 +148,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	}
 }
 
-// failCall makes a call return without a reply, after a random delay.
+// failCall simulates an RPC timeout: after a random delay, call returns to its sender without a reply.
 func (c *cluster) failCall(call *rpcCall) {
 	if call.isDuplicate {
 		return
@@ -157,7 +157,8 @@ func (c *cluster) failCall(call *rpcCall) {
 	c.after(time.Duration(rng()*float64(c.electionTimeout()/4)), func() { call.result <- rpcResult{} })
 }
 
-// deliverRequest starts the receiver's handler, unless the receiver is down or unreachable.
+// deliverRequest runs the RPC handler of call's receiver in a new goroutine. If the receiver is down or partitioned
+// from the sender, the call fails instead.
 func (c *cluster) deliverRequest(call *rpcCall) {
 	m := c.members[call.to]
 	if m.raft == nil || c.partitioned(call.from, call.to) {
@@ -179,7 +180,7 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 	}()
 }
 
-// sendReply records and checks a reply, and schedules its delivery or loss.
+// sendReply traces the RPC reply in h, checks it against Raft's rules, and schedules its delivery or loss.
 func (c *cluster) sendReply(h handledCall) {
 	arrived, waiting := h.node.pendingCalls[h.call]
 	if !waiting {

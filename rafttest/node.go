@@ -87,7 +87,7 @@ func (n *Node) SaveSnapshot(state, snapshot []byte) {
 	n.state, n.snapshot = slices.Clone(state), slices.Clone(snapshot)
 }
 
-// Saved returns the most recently saved state and snapshot, or nil.
+// Saved returns the state and snapshot on the member's disk. Each is nil if it has never been saved.
 func (n *Node) Saved() (state, snapshot []byte) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()

@@ -53,12 +53,13 @@ type seedSearch struct {
 	fileCount    int
 }
 
+// newSeedSearch prepares a search for a failing seed among the seeds that s selects.
 func newSeedSearch(t *testing.T, s settings) *seedSearch {
 	t.Helper()
 	return &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
 }
 
-// run tests the seeds, shrinks the first failure and reports the result.
+// run tests all queued seeds, minimizes the faults of the lowest failing seed, and reports the result.
 func (s *seedSearch) run() {
 	s.t.Helper()
 	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
@@ -86,7 +87,8 @@ func (s *seedSearch) run() {
 	}
 }
 
-// runBatch runs a task's seeds and merges the results. If a worker exits early, a new one takes the remaining seeds.
+// runBatch tests the seeds in [t.From, t.To) in a child process, and adds the results to s. If that process exits
+// early, a new one takes the remaining seeds.
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()

@@ -64,7 +64,7 @@ func taskFromEnv(test string) (workerTask, bool) {
 	return t, err == nil && t.Test == test
 }
 
-// runWorker executes a task in the child process. It stops at the first violation.
+// runWorker is the body of a child process of Run. It tests the seeds of task, and stops at the first violation.
 func runWorker(t *testing.T, start Start, task workerTask) {
 	t.Helper()
 	out, err := os.OpenFile(task.ResultFile, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
@@ -125,7 +125,8 @@ func (t *workerTask) plan(seed uint64) faults.Plan {
 	return plan
 }
 
-// readRecords reads a result file. It ignores an incomplete last line, which a killed worker may leave.
+// readRecords parses the named file, in which a worker process has written its results as JSON lines. It ignores an
+// incomplete last line, which a killed worker may leave.
 func readRecords(name string) (list []workerRecord, err error) {
 	file, err := os.Open(name)
 	if err != nil {

@@ -180,7 +180,7 @@ func identifyClient(ctx context.Context) (client, label string) {
 // requiresLeader reports whether the client used clientv3.WithRequireLeader.
 func requiresLeader(ctx context.Context) bool { return metadataValue(ctx, "hasleader") == "true" }
 
-// metadataValue returns the first value of key in ctx's incoming gRPC metadata, or "".
+// metadataValue returns the first value of key in ctx's incoming gRPC metadata, or "" if there is none.
 func metadataValue(ctx context.Context, key string) string {
 	if list := metadata.ValueFromIncomingContext(ctx, key); len(list) > 0 {
 		return list[0]
@@ -188,4 +188,5 @@ func metadataValue(ctx context.Context, key string) string {
 	return ""
 }
 
+// errRunEnded is returned to clients when the simulation has stopped at a safety violation or has been closed.
 var errRunEnded = errors.New("castaway: the run has ended")

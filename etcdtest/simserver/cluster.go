@@ -216,7 +216,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 	})
 }
 
-// conditionWaiter is a blocked call of Await.
+// conditionWaiter is a goroutine that is blocked in Cluster.Await until a condition on the simulation becomes true.
 type conditionWaiter struct {
 	condition func(*raftsim.World) bool
 	met       chan struct{}

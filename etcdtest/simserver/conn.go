@@ -37,6 +37,7 @@ func (a nameAddr) String() string { return string(a) }
 // RemoteAddr returns the client's name.
 func (x *serverConn) RemoteAddr() net.Addr { return nameAddr(x.client) }
 
+// Read implements net.Conn. It withholds received data while the member or the client is paused.
 func (x *serverConn) Read(b []byte) (int, error) {
 	n, err := x.Conn.Read(b)
 	if x.waitUntilResumed(); x.isSevered() {
@@ -45,6 +46,7 @@ func (x *serverConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// Write implements net.Conn. It blocks while the member or the client is paused.
 func (x *serverConn) Write(b []byte) (int, error) {
 	x.waitUntilResumed()
 	return x.Conn.Write(b)
@@ -141,6 +143,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 	x.setPaused(c.pausedClients[x.client] || !c.world.IsResponsive(x.member))
 }
 
+// errRefused is returned when a client dials a member that is down, or a cluster that is closing.
 var errRefused = errors.New("connection refused")
 
 // accept wraps rawConn, a connection from the named client, so that it is subject to crashes and pauses. If the member
@@ -214,6 +217,7 @@ type inProcessListener struct {
 	once   sync.Once
 }
 
+// Accept waits for the next in-memory connection. It fails once the listener or the cluster is closed.
 func (l *inProcessListener) Accept() (net.Conn, error) {
 	select {
 	case x := <-l.member.dialed:
@@ -238,6 +242,7 @@ type tcpListener struct {
 	nextClientName func() string
 }
 
+// Accept waits for the next TCP connection. It drops connections that arrive while the member is down.
 func (l *tcpListener) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()

@@ -72,6 +72,7 @@ func (r *faultRNG) client() string { return fmt.Sprint("c", 1+r.IntN(max(1, r.cl
 // writeKind returns "put" or "txn" at random.
 func (r *faultRNG) writeKind() string { return []string{"put", "txn"}[r.IntN(2)] }
 
+// shuffledMembers returns the names of all members, such as "S2", in random order.
 func (r *faultRNG) shuffledMembers() (list []string) {
 	for _, i := range r.Perm(r.members) {
 		list = append(list, fmt.Sprint("S", i+1))
@@ -128,7 +129,7 @@ func (i *Injector) Run(ctx context.Context, duration time.Duration) {
 	i.execute(ctx, action.EndFaults{}.String())
 }
 
-// execute parses and executes an action, unless it is empty or ctx is canceled.
+// execute runs command, a scenario action such as "crash S2". It does nothing if command is empty or ctx is canceled.
 func (i *Injector) execute(ctx context.Context, command string) {
 	if command == "" || ctx.Err() != nil {
 		return

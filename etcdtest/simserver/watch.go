@@ -277,7 +277,7 @@ func (x *watcher) forward(r watch.Response) {
 	s.send(r)
 }
 
-// filterEvents applies the watch's NoPut and NoDelete filters.
+// filterEvents returns events without the puts or deletes that the watch's NoPut and NoDelete options exclude.
 func (x *watcher) filterEvents(events []kv.Event) []kv.Event {
 	if !x.create.NoPut && !x.create.NoDelete {
 		return events

@@ -21,10 +21,11 @@ import (
 // BlockSize is the size of a full block's contents in bytes.
 const BlockSize = 64 * 1024
 
-// ErrDamaged means that a stream is corrupt, truncated or invalid. Errors that wrap it name the block and the byte
+// ErrDamaged is returned when a stream is corrupt, truncated or invalid. It is wrapped with the block number and byte
 // offset.
 var ErrDamaged = errors.New("damaged")
 
+// castagnoli is the CRC-32C table for block checksums.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // headerSize is the size in bytes of a block's header: its length and its checksum.

@@ -55,6 +55,7 @@ func (w *Writer) WriteTo(out io.Writer) (int64, error) {
 	return int64(n), err
 }
 
+// escapes replaces the characters that are special in HTML text and attributes with character references.
 var escapes = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&#34;", "'", "&#39;")
 
 // Escape escapes text for HTML, including attributes. It replaces characters that are not

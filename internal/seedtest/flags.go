@@ -40,10 +40,10 @@ func FaultEnabled(seed uint64, faultNumber int) bool {
 	return !ok || selected != seed || faultsFlag == nil || slices.Contains(faultsFlag, faultNumber)
 }
 
-// SeedFlag returns the flag that selects a single seed.
+// SeedFlag returns the -castaway.seed command-line flag that makes a test run only the given seed.
 func SeedFlag(seed uint64) string { return fmt.Sprint("-castaway.seed=", seed) }
 
-// FaultsFlag returns the flag that enables only the faults with the given numbers.
+// FaultsFlag returns the -castaway.faults command-line flag that injects only the faults with the given numbers.
 func FaultsFlag(numbers []int) string {
 	return "-castaway.faults=" + cmp.Or((*faultNumbers)(&numbers).String(), "0")
 }
@@ -51,6 +51,7 @@ func FaultsFlag(numbers []int) string {
 // faultNumbers is the flag.Value of -castaway.faults. It is nil if all faults are enabled.
 type faultNumbers []int
 
+// String implements flag.Value. It returns a comma-separated list such as "2,5".
 func (f *faultNumbers) String() string {
 	var fields []string
 	for _, n := range *f {

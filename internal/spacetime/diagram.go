@@ -225,7 +225,7 @@ func (v *stripRenderer) drawMembers() {
 	}
 }
 
-// drawStateLabels writes the states and terms of the members on top of the messages.
+// drawStateLabels writes each member's role and term on its timeline, in front of the message lines.
 func (v *stripRenderer) drawStateLabels() {
 	for _, s := range v.Spans {
 		if !v.overlaps(s.From, s.To) {

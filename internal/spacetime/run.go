@@ -40,7 +40,7 @@ func (s State) String() string { return stateLabels[s] }
 // Forever is the end time of a period that has not ended. It is later than the end of every run.
 const Forever = time.Duration(1 << 62)
 
-// Span is a period during which a member kept its state and term.
+// Span is a period during which a member's Raft role (State) and term did not change.
 type Span struct {
 	Member   int
 	From, To time.Duration

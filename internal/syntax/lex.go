@@ -44,7 +44,7 @@ func Split(line string) (words []Word, comment string, err error) {
 	}
 }
 
-// cutWord reads the word at the beginning of s.
+// cutWord parses the first shell-like word of s, resolving quotes and escapes, and returns it with the remaining text.
 func cutWord(s string) (w Word, rest string, err error) {
 	if end := strings.IndexAny(s, " \t'\"\\"); end < 0 || end > 0 && (s[end] == ' ' || s[end] == '\t') {
 		if end < 0 {

@@ -37,7 +37,7 @@ func (r *Reader) Remaining() []Word { return r.remaining }
 // Done reports whether all words have been read.
 func (r *Reader) Done() bool { return len(r.remaining) == 0 }
 
-// Peek returns the next word, or "" at the end.
+// Peek returns the next word without consuming it, or "" if no words remain.
 func (r *Reader) Peek() string {
 	if r.Done() {
 		return ""

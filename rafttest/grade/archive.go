@@ -15,7 +15,7 @@ import (
 // maxUnpackedBytes limits the total size of the files in an archive.
 const maxUnpackedBytes = 1 << 30
 
-// archiveSuffix returns the file extension of a supported archive, or "".
+// archiveSuffix returns the archive extension of path, such as ".zip", or "" if path is not a supported archive.
 func archiveSuffix(path string) string {
 	for _, ending := range []string{".zip", ".tar.gz", ".tgz"} {
 		if strings.HasSuffix(path, ending) {
@@ -45,6 +45,7 @@ type unpacker struct {
 	remainingBytes int64
 }
 
+// extractZip extracts the regular files of the named zip archive below u.root.
 func (u *unpacker) extractZip(name string) error {
 	z, err := zip.OpenReader(name)
 	if err != nil {
@@ -70,6 +71,7 @@ func (u *unpacker) extractZip(name string) error {
 	return nil
 }
 
+// extractTar extracts the regular files of the named gzipped tar archive below u.root.
 func (u *unpacker) extractTar(name string) error {
 	file, err := os.Open(name)
 	if err != nil {
@@ -94,7 +96,7 @@ func (u *unpacker) extractTar(name string) error {
 	}
 }
 
-// writeFile extracts one file, and counts it against the size limit.
+// writeFile writes content to the named file below u.root, and deducts its size from u.remainingBytes.
 func (u *unpacker) writeFile(name string, content io.Reader) error {
 	name = path.Clean(name)
 	if err := u.root.MkdirAll(path.Dir(name), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {

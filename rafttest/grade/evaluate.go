@@ -114,7 +114,7 @@ func readResult(name string) (all trace.Result, err error) {
 	}
 }
 
-// failureRow returns the row of results.csv for r, whose Failure must be set.
+// failureRow converts r, the result of a failed test, to a row of results.csv. r.Failure must not be nil.
 func failureRow(r trace.Result) row {
 	f := r.Failure.Finding
 	x := row{

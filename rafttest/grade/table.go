@@ -69,7 +69,7 @@ func (r *row) groupName() string {
 	}
 }
 
-// formatResult describes the result for the progress line.
+// formatResult summarizes a submission's result for the line that is printed when it has been graded.
 func (r *row) formatResult() string {
 	if r.Result == resultPassed || r.Result == resultTimedOut {
 		return r.Result
@@ -97,7 +97,7 @@ type table struct {
 	rows []row
 }
 
-// openTable reads the existing rows, if any, and opens the file for appending.
+// openTable opens the named CSV file of grading results for appending, and loads any rows that it already has.
 func openTable(name string) (*table, error) {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -138,7 +138,7 @@ func openTable(name string) (*table, error) {
 	return t, nil
 }
 
-// add appends a row to the file.
+// add appends one submission's result to results.csv.
 func (t *table) add(r row) error {
 	t.rows = append(t.rows, r)
 	return t.write(r.fields())
@@ -156,6 +156,7 @@ func (t *table) write(fields []string) error {
 	return err
 }
 
+// close closes results.csv.
 func (t *table) close() { _ = t.file.Close() } // every row has been written
 
 // sanitizeCell makes text from students safe for a spreadsheet: a single line that is not interpreted as a formula.

@@ -13,6 +13,7 @@ import (
 	"strings"
 )
 
+// module is the import path prefix of this repository's packages.
 const module = "github.com/castaway-kv/castaway/"
 
 // ruleReader extracts the Go source of rules: the functions in Config.Rules, such as Raft.SendAfter, that an injected

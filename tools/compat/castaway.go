@@ -75,7 +75,7 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	return o, nil
 }
 
-// wait advances time and revokes expired leases.
+// wait advances the store's clock by duration, and revokes the leases that have expired.
 func (c *Castaway) wait(duration time.Duration) error {
 	c.now += duration
 	for request := range c.machine.DueProposals(c.now) {
@@ -108,7 +108,7 @@ func (c *Castaway) watch(stream *watch.Stream, request *pb.WatchRequest) {
 	}
 }
 
-// drainStreams adds all pending watch responses to the outcome.
+// drainStreams moves the pending responses of all watch streams to o.Deliveries.
 func (c *Castaway) drainStreams(o *Outcome) {
 	for number := range c.streams {
 		stream := c.stream(number)

@@ -114,6 +114,7 @@ func (e *Etcd) Close() {
 // running.
 type fatalHook Program
 
+// OnWrite panics with etcd's fatal log entry and the sequence of requests that caused it.
 func (w fatalHook) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
 	panic(fmt.Sprintf("etcd: %s %v\nof the program\n%s", entry.Message, fields, Program(w)))
 }
@@ -123,6 +124,7 @@ func (w fatalHook) logger() *zap.Logger {
 	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(w), zap.WithPanicHook(w))
 }
 
+// serverConfig returns the configuration of a single-member etcd that keeps its data in dir and never fsyncs.
 func serverConfig(dir string, logger *zap.Logger) config.ServerConfig {
 	const name = "etcd"
 	urls := types.MustNewURLs([]string{"http://127.0.0.1:1"}) // required by the configuration, but never used

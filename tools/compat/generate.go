@@ -147,6 +147,7 @@ func generateRangeEnd(t *rapid.T) []byte {
 	return nil
 }
 
+// generateValue returns a random value for a key, from a small fixed set.
 func generateValue(t *rapid.T) []byte { return []byte(pick(t, someValues...)) }
 
 // generateRevision returns a revision from 1 to 20, which a short test is likely to reach, or an edge case such as -1.
@@ -160,14 +161,22 @@ func generateRevision(t *rapid.T) int64 {
 	return int64(1 + uniformBelow(t, 20))
 }
 
+// generateLeaseID returns a random lease ID from a small fixed set, so that requests often refer to the same lease.
 func generateLeaseID(t *rapid.T) int64 { return pick(t, someLeases...) }
 
-// oneIn2 returns true with probability 1/2, and oneIn4 to oneIn64 likewise. rapid shrinks the results to false.
-func oneIn2(t *rapid.T) bool  { return uniformBelow(t, 2) == 1 }
-func oneIn4(t *rapid.T) bool  { return uniformBelow(t, 4) == 3 }
-func oneIn8(t *rapid.T) bool  { return uniformBelow(t, 8) == 7 }
+// oneIn2 returns true with probability 1/2. rapid shrinks the result to false.
+func oneIn2(t *rapid.T) bool { return uniformBelow(t, 2) == 1 }
+
+// oneIn4 returns true with probability 1/4.
+func oneIn4(t *rapid.T) bool { return uniformBelow(t, 4) == 3 }
+
+// oneIn8 returns true with probability 1/8.
+func oneIn8(t *rapid.T) bool { return uniformBelow(t, 8) == 7 }
+
+// oneIn64 returns true with probability 1/64.
 func oneIn64(t *rapid.T) bool { return uniformBelow(t, 64) == 63 }
 
+// generatePut returns a random put request, which is occasionally invalid.
 func generatePut(t *rapid.T) *pb.PutRequest {
 	r := &pb.PutRequest{
 		Key: generateKey(t), Value: generateValue(t), PrevKv: oneIn4(t), IgnoreValue: oneIn2(t) && oneIn8(t),
@@ -186,10 +195,12 @@ func generatePut(t *rapid.T) *pb.PutRequest {
 	return r
 }
 
+// generateDelete returns a request to delete a random key or key range.
 func generateDelete(t *rapid.T) *pb.DeleteRangeRequest {
 	return &pb.DeleteRangeRequest{Key: generateKey(t), RangeEnd: generateRangeEnd(t), PrevKv: oneIn4(t)}
 }
 
+// generateRange returns a random range request, sometimes with a revision, a limit or a sort order.
 func generateRange(t *rapid.T) *pb.RangeRequest {
 	r := &pb.RangeRequest{Key: generateKey(t), RangeEnd: generateRangeEnd(t)}
 	if oneIn4(t) {
@@ -219,6 +230,7 @@ func generateEnum(t *rapid.T, n int32) int32 {
 	return int32(uniformBelow(t, int(n)))
 }
 
+// generateCompact returns a request to compact the store at a random revision.
 func generateCompact(t *rapid.T) *pb.CompactionRequest {
 	return &pb.CompactionRequest{Revision: generateRevision(t), Physical: oneIn4(t)}
 }
@@ -250,6 +262,7 @@ func generateAlarm(t *rapid.T) *pb.AlarmRequest {
 	}
 }
 
+// generateWatch returns a random create, cancel, progress or empty request for a random watch stream.
 func generateWatch(t *rapid.T) Step {
 	r := &pb.WatchRequest{}
 	step := Step{Request: r, Stream: uniformBelow(t, Streams)}
@@ -266,6 +279,7 @@ func generateWatch(t *rapid.T) Step {
 	return step
 }
 
+// generateWatchCreate returns a request to watch a random key or key range, with random options.
 func generateWatchCreate(t *rapid.T) *pb.WatchCreateRequest {
 	r := &pb.WatchCreateRequest{
 		Key: generateKey(t), RangeEnd: generateRangeEnd(t), PrevKv: oneIn4(t), ProgressNotify: oneIn8(t),

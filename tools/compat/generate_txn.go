@@ -107,6 +107,7 @@ func padTxn(t *rapid.T, r *pb.TxnRequest) {
 	}
 }
 
+// generateCompare returns a random condition for a transaction, which is occasionally malformed.
 func generateCompare(t *rapid.T) *pb.Compare {
 	c := &pb.Compare{
 		Key:      generateKey(t),

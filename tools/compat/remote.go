@@ -147,6 +147,7 @@ func (r *Remote) stream(number int) (*watchStream, error) {
 	return stream, err
 }
 
+// openStream opens a gRPC watch stream, and starts a goroutine that buffers its responses.
 func (r *Remote) openStream() (*watchStream, error) {
 	client, err := r.watch.Watch(r.ctx)
 	if err != nil {

@@ -21,13 +21,14 @@ type Difference struct {
 	Ours, Theirs Outcome
 }
 
-// Error returns both outcomes, followed by the whole program in a form that can be pasted into testdata.
+// Error shows etcd's outcome and ours, followed by all requests in a form that can be pasted into testdata.
 func (d *Difference) Error() string {
 	return fmt.Sprintf("step %d, %s\n  etcd:\n%s\n  castaway:\n%s\nof the program\n%s",
 		d.Step+1, d.Request, indent(d.Theirs.String()), indent(d.Ours.String()),
 		indent(strings.TrimSuffix(d.Program.String(), "\n")))
 }
 
+// indent indents every line of text.
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }
 
 // etcdAttempts is how many times a test program may be run on etcd. etcd's results depend on map order and goroutine

@@ -61,6 +61,7 @@ type instruction struct {
 // is reports whether i has opcode op and operand n.
 func (i instruction) is(op byte, n int64) bool { return i.op == op && i.n == n }
 
+// isLoad reports whether i loads a value from linear memory.
 func (i instruction) isLoad() bool { return i.op >= opI32Load && i.op <= opI64Load32U }
 
 // withOffset returns a copy of the load instruction i with the given memory offset.

@@ -18,6 +18,7 @@ const (
 	maxMemory = 1 << 30
 )
 
+// errTruncated is returned when the WebAssembly module, or a Go runtime table in it, ends in the middle of a value.
 var errTruncated = errors.New("the module is truncated")
 
 // shrink returns a smaller, equivalent module, or an error if it does not recognise the module's layout.
@@ -167,6 +168,7 @@ func (r *reader) fail(err error) {
 	}
 }
 
+// byte consumes and returns the next byte. If none remains, it sets r.err and returns 0.
 func (r *reader) byte() byte {
 	b := r.bytes(1)
 	if len(b) == 0 {

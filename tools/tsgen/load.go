@@ -84,6 +84,7 @@ func genDecls(files []*ast.File, kind token.Token) []*ast.GenDecl {
 	return found
 }
 
+// addType records the type that spec declares within decl, together with its doc comment.
 func (p *goPackage) addType(decl *ast.GenDecl, spec *ast.TypeSpec) {
 	doc := spec.Doc
 	if doc == nil && len(decl.Specs) == 1 {

@@ -46,6 +46,7 @@ func (w *writer) enqueue(name string) {
 	}
 }
 
+// printf writes formatted text to w.out, unless an earlier error is set. A write error is kept in w.err.
 func (w *writer) printf(format string, args ...any) {
 	if w.err == nil {
 		_, w.err = fmt.Fprintf(w.out, format, args...)
@@ -180,6 +181,7 @@ type fieldTag struct {
 	optional, quoted bool
 }
 
+// jsonTag parses the json struct tag of f. It returns the zero value if f has no tag.
 func jsonTag(f *ast.Field) fieldTag {
 	if f.Tag == nil {
 		return fieldTag{}

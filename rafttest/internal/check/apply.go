@@ -95,7 +95,8 @@ func (c *Checker) checkAppliedOnce(id, index int, text string) {
 	known.appliedIndex = index
 }
 
-// reportAppliedPastCommit reports a follower that applies an entry beyond its permitted commit index.
+// reportAppliedPastCommit records a Raft rule violation: follower m has applied the entry at index, although no
+// leader's AppendEntries has allowed it to commit that far.
 func (c *Checker) reportAppliedPastCommit(m *memberModel, index int) {
 	if e := m.log.entries[index]; e.Term != 0 {
 		c.deviate(CommitBeyondMatch, "A follower has applied an entry that it had not compared with its leader's log.",
@@ -104,7 +105,7 @@ func (c *Checker) reportAppliedPastCommit(m *memberModel, index int) {
 	}
 }
 
-// SnapshotTaken records that member id may compact its log up to index.
+// SnapshotTaken records that member id has a snapshot ending at index, and so may compact its log that far.
 func (c *Checker) SnapshotTaken(id, index int) {
 	l := &c.members[id].log
 	l.snapshotIndex = max(l.snapshotIndex, index)

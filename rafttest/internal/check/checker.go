@@ -68,7 +68,7 @@ type committedEntry struct {
 // proposal holds the index that the leader returned for a command, and the index at which it was applied, or noIndex.
 type proposal struct{ assignedIndex, appliedIndex int }
 
-// memberModel is the state that a member must have according to Figure 2.
+// memberModel is the term, vote and log that a member must have, given its messages and the Raft paper's Figure 2.
 type memberModel struct {
 	id int
 	// term is the member's current term according to the messages that it has sent. maxReceivedTerm is the highest
@@ -128,10 +128,11 @@ func New(members int) *Checker {
 // SetTime sets the virtual time at which subsequently reported events are recorded.
 func (c *Checker) SetTime(now time.Duration) { c.now = now }
 
-// Violation returns the first violation of a property, with its likely cause, or nil.
+// Violation returns the first violation of a Raft safety property, with its likely cause, or nil if there is none.
 func (c *Checker) Violation() *trace.Finding { return c.violation }
 
-// Deviation returns the first deviation from Figure 2 that is both certain and unsafe, or nil.
+// Deviation returns the first proven, unsafe breach of the rules in the Raft paper's Figure 2, or nil if there is
+// none.
 func (c *Checker) Deviation() *trace.Finding {
 	i := slices.IndexFunc(c.deviations, func(d deviation) bool { return !d.hint })
 	if i < 0 {
@@ -140,8 +141,8 @@ func (c *Checker) Deviation() *trace.Finding {
 	return &c.deviations[i].Finding
 }
 
-// likelyCause returns the recorded deviation from the Raft paper's Figure 2 that best explains a violation, or nil. It
-// prefers the first proven deviation to the first suspected one.
+// likelyCause returns the recorded breach of the Raft paper's rules that best explains a safety violation, or nil if
+// there is none. It prefers the first proven breach to the first suspected one.
 func (c *Checker) likelyCause() *trace.Finding {
 	if len(c.deviations) == 0 {
 		return nil
@@ -196,13 +197,14 @@ func (c *Checker) violate(property, summary string, steps ...trace.Step) {
 	c.violation.AddCause(c.likelyCause())
 }
 
-// deviate records a deviation from Figure 2 that is caused by mistake m. While a delayed reply is being checked, the
-// deviation is marked as uncertain (a hint).
+// deviate records that a member has broken a rule of the Raft paper's Figure 2, and blames mistake m. If the evidence
+// is a delayed reply, the breach is recorded as only suspected.
 func (c *Checker) deviate(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, c.replyDelayed})
 }
 
-// hint records behavior that a correct Raft may show too, but that is the likely cause if a violation follows.
+// hint records suspicious behavior that points to mistake m. A correct Raft may behave that way too, so it is reported
+// only as the likely cause of a later safety violation.
 func (c *Checker) hint(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, true})
 }

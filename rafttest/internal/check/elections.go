@@ -42,7 +42,8 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	}
 }
 
-// checkVoteAllowed checks that a granted vote is for a current term and a candidate with an up-to-date log.
+// checkVoteAllowed checks that m was allowed to grant candidate's RequestVote r: r's term is not stale, candidate's
+// log is up to date, and m has voted for no one else in that term.
 func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Message) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, "A member has voted in a stale term.",
@@ -88,7 +89,7 @@ func (c *Checker) ClaimedLeadership(id, term int) {
 	c.leaders[term] = id
 }
 
-// checkElected checks that a new leader has received votes from a majority in its term.
+// checkElected checks that m, which has begun to act as leader of term, received votes from a majority in it.
 func (c *Checker) checkElected(m *memberModel, term int) {
 	if got := len(m.votesReceived[term]); c.votesReadable && got+1 <= len(c.members)/2 {
 		steps := append([]trace.Step{step(m.votes[term].at, m.id, "becomes a candidate in term %d", term)},
@@ -100,8 +101,8 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	}
 }
 
-// staleVoteSteps returns an explanation line about the latest vote that m received before term and has probably
-// miscounted, or nil.
+// staleVoteSteps returns a line for the failure report about the latest vote that m received in an earlier term, and
+// probably counted toward the given term. It returns nil if there is no such vote.
 func (c *Checker) staleVoteSteps(m *memberModel, term int) []trace.Step {
 	for t := term - 1; t > 0; t-- {
 		for id := range c.members {
@@ -113,7 +114,7 @@ func (c *Checker) staleVoteSteps(m *memberModel, term int) []trace.Step {
 	return nil
 }
 
-// checkReplyTerm checks that the term in a member's reply has not decreased.
+// checkReplyTerm checks that the term in m's reply to request r is at least the term that m is known to have.
 func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 	if reply.Term == 0 || reply.Term < m.term && reply.Term == r.Term && !reply.OK {
 		return // the reply has no term, or may just repeat the request's

@@ -31,6 +31,7 @@ type logEntry struct {
 	writtenAsLeader bool
 }
 
+// newLog returns an empty model of a member's log.
 func newLog() logModel {
 	return logModel{entries: map[int]logEntry{}, last: noIndex, snapshotIndex: noIndex}
 }

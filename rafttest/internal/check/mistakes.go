@@ -2,7 +2,7 @@ package check
 
 import "github.com/castaway-kv/castaway/rafttest/internal/trace"
 
-// Mistake is a common error in implementing Figure 2 of the paper.
+// Mistake identifies a common bug in Raft implementations, such as not persisting the vote.
 type Mistake int
 
 // The mistakes that can be diagnosed from outside a member.

@@ -31,8 +31,8 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	}
 }
 
-// alignIndices converts the log indices in r to the numbering of Propose and Apply, which may be off by a constant. It
-// learns that offset from the first proposed command that appears in a message.
+// alignIndices converts the log indices in message r to those that the tested Raft reports through Propose and Apply.
+// The two may differ by a constant, which is learned from the first proposed command in a message.
 func (c *Checker) alignIndices(r *message.Message) {
 	for i, e := range r.Entries {
 		if known, ok := c.proposals[e.Command]; ok && !c.offsetKnown {
@@ -50,7 +50,8 @@ func (c *Checker) alignIndices(r *message.Message) {
 	}
 }
 
-// shiftIndices adds indexOffset to the log and commit indices that were recorded before the offset was known.
+// shiftIndices adds c.indexOffset to all log and commit indices recorded so far. The offset converts the log indices
+// in the tested Raft's messages to those that it reports through Propose and Apply.
 func (c *Checker) shiftIndices() {
 	if c.indexOffset == 0 {
 		return
@@ -92,7 +93,8 @@ func (c *Checker) Proposed(id, index, term int, text string) {
 	}
 }
 
-// checkSentEntries checks the entries that a leader sends, and adds them to the model of its log.
+// checkSentEntries checks the entries in leader m's AppendEntries r for Log Matching and Leader Completeness, and adds
+// them to the checker's model of m's log.
 func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	before := position{r.Index, r.EntryTerm}
 	if known, ok := c.committedBefore(r.Index, r.Term); ok &&

@@ -20,7 +20,8 @@ func IsDecided(ops []*Operation) bool {
 	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result != linearize.Undecided
 }
 
-// Check returns a finding if the history is not linearizable, or nil. snapshots is set if the service took snapshots.
+// Check describes why the client history ops is not linearizable, or returns nil if it finds no violation. snapshots
+// tells whether the key-value service took snapshots during the run.
 func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	if !isViolation(ops) {
 		return nil
@@ -43,12 +44,12 @@ func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	return f
 }
 
-// isViolation reports whether the history is certainly not linearizable.
+// isViolation reports whether the checker proves that the history ops is not linearizable.
 func isViolation(ops []*Operation) bool {
 	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result == linearize.Violation
 }
 
-// isClearlyLinearizable reports whether a short search finds a linearization.
+// isClearlyLinearizable reports whether the checker finds a linearization of ops within a small step budget.
 func isClearlyLinearizable(ops []*Operation) bool {
 	return linearize.CheckModel(storeModel, toEvents(ops),
 		linearize.Options{Steps: 50_000}).Result == linearize.Linearizable

@@ -7,13 +7,13 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// keyState is the state of one key in the model.
+// keyState is the state of one key in the sequential model that client histories are checked against.
 type keyState struct {
 	value   string
 	version uint64
 }
 
-// storeModel is the sequential specification of the service.
+// storeModel is the sequential specification of a key-value service, for the linearizability checker.
 var storeModel = linearize.Model[keyState, *Operation, Response]{
 	Step: func(now keyState, o *Operation, out *Response) (keyState, bool) {
 		switch o.Kind {

@@ -88,7 +88,7 @@ var deadlockTexts = map[deadlockCause]deadlockText{
 	},
 }
 
-// explain describes the deadlock for the failure report, with the functions and source lines involved.
+// explain describes the deadlock that blocks b's goroutine, with the functions and source lines involved.
 func (b lockWait) explain(s *sourceCache) *trace.Finding {
 	e := deadlockTexts[b.cause]
 	f := &trace.Finding{

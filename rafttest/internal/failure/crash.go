@@ -122,7 +122,8 @@ func shorten(text string) string {
 // raceAccessLine matches the first line of each of the two accesses in a race report.
 var raceAccessLine = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write) at 0x`)
 
-// explainDataRace explains the first data race that the race detector has reported, or returns nil.
+// explainDataRace describes the first race detector report in text, a process's output. It returns nil if there is
+// none.
 func explainDataRace(text string) *trace.Finding {
 	_, text, ok := strings.Cut(text, "WARNING: DATA RACE\n")
 	if !ok {

@@ -69,7 +69,8 @@ func (s *sourceCache) newWaiter(g goroutine) *waiter {
 	return w
 }
 
-// guessHeldLocks is the fallback without source code: it assumes that a goroutine in an RPC or in Apply holds a lock.
+// guessHeldLocks guesses which locks goroutine w holds when its source code is unavailable. It assumes that a
+// goroutine that is blocked in an RPC or in Node.Apply holds one.
 func (s *sourceCache) guessHeldLocks(w *waiter) []lockRef {
 	l := lockRef{frame: w.userFrame, line: w.Frames[w.userFrame].Line}
 	if r := s.classifyHolder(w, l); r == heldDuringRPC || r == heldDuringApply {

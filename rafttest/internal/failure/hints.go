@@ -26,7 +26,7 @@ func (h panicHint) explain(f *trace.Finding) {
 	}
 }
 
-// IndexBeforeLog is the mistake behind a panic with a negative index into the log.
+// IndexBeforeLog is the diagnosis that is reported when the Raft under test panics with a negative log index.
 const IndexBeforeLog = "an index lies before the first entry of the log"
 
 // StaleIndices is the diagnosis for an index-out-of-range panic in a leader that is building an AppendEntries.

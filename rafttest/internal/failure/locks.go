@@ -155,6 +155,7 @@ func isBranch(n ast.Node) bool {
 	}
 }
 
+// isLoop reports whether n is a for or range statement.
 func isLoop(n ast.Node) bool {
 	switch n.(type) {
 	case *ast.ForStmt, *ast.RangeStmt:

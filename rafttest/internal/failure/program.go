@@ -79,8 +79,8 @@ func (f stackFrame) receiverAddress() uint64 {
 	return n
 }
 
-// firstUserFrame returns the index of the innermost frame of the code under test, or -1. It skips wrappers such as
-// rf.lock() if it can.
+// firstUserFrame returns the index of g's innermost frame in the code under test, or -1 if there is none. It skips
+// lock wrappers such as rf.lock() if it can.
 func (g *goroutine) firstUserFrame() int {
 	found := -1
 	for i, f := range g.Frames {

@@ -32,7 +32,7 @@ func (s *sourceCache) file(name string) *ast.File {
 	return s.files[name]
 }
 
-// lineText returns the source line of a frame, or "".
+// lineText returns the text of stack frame f's source line, or "" if the source is unavailable.
 func (s *sourceCache) lineText(f stackFrame) string {
 	if s.file(f.File) == nil || f.Line < 1 || f.Line > len(s.lines[f.File]) {
 		return ""
@@ -40,6 +40,7 @@ func (s *sourceCache) lineText(f stackFrame) string {
 	return s.lines[f.File][f.Line-1]
 }
 
+// line returns the line number of source position p.
 func (s *sourceCache) line(p token.Pos) int { return s.set.Position(p).Line }
 
 // containsLine reports whether a line lies within a syntax node.

@@ -67,7 +67,8 @@ func isVersionedClerk(t reflect.Type) bool {
 		g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
 }
 
-// newClient calls MakeClerk for a client that sends its requests from m's node.
+// newClient creates a key-value client with the student's constructor, MakeClerk. The client sends its requests from
+// m's network node.
 func (l *ServiceAdapter) newClient(m *raftMember) Client {
 	ends := l.newPeers(m)
 	args := []reflect.Value{ends}

@@ -55,12 +55,15 @@ func (l *RaftAdapter) Start(n Node) Member {
 	return m
 }
 
+// Propose submits command to the student's Raft by calling its Start method.
 func (m *raftMember) Propose(command any) (index, term int, leader bool) {
 	return m.raft.Start(command)
 }
 
+// State returns the result of GetState on the student's Raft.
 func (m *raftMember) State() (term int, leader bool) { return m.raft.GetState() }
 
+// Stop marks the member as stopped, and calls Kill on the student's Raft if it has that method.
 func (m *raftMember) Stop() {
 	m.stopped.Store(true)
 	if r, ok := m.raft.(interface{ Kill() }); ok {
@@ -68,6 +71,7 @@ func (m *raftMember) Stop() {
 	}
 }
 
+// PersistedState returns the Raft state and the snapshot that the student's Raft has last saved.
 func (m *raftMember) PersistedState() (state, snapshot []byte) {
 	return m.disk.ReadRaftState(), m.disk.ReadSnapshot()
 }

@@ -6,7 +6,7 @@ import (
 	"reflect"
 )
 
-// RaftAdapter starts members through a student's Make function.
+// RaftAdapter runs a student's Raft from MIT's 6.5840 labs under rafttest, calling its constructor Make by reflection.
 type RaftAdapter struct {
 	makeRaft      reflect.Value
 	clientEndType reflect.Type // labrpc.ClientEnd
@@ -61,7 +61,7 @@ func isPeerList(t reflect.Type) bool {
 	return t.Kind() == reflect.Slice && isPointerToStruct(t.Elem()) && isClientEnd(t.Elem().Elem())
 }
 
-// isPersister reports whether t has the read and save methods of the lab's *Persister.
+// isPersister reports whether t has the read and save methods of *Persister, the in-memory disk of MIT's labs.
 func isPersister(t reflect.Type) bool {
 	return isPointerToStruct(t) && t.Implements(reflect.TypeFor[persister]()) &&
 		saveMethod(reflect.New(t.Elem()).Interface().(persister)) != nil
@@ -104,8 +104,8 @@ func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
 	return disk
 }
 
-// saveMethod returns the method that writes state and snapshot: Save since 2023, SaveStateAndSnapshot since 2018, and
-// before that, two methods. If there is none, it returns nil.
+// saveMethod returns a function that writes Raft state and a snapshot to disk, or nil if disk has no known method for
+// that. MIT's labs use Save since 2023, SaveStateAndSnapshot since 2018, and two separate methods before.
 func saveMethod(disk persister) func(state, snapshot []byte) {
 	switch d := disk.(type) {
 	case interface{ Save(state, snapshot []byte) }:

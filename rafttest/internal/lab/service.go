@@ -6,7 +6,8 @@ import (
 	"reflect"
 )
 
-// ServiceAdapter starts members and clients through a student's StartKVServer and MakeClerk.
+// ServiceAdapter runs a student's key-value service from MIT's 6.5840 labs under rafttest. It calls the constructors
+// StartKVServer and MakeClerk by reflection.
 type ServiceAdapter struct {
 	RaftAdapter
 	startServer, makeClerk reflect.Value
@@ -80,8 +81,8 @@ type Server struct {
 	services []any
 }
 
-// Start starts or restarts the member on n, by calling the student's StartKVServer. maxRaftState is the snapshot
-// threshold in bytes, or -1.
+// Start starts or restarts a server on n, by calling the student's StartKVServer. maxRaftState is the snapshot
+// threshold in bytes, or -1 to disable snapshots.
 func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
 	args := []reflect.Value{l.newPeers(m)}

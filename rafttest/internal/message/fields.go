@@ -15,6 +15,7 @@ type fieldPaths struct {
 	preVote, done []int
 }
 
+// fieldPathCache remembers, for each RPC struct type, where Raft's standard fields such as the term are located.
 var fieldPathCache sync.Map // reflect.Type → *fieldPaths
 
 // fieldPathsOf returns the locations of Raft's standard message fields in the struct type t. Results are cached.

@@ -5,7 +5,7 @@ package rafts
 // Mistake is a common bug in implementations of Raft, which can be injected into the sample Rafts.
 type Mistake string
 
-// None selects the correct implementation.
+// None is the Mistake value that injects no bug.
 const None Mistake = ""
 
 // The bugs that can be injected into the sample Rafts. Each comment says how the bug loses data or stops the cluster.
@@ -51,7 +51,7 @@ const (
 	CommitBeyondMatch Mistake = "CommitBeyondMatch"
 )
 
-// Expectation pairs a mistake with the diagnosis that rafttest must print.
+// Expectation pairs an injectable Raft bug with the diagnosis that rafttest must print for it.
 type Expectation struct {
 	Mistake
 	Diagnosis string

@@ -61,8 +61,8 @@ var signs = map[trace.Kind]string{trace.Crashed: "✕", trace.SnapshotApplied: "
 // stepSigns are the circled numbers that mark the steps of a failure's explanation in a diagram.
 var stepSigns = []string{"❶", "❷", "❸", "❹", "❺", "❻", "❼", "❽", "❾"}
 
-// writeOverview writes a space-time diagram of the whole run, without messages, in which the explanation's steps are
-// numbered.
+// writeOverview writes a space-time diagram of the whole run, without messages. It puts a numbered marker at each of
+// steps, the events that led to the failure.
 func writeOverview(w *markup.Writer, run *trace.Run, steps []trace.Step) {
 	const limit = 2000 // there may be thousands of elections
 	spans := roleSpans(run, 0)

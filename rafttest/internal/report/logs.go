@@ -11,7 +11,7 @@ import (
 // entryNumber matches a mention of a log entry, such as "entry 7", and captures the index.
 var entryNumber = regexp.MustCompile(`\bentr(?:y|ies) (\d+)`)
 
-// firstMentionedIndex returns the first log index that sentences mention, as in "entry 7", or 0.
+// firstMentionedIndex returns the first log index that sentences mention, as in "entry 7", or 0 if there is none.
 func firstMentionedIndex(sentences ...string) int {
 	for _, s := range sentences {
 		if found := entryNumber.FindStringSubmatch(s); found != nil {
@@ -23,7 +23,7 @@ func firstMentionedIndex(sentences ...string) int {
 	return 0
 }
 
-// findingIndex returns the first log index that the summary or steps of failure f mention, or 0.
+// findingIndex returns the first log index that the description of failure f mentions, or 0 if there is none.
 func findingIndex(f *trace.Finding) int {
 	sentences := []string{f.Summary}
 	for _, s := range f.Steps {

@@ -122,7 +122,7 @@ func (m *message) arrowLabel() string {
 	}
 }
 
-// hasEventIn reports whether a message was sent, arrived or was lost in a period.
+// hasEventIn reports whether m was sent, delivered or lost between the virtual times from and to.
 func (m *message) hasEventIn(from, to time.Duration) bool {
 	here := func(t time.Duration) bool { return from <= t && t <= to }
 	return here(m.Sent) || m.Status != spacetime.InFlight && here(m.Ended)

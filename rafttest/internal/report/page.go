@@ -107,8 +107,8 @@ func writeStack(w *markup.Writer, lines []string) {
 	w.Printf("</ol>")
 }
 
-// writeSteps writes the steps that led to the failure, each with a drawing of the cluster. highlighted is the log
-// index that the failure is about, or 0.
+// writeSteps writes the steps that led to run's failure, each with a drawing of the cluster. highlighted is the log
+// index to emphasize, or 0 for none.
 func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages []message, highlighted int) {
 	if len(steps) == 0 {
 		return
@@ -142,7 +142,7 @@ func formatStep(s trace.Step) string {
 	return fmt.Sprintf("Member %d %s", s.Member, s.Text)
 }
 
-// writeRule writes the section that quotes the violated rule of Raft and explains why it matters.
+// writeRule writes the HTML section that quotes the Raft rule broken in failure f, and explains why it matters.
 func writeRule(w *markup.Writer, f *trace.Finding) {
 	if f.Rule == "" && f.Consequence == "" {
 		return

@@ -134,7 +134,7 @@ func (m *member) appendEntries(request *trace.Event) {
 	}
 }
 
-// write sets a log entry. If it conflicts with an existing one, the log is truncated there first.
+// write stores entry at index in m's reconstructed log, first truncating the log there if the terms conflict.
 func (m *member) write(index int, entry trace.Entry) {
 	if old, ok := m.log[index]; ok && old.Term != entry.Term && old.Term != 0 {
 		m.truncate(index - 1)
@@ -151,7 +151,8 @@ func (m *member) truncate(index int) {
 	m.last, m.applied = min(m.last, index), min(m.applied, index)
 }
 
-// apply records an applied entry, which may not have appeared in any message.
+// apply records that m has applied command at index. It adds the entry to m's reconstructed log if no message has
+// revealed it.
 func (m *member) apply(index int, command string) {
 	m.applied = index
 	if _, ok := m.log[index]; !ok {
@@ -160,6 +161,7 @@ func (m *member) apply(index int, command string) {
 	}
 }
 
+// appendUnique appends n to list, unless list already contains it.
 func appendUnique(list []int, n int) []int {
 	if slices.Contains(list, n) {
 		return list

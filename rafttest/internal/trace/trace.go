@@ -153,7 +153,8 @@ type Finding struct {
 	Locations []string `json:"Code"`
 }
 
-// AddCause copies the mistake of cause to f, and merges their steps. A nil cause changes nothing.
+// AddCause records cause as the explanation of failure f: it copies cause's diagnosis to f, and merges their lists of
+// events (Steps). A nil cause changes nothing.
 func (f *Finding) AddCause(cause *Finding) {
 	if cause == nil {
 		return

@@ -129,7 +129,8 @@ type bubbleExit struct {
 // functions outside.
 var bubbleExits sync.Map
 
-// OutsideBubble runs f outside the bubble of RunTests, if the test is in one, because bubbles can't be nested.
+// OutsideBubble calls f outside the synctest bubble in which RunTests may have placed test t. That lets f start its
+// own bubble, since bubbles can't be nested.
 func OutsideBubble(t *testing.T, f func()) {
 	t.Helper()
 	test, _, _ := strings.Cut(t.Name(), "/")

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// eventCount counts the calls of NoteProgress.
+// eventCount counts the simulated events completed in this process, so that Watchdog can detect a stalled run.
 var eventCount atomic.Uint64
 
 // maxCPUPerEvent is how much CPU time one simulated event may take before Watchdog suspects a busy loop. A limit on

@@ -42,6 +42,8 @@ var (
 // jitter, and otherwise real random bytes.
 type jitterReader struct{ io.Reader }
 
+// Read fills b with the deterministic election jitter of the member that is executing Core.Step, or with real random
+// bytes if there is no such member.
 func (r jitterReader) Read(b []byte) (int, error) {
 	d := activeJitter.Load()
 	if d == nil {

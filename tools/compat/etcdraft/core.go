@@ -140,7 +140,7 @@ func (c *Core) propose(in raft.Propose) {
 	}
 }
 
-// requireLeader reports whether this member leads, and refuses the request if not.
+// requireLeader reports whether this member is the leader. If not, it adds a rejection of request to c.out.
 func (c *Core) requireLeader(request raft.RequestID) bool {
 	switch {
 	case c.Leader() == 0:
@@ -166,7 +166,7 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	}
 }
 
-// refuse adds a rejection of the request to the output. The rejection includes the reason and the current leader's ID.
+// refuse adds a rejection of request to c.out, the result of the current Step, with reason and the leader's ID.
 func (c *Core) refuse(request raft.RequestID, reason raft.RefusalReason) {
 	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: reason, Leader: c.Leader()})
 }
@@ -197,7 +197,8 @@ func (c *Core) mustDeferReads() bool {
 	return c.Role() == raft.Leader && c.position(c.commit).Term != c.Term() && !c.options.ReadBeforeCommit
 }
 
-// submitDeferredReads submits the deferred reads once the leader has committed an entry in its term.
+// submitDeferredReads requests a read index for the reads that arrived before this leader had committed an entry in
+// its term. It does nothing until such an entry is committed.
 func (c *Core) submitDeferredReads() {
 	if len(c.deferredReads) == 0 || c.mustDeferReads() {
 		return

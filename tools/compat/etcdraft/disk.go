@@ -59,12 +59,12 @@ func (h hardState) record() raft.TermVote {
 	return raft.TermVote{Term: h.term, Vote: h.vote | raft.ID(h.commit)<<voteBits}
 }
 
-// toHardState decodes a WAL record that hardState.record has encoded.
+// toHardState decodes the term, vote and commit index from WAL record r, whose Vote field holds the latter two.
 func toHardState(r raft.TermVote) hardState {
 	return hardState{r.Term, r.Vote & (1<<voteBits - 1), raft.Index(r.Vote >> voteBits)}
 }
 
-// write adds r to the output as a disk write with the next sequence number.
+// write adds r to the disk writes that the current Step returns, with the next write sequence number.
 func (c *Core) write(r raft.Record) {
 	c.lastWrite++
 	c.out.Writes = append(c.out.Writes, raft.Write{Number: c.lastWrite, Record: r})

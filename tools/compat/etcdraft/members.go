@@ -235,6 +235,7 @@ func diffConfigurations(now, target raft.Configuration) *pb.ConfChangeV2 {
 	return change
 }
 
+// toConfState converts a membership configuration to etcd's format.
 func toConfState(c raft.Configuration) *pb.ConfState {
 	return &pb.ConfState{
 		Voters: toUint64s(c.Voters), VotersOutgoing: toUint64s(c.Outgoing),

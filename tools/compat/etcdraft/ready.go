@@ -102,7 +102,7 @@ func (c *Core) releaseReads(readStates []etcd.ReadState) {
 	}
 }
 
-// abortReads refuses the pending reads if the leader has changed.
+// abortReads rejects all pending ReadIndex requests if the term or the leader has changed since the last call.
 func (c *Core) abortReads() {
 	now := leadership{c.Term(), c.Leader()}
 	if c.readLeader == now {

@@ -77,6 +77,7 @@ func (o Options) validate(config *raft.Config) error {
 	return nil
 }
 
+// etcdConfig translates this member's configuration to the Config for etcd's RawNode.
 func (c *Core) etcdConfig() *etcd.Config {
 	options := c.config.Options
 	config := &etcd.Config{

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
+// progress is an etcd leader's replication state for one follower.
 type progress = tracker.Progress
 
 // stateNames maps etcd's replication states to the values of raft.FollowerState.State.
@@ -29,7 +30,7 @@ func encodeSnapshot(s *raft.Snapshot) []byte {
 	return append(b, s.Members.Encode()...)
 }
 
-// decodeSnapshot parses the snapshot metadata that encodeSnapshot has serialized.
+// decodeSnapshot parses a snapshot's serialized metadata: its last log position, size, checksum and membership.
 func decodeSnapshot(b []byte) (s raft.Snapshot) {
 	word := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 	s.Last = raft.Position{Term: raft.Term(word(0)), Index: raft.Index(word(1))}

@@ -73,7 +73,7 @@ func (c *Core) Durable() raft.Index { return c.log.durable }
 // Commit implements replica.Core. It returns the commit index.
 func (c *Core) Commit() raft.Index { return c.commit }
 
-// Snapshot implements replica.Core.
+// Snapshot implements replica.Core. It returns the metadata of the member's latest snapshot.
 func (c *Core) Snapshot() raft.Snapshot { return c.snapshot }
 
 // Snapshots implements replica.Core. It returns the snapshots whose files must be kept: only the newest, because a

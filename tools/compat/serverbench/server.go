@@ -66,6 +66,7 @@ func (s *server) awaitListener() error {
 	}
 }
 
+// kill kills the server process and waits for it to exit.
 func (s *server) kill() {
 	_ = s.process.Kill()
 	_ = s.wait() // the error only reports the kill signal
@@ -84,6 +85,7 @@ func (s *server) connect() (clients []*clientv3.Client, err error) {
 	return clients, nil
 }
 
+// closeAll closes the clients, ignoring errors.
 func closeAll(clients []*clientv3.Client) {
 	for _, c := range clients {
 		_ = c.Close() // the measurement is over, so errors don't matter

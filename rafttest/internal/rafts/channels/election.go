@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
+// campaign starts an election: it increments the term, votes for itself and requests the peers' votes.
 func (r *Raft) campaign() {
 	r.role = candidate
 	r.Term++
@@ -28,6 +29,7 @@ func (r *Raft) campaign() {
 	}
 }
 
+// becomeLeader makes this member the leader, resets each follower's progress and starts sending heartbeats.
 func (r *Raft) becomeLeader() {
 	r.role = leader
 	if r.mistake != rafts.StaleIndices || r.next == nil {
@@ -48,6 +50,7 @@ func (r *Raft) observeTerm(term int) {
 	r.becomeFollower()
 }
 
+// becomeFollower makes this member a follower. A former leader also restarts its election timer.
 func (r *Raft) becomeFollower() {
 	led := r.role == leader
 	r.role = follower
@@ -56,6 +59,7 @@ func (r *Raft) becomeFollower() {
 	}
 }
 
+// handleVote decides whether to grant a RequestVote, and persists a granted vote before returning the reply.
 func (r *Raft) handleVote(request VoteRequest) VoteReply {
 	r.observeTerm(request.Term)
 	free := r.Vote == noVote || r.Vote == request.Candidate

@@ -19,8 +19,10 @@ const (
 	maxElectionTimeout = 500 * time.Millisecond
 )
 
+// noVote is the value of Vote while the member has not voted in its current term.
 const noVote = -1
 
+// role is a member's Raft role: follower, candidate or leader.
 type role int
 
 const (
@@ -105,7 +107,7 @@ func (r *Raft) run() {
 	}
 }
 
-// onLoop runs work on the event loop and waits for it.
+// onLoop calls work on the member's event loop goroutine, which owns the Raft state, and waits for it.
 func (r *Raft) onLoop(work func()) {
 	done := make(chan struct{})
 	select {
@@ -124,7 +126,7 @@ func (r *Raft) resetTimer() {
 	r.timer.Reset(minElectionTimeout + time.Duration(rand.Int63n(int64(maxElectionTimeout-minElectionTimeout))))
 }
 
-// Propose appends a command to the log if this member leads.
+// Propose appends command to the log if this member is the leader, and returns the new entry's index and term.
 func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	r.onLoop(func() {
 		if r.role == leader {
@@ -137,13 +139,13 @@ func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	return index, term, isLeader
 }
 
-// State returns the term, and whether this member leads.
+// State returns the member's current term, and whether it considers itself the leader.
 func (r *Raft) State() (term int, isLeader bool) {
 	r.onLoop(func() { term, isLeader = r.Term, r.role == leader })
 	return term, isLeader
 }
 
-// Stop ends all goroutines.
+// Stop shuts the member down and makes its goroutines exit.
 func (r *Raft) Stop() { close(r.stopped) }
 
 // Snapshot replaces the entries up to index by a snapshot.
@@ -214,6 +216,7 @@ func (r *Raft) peers() []int {
 
 func (r *Raft) lastIndex() int { return r.SnapshotIndex + len(r.Log) }
 
+// termAt returns the term of the log entry at index, which must be at least SnapshotIndex.
 func (r *Raft) termAt(index int) int {
 	if index == r.SnapshotIndex {
 		return r.SnapshotTerm

@@ -43,6 +43,7 @@ func (r *Raft) replicate(peer int, heartbeat bool) {
 	})
 }
 
+// sendSnapshot sends this leader's latest snapshot to peer in an InstallSnapshot RPC, without waiting.
 func (r *Raft) sendSnapshot(peer int) {
 	request := SnapshotRequest{
 		Term:          r.Term,
@@ -95,6 +96,8 @@ func (r *Raft) acceptLeader(term int) bool {
 	return current
 }
 
+// handleAppend stores the entries of an AppendEntries request and advances the commit index. It rejects the request if
+// its term is stale or the log does not match at PrevIndex.
 func (r *Raft) handleAppend(request AppendRequest) AppendReply {
 	current := r.acceptLeader(request.Term)
 	if !current || !r.hasEntry(request.PrevIndex, request.PrevTerm) {
@@ -122,6 +125,7 @@ func (r *Raft) handleAppend(request AppendRequest) AppendReply {
 	return AppendReply{Term: r.Term, Success: true, LastIndex: r.lastIndex()}
 }
 
+// handleSnapshot installs the snapshot in request, unless its term is stale or its index is already committed.
 func (r *Raft) handleSnapshot(request SnapshotRequest) SnapshotReply {
 	if r.acceptLeader(request.Term) && request.SnapshotIndex > r.committed {
 		r.compact(request.SnapshotIndex, request.SnapshotTerm, request.Snapshot)

@@ -42,7 +42,7 @@ type SnapshotReply struct {
 	Term int
 }
 
-// RequestVote handles a candidate's request.
+// RequestVote is the RPC handler that grants or denies this member's vote to a candidate.
 func (r *Raft) RequestVote(request VoteRequest, reply *VoteReply) {
 	r.onLoop(func() { *reply = r.handleVote(request) })
 }

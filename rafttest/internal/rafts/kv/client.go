@@ -34,7 +34,8 @@ func (ck *Clerk) Put(key, value string) { ck.request(Op{Kind: "Put", Key: key, V
 // Append appends value to the current value of key.
 func (ck *Clerk) Append(key, value string) { ck.request(Op{Kind: "Append", Key: key, Value: value}) }
 
-// request tries the members in round-robin order until a leader responds. Retries keep their sequence number.
+// request sends op to each server in turn until a leader responds, and returns the result. Retries reuse op's sequence
+// number, so that servers can detect duplicates.
 func (ck *Clerk) request(op Op) Item {
 	ck.number++
 	op.Client, op.Number = ck.id, ck.number

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 )
 
-// Op is a request of a client, and the command that Raft replicates. Kind is Get, Put, Append or PutVersion, which
-// writes only if the key still has the version.
+// Op is a client request, and also the command that Raft replicates. Kind is Get, Put, Append or PutVersion, which is
+// a compare-and-swap on the key's version.
 type Op struct {
 	Kind, Key, Value string
 	Version          uint64
@@ -176,6 +176,7 @@ func (kv *KVServer) apply(op Op) appliedResult {
 	return result
 }
 
+// snapshot returns the gob encoding of the key-value data and the deduplication table.
 func (kv *KVServer) snapshot() []byte {
 	saved := kv.state
 	if kv.mistake == SessionsNotInSnapshot {
@@ -188,6 +189,7 @@ func (kv *KVServer) snapshot() []byte {
 	return buffer.Bytes()
 }
 
+// restore replaces the key-value data and the deduplication table with those in snapshot, which may be empty.
 func (kv *KVServer) restore(snapshot []byte) {
 	kv.state = state{Data: map[string]Item{}, Last: map[int64]appliedResult{}}
 	if len(snapshot) == 0 {

@@ -17,7 +17,7 @@ type Clnt struct {
 	ends map[string]end
 }
 
-// end is one connection of a Clnt. rafttest sets its field by reflection.
+// end is a client's connection to one server, laid out as in MIT's labs. rafttest sets its field by reflection.
 type end struct{ end *labrpc.ClientEnd }
 
 // StartServices is StartKVServer with the signature of MIT's labs since 2025. It returns the RPC receivers: the server

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-// ticker starts an election whenever the timer runs out.
+// ticker is the goroutine that starts an election whenever the election timeout expires.
 func (rf *Raft) ticker() {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -21,6 +21,7 @@ func (rf *Raft) ticker() {
 	}
 }
 
+// campaign starts an election: it increments the term, votes for itself and requests the peers' votes.
 func (rf *Raft) campaign() {
 	rf.role = candidate
 	rf.currentTerm++
@@ -36,6 +37,7 @@ func (rf *Raft) campaign() {
 	}
 }
 
+// sendRequestVote asks peer for its vote, and makes this member the leader if that vote completes a majority.
 func (rf *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -71,7 +73,7 @@ func (rf *Raft) becomeFollower(term int) {
 	rf.persist()
 }
 
-// RequestVote handles a candidate's request.
+// RequestVote is the RPC handler that grants or denies this member's vote to a candidate.
 func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -92,7 +94,8 @@ func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	reply.VoteGranted = true
 }
 
-// upToDate reports whether a log that ends with this entry is at least as up to date as this member's: §5.4.1.
+// upToDate reports whether a candidate's log, whose last entry has the given index and term, is at least as up to date
+// as this member's log (§5.4.1).
 func (rf *Raft) upToDate(index, term int) bool {
 	last := rf.last()
 	if rf.mistake == rafts.LogsNotCompared {

@@ -20,7 +20,7 @@ const (
 	maxElectionMillis = 600
 )
 
-const noVote = -1
+const noVote = -1 // the value of votedFor until the member votes in its current term
 
 type role int
 
@@ -143,6 +143,7 @@ type savedState struct {
 	Log         []Entry
 }
 
+// persist saves the term, vote, log and snapshot to the Persister.
 func (rf *Raft) persist() {
 	state := savedState{CurrentTerm: rf.currentTerm, VotedFor: rf.votedFor, Log: rf.log}
 	if rf.mistake == rafts.TermNotSaved {

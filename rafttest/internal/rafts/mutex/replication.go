@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
+// becomeLeader makes this member the leader, resets each follower's progress and starts sending heartbeats.
 func (rf *Raft) becomeLeader() {
 	rf.role = leader
 	if rf.mistake != rafts.StaleIndices || rf.nextIndex == nil {
@@ -15,6 +16,7 @@ func (rf *Raft) becomeLeader() {
 	go rf.sendHeartbeats(rf.currentTerm)
 }
 
+// sendHeartbeats sends periodic heartbeats to all followers until the given term ends or the member is killed.
 func (rf *Raft) sendHeartbeats(term int) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -71,6 +73,7 @@ func (rf *Raft) replicate(peer, term int, heartbeat bool) {
 	}
 }
 
+// sendSnapshot sends this leader's latest snapshot to peer in an InstallSnapshot RPC, and handles the reply.
 func (rf *Raft) sendSnapshot(peer int) {
 	first := rf.log[0]
 	args := InstallSnapshotArgs{

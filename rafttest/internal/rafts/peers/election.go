@@ -20,6 +20,7 @@ type RequestVoteReply struct {
 	VoteGranted bool
 }
 
+// campaign starts an election: it increments the term, votes for itself and requests the peers' votes.
 func (r *Raft) campaign() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,6 +43,7 @@ func (r *Raft) campaign() {
 	}
 }
 
+// sendRequestVote asks peer for its vote, and makes this member the leader if that vote completes a majority.
 func (r *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -62,6 +64,7 @@ func (r *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 	}
 }
 
+// becomeLeader makes this member the leader, resets each follower's progress and starts sending heartbeats.
 func (r *Raft) becomeLeader() {
 	r.role = leader
 	r.timer.Stop()
@@ -86,7 +89,7 @@ func (r *Raft) observeTerm(term int) {
 	r.save()
 }
 
-// RequestVote handles a candidate's request.
+// RequestVote is the RPC handler that grants or denies this member's vote to a candidate.
 func (r *Raft) RequestVote(args RequestVoteArgs, reply *RequestVoteReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

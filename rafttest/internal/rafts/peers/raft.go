@@ -25,6 +25,7 @@ const (
 	noVote  = -1
 )
 
+// role is a member's Raft role: follower, candidate or leader.
 type role int
 
 const (
@@ -117,7 +118,7 @@ func electionTimeout() time.Duration {
 	return minElectionTimeout + time.Duration(rand.Int63n(int64(maxElectionTimeout-minElectionTimeout)))
 }
 
-// Propose appends a command to the log if this member leads.
+// Propose appends command to the log if this member is the leader, and returns the new entry's index and term.
 func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -130,14 +131,14 @@ func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	return r.lastIndex(), r.CurrentTerm, true
 }
 
-// State returns the term, and whether this member leads.
+// State returns the member's current term, and whether it considers itself the leader.
 func (r *Raft) State() (term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.CurrentTerm, r.role == leader
 }
 
-// Stop ends all goroutines.
+// Stop shuts the member down and makes its goroutines exit.
 func (r *Raft) Stop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -213,6 +214,7 @@ func (r *Raft) load() {
 
 func (r *Raft) lastIndex() int { return len(r.Log) - 1 }
 
+// termAt returns the term of the log entry at index, or 0 if index is noIndex.
 func (r *Raft) termAt(index int) int {
 	if index == noIndex {
 		return 0

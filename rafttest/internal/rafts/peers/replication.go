@@ -66,7 +66,8 @@ func (r *Raft) sleep() {
 	time.Sleep(heartbeatInterval)
 }
 
-// send makes one AppendEntries call, and reports whether the reply came.
+// send sends entries to peer in one AppendEntries RPC, and updates peer's progress from the reply. It returns false if
+// no reply arrived.
 func (r *Raft) send(peer int, entries []Entry) bool {
 	previous := r.nextIndex[peer] - 1
 	args := AppendEntriesArgs{

@@ -39,6 +39,7 @@ func (r *Raft) campaign() {
 	}
 }
 
+// requestVotes asks all peers in parallel for a vote or, if preVote is set, for a pre-vote for the next term.
 func (r *Raft) requestVotes(preVote bool) {
 	args := VoteArgs{
 		PreVote:      preVote,
@@ -83,7 +84,7 @@ func (r *Raft) sendRequestVote(peer int, args VoteArgs, votes *int) {
 	}
 }
 
-// RequestVote handles a candidate's request.
+// RequestVote is the RPC handler that grants or denies this member's vote to a candidate.
 func (r *Raft) RequestVote(args *VoteArgs, reply *VoteReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -92,6 +93,7 @@ func (r *Raft) RequestVote(args *VoteArgs, reply *VoteReply) error {
 	return nil
 }
 
+// handleVote decides whether to grant a vote or pre-vote. It refuses if a leader has been heard from recently.
 func (r *Raft) handleVote(args *VoteArgs) VoteReply {
 	lastTerm := r.termBefore(len(r.Log))
 	upToDate := args.LastLogTerm > lastTerm || args.LastLogTerm == lastTerm && args.LastLogIndex >= len(r.Log)-1

@@ -24,8 +24,10 @@ const (
 	diskTime           = 3 * time.Millisecond
 )
 
+// noVote is the value of Vote while the member has not voted in its current term.
 const noVote = -1
 
+// role is a member's Raft role: follower, candidate or leader.
 type role int
 
 const (
@@ -94,14 +96,14 @@ func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	return len(r.Log), r.Term, true
 }
 
-// State returns the term, and whether this member leads.
+// State returns the member's current term, and whether it considers itself the leader.
 func (r *Raft) State() (term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.Term, r.role == leader
 }
 
-// Stop ends all goroutines.
+// Stop shuts the member down and makes its goroutines exit.
 func (r *Raft) Stop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,7 +145,7 @@ func (r *Raft) writeLoop() {
 	}
 }
 
-// sync waits until all changes up to now are on the disk.
+// sync blocks until all changes made so far to the term, vote and log have been written to disk.
 func (r *Raft) sync() {
 	r.wake.Broadcast()
 	for now := r.changes; r.written < now && !r.stopped; {

@@ -32,6 +32,7 @@ func (r *Raft) becomeLeader() {
 	go r.sendHeartbeats(r.Term)
 }
 
+// sendHeartbeats sends periodic AppendEntries to all followers while this member leads the given term.
 func (r *Raft) sendHeartbeats(term int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,6 +97,8 @@ func (r *Raft) AppendEntries(args *AppendArgs, reply *AppendReply) error {
 	return nil
 }
 
+// handleAppend adds the entries in args to the in-memory log and advances the commit index. It rejects the request if
+// its term is stale or the log does not match at PrevLogIndex.
 func (r *Raft) handleAppend(args *AppendArgs) AppendReply {
 	if args.Term < r.Term {
 		return AppendReply{Term: r.Term}
