@@ -31,6 +31,8 @@ const scope = globalThis as unknown as WorkerScope;
 const root = scope.registration.scope;
 const { version, files, pages } = __PRECACHE__;
 // All sites on an origin share its caches, so cache names include this site's base URL.
+
+/** The name prefix shared by the offline caches of all builds of this site. */
 const cachePrefix = `castaway ${root} `;
 
 /** The name of the offline cache for this build. */
@@ -70,7 +72,7 @@ async function deleteOldCaches(): Promise<void> {
   await Promise.all(old.map((key) => caches.delete(key)));
 }
 
-/** Returns the URL of a page. The front page's URL has no file name. */
+/** Returns the absolute URL of the HTML file `name`. index.html maps to the site's root. */
 function pageUrl(name: string): string {
   return new URL(name === "index.html" ? "./" : name, root).href;
 }
@@ -82,7 +84,8 @@ function pageAt(url: URL): string | undefined {
 }
 
 /**
- * Maps the URL of a single bug or lesson, which is not cached, to its equivalent on the cached index page.
+ * Returns the offline substitute for the page of one bug or lesson: bugs/NAME.html maps to the cached
+ * bugs.html#NAME. Returns undefined for any other URL.
  */
 function subpageFallback(url: URL): string | undefined {
   const path = `${url.origin}${url.pathname}`.slice(root.length);
@@ -90,6 +93,7 @@ function subpageFallback(url: URL): string | undefined {
   return url.href.startsWith(root) && name ? `${root}${page}.html${url.search}#${name}` : undefined;
 }
 
+/** Whether `url` is one of the assets that the service worker downloads in advance for offline use. */
 function isPrecached(url: URL): boolean {
   return url.href.startsWith(root) && files.includes(url.href.slice(root.length));
 }

@@ -17,10 +17,12 @@ export class Axis {
     this.#width = width;
   }
 
+  /** The simulated time at the left end of the axis, in nanoseconds. */
   get from(): number {
     return this.#times[0] ?? 0;
   }
 
+  /** The simulated time at the right end of the axis, in nanoseconds. */
   get until(): number {
     return this.#times.at(-1) ?? 0;
   }
@@ -42,7 +44,7 @@ export class Axis {
   }
 }
 
-/** The maximum number of messages in the diagram. */
+/** The maximum number of messages drawn in the sequence diagram on a bug's page. */
 const maxArrows = 14;
 
 /**

@@ -9,7 +9,7 @@ import { Gallery } from "./gallery";
 import { BugPage } from "./page";
 import { narratives } from "./texts";
 
-/** Renders the bug that the URL names, or else the gallery. */
+/** Renders into `root` the page of the known bug that the URL names, or else the list of all known bugs. */
 export function startBugs(root: HTMLElement): void {
   applyTheme();
   applyFigureOnly();

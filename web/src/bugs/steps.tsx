@@ -8,7 +8,9 @@ interface StepsProps {
   onPick: (step: number) => void;
 }
 
-/** The steps that lead to a violation. Each is a button that seeks to its time. */
+/**
+ * Lists the steps by which a known bug causes a violation. Clicking a step calls `onPick` with its index.
+ */
 export function Steps({ steps, current, onPick }: StepsProps) {
   return (
     <div class="steps">

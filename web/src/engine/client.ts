@@ -34,6 +34,7 @@ export class WorkerEngine implements Engine {
     this.#worker.onerror = (event) => this.#fail(event.message || "its worker could not be started");
   }
 
+  /** Sends `command` to the worker, and resolves with the simulator's response. */
   call(command: Command): Promise<Frame> {
     if (this.#fatalError) return Promise.reject(this.#fatalError);
     return new Promise((resolve, reject) => {
@@ -42,10 +43,12 @@ export class WorkerEngine implements Engine {
     });
   }
 
+  /** Terminates the worker. All pending and future calls are rejected. */
   stop(): void {
     this.#fail("it was stopped");
   }
 
+  /** Handles a message from the worker: its compiled module, a response, or a fatal error. */
   #onMessage(message: WorkerMessage): void {
     switch (message.kind) {
       case "compiled":

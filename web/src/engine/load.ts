@@ -4,8 +4,8 @@ import { trustedScriptUrl } from "./trusted-types";
 import worker from "./worker.ts?worker&url";
 
 /**
- * Returns the engine asset inlined in the HTML element `id`, or null. Only the single-file build inlines
- * assets, because a page at a file: URL can't fetch them.
+ * Returns the script or binary inlined in the HTML element `id`, or null if there is no such element. Only
+ * the single-file build inlines assets, because a page at a file: URL can't fetch them.
  */
 function inlinedAsset(id: string): string | null {
   return document.getElementById(id)?.textContent ?? null;
@@ -19,7 +19,7 @@ export function isSingleFile(): boolean {
 /** The engine's compiled WebAssembly, once the first worker has compiled it. */
 let cachedModule: WebAssembly.Module | undefined;
 
-/** Caches the compiled module, so that the next worker starts quickly. */
+/** Caches the simulator's compiled WebAssembly, so that later Web Workers need not compile it again. */
 export function cacheModule(module: WebAssembly.Module): void {
   cachedModule = module;
 }
@@ -27,7 +27,7 @@ export function cacheModule(module: WebAssembly.Module): void {
 /** The worker that an inline script started before the bundle loaded; see build/preload-engine.ts. */
 const preloaded = globalThis as { engine?: Worker | undefined };
 
-/** Returns the preloaded engine worker, or starts a new one. */
+/** Returns a Web Worker that runs the simulator, reusing the worker started during page load if possible. */
 export function startWorker(): Worker {
   const started = preloaded.engine;
   preloaded.engine = undefined;
@@ -39,7 +39,7 @@ export function startWorker(): Worker {
   return created;
 }
 
-/** Creates the engine's Web Worker, from the inlined script if there is one. */
+/** Creates a Web Worker for the simulator. The single-file build takes the script from the HTML page. */
 function newWorker(): Worker {
   const code = inlinedAsset("engine-worker");
   if (code === null) return new Worker(trustedScriptUrl(worker), { type: "module", name: "engine" });

@@ -26,7 +26,10 @@ function applyDeltas(previous: Frame | null, frame: Frame): Frame {
   };
 }
 
-/** Returns a member with its full log, by applying logPatch to the member's log in `before`. */
+/**
+ * Decodes a delta-encoded member state. `logPatch` is applied to the same member's Raft log in `before`, the
+ * members of the previous update.
+ */
 function mergeMember(before: Member[] | undefined, { logPatch, ...next }: Member): Member {
   if (!logPatch) return next;
   const old = before?.find((m) => m.id === next.id);
@@ -38,10 +41,13 @@ function applyListPatch<T>(old: T[] | undefined, removed: number[], added: T[]):
   return (old ?? []).filter((_, i) => !removed.includes(i)).concat(added);
 }
 
-/** The state of a second branch of the run, shown next to the current branch. */
+/** The state of another branch (alternative continuation) of a run, shown next to the current branch. */
 type Comparison = NonNullable<Frame["comparison"]>;
 
-/** Completes the timeline tracks of the compared branch from the previous frame's, in `before`. */
+/**
+ * Decodes the delta-encoded state of a side-by-side branch comparison, by applying `tracksPatch` to the
+ * timeline data of the previous update, `before`.
+ */
 function mergeComparison(before: Comparison | undefined, { tracksPatch, ...next }: Comparison): Comparison {
   const tracks = mergeTracks(before?.tracks, next.tracks, tracksPatch);
   return { ...next, ...(tracks && { tracks }) };

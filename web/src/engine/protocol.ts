@@ -1,8 +1,8 @@
 // The messages between the main thread and the engine's worker.
 
 /**
- * The first message to the worker: the compiled module, its URL, or the gzipped binary. All later messages
- * are commands as JSON.
+ * The first message to the simulator's Web Worker. It supplies the WebAssembly as a compiled module, a URL
+ * or a gzipped binary. All later messages are commands as JSON.
  */
 export interface StartMessage {
   engine: WebAssembly.Module | string | Blob;

@@ -9,7 +9,7 @@ for (const style of document.querySelectorAll<HTMLStyleElement>("style[data-page
   style.media = style.dataset.page === currentPage ? "" : "not all";
 }
 
-/** The function that starts each page. */
+/** Maps each page of the site to its entry point, for the build that bundles all pages in one file. */
 const start = { front: startFront, lab: startLab, bugs: startBugs, lessons: startLessons };
 rootElement().replaceChildren(); // discard the prerendered page, whose links point to other files
 start[currentPage](rootElement());

@@ -8,7 +8,7 @@ import { clientNote, parseSwap, type Swap } from "./narrator";
 /** Each client's latest compare-and-swap, kept so that it stays visible after the response arrives. */
 export type LastSwaps = Map<string, Swap>;
 
-/** Records the pending compare-and-swap of each client. */
+/** Stores each client's pending compare-and-swap request, if any, in `lastSwaps` under the client's name. */
 export function recordSwaps(lastSwaps: LastSwaps, clients: readonly ClientState[]): void {
   for (const c of clients) {
     const swap = parseSwap(c.request);

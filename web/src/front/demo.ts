@@ -35,6 +35,7 @@ export class Demo {
     return this.#started;
   }
 
+  /** Loads `scenario` and simulates it up to startTime. Returns false if it can't be loaded. */
   async #open(scenario: string): Promise<boolean> {
     const player = this.#player;
     if (await player.open(scenario)) return false;

@@ -54,13 +54,16 @@ function hasEntry(m: FigureMember, { index, term }: Entry): boolean {
   return m.log.some((e) => e.index === index && e.term === term);
 }
 
-/** A client's compare-and-swap on the counter. */
+/** A compare-and-swap request by which a client of the front page's demo increments a shared counter. */
 export interface Swap {
   expected: number;
   next: number;
 }
 
-/** Parses a compare-and-swap from the engine's description of a request. */
+/**
+ * Extracts the expected and new values from the text of a compare-and-swap request. Returns undefined for
+ * any other request.
+ */
 export function parseSwap(request: string): Swap | undefined {
   const found = /="?(\d+)"?\nthen put \S+ (\d+)/.exec(request);
   return found ? { expected: Number(found[1]), next: Number(found[2]) } : undefined;
@@ -89,7 +92,7 @@ const failureNoticeTime = 30 * millisecond;
  */
 export type Milestone = "leader" | "replaced" | "failed" | "commit";
 
-/** Observes a run and summarizes its state in a sentence. */
+/** Follows the front page's simulated cluster, and describes its state in a sentence for the visitor. */
 export class Narrator {
   /** The entry that an isolated leader could not commit, if any. */
   stranded: StrandedEntry | undefined;
@@ -118,6 +121,7 @@ export class Narrator {
     return events.find((t) => t !== undefined);
   }
 
+  /** Returns "leader" if the ID or term of `leader` differs from that of the last leader seen. */
   #detectNewLeader(leader: FigureMember | undefined): Milestone | undefined {
     if (!leader || (leader.id === this.#leader && leader.term === this.#term)) return undefined;
     [this.#leader, this.#term] = [leader.id, leader.term];
@@ -189,6 +193,7 @@ export class Narrator {
     return this.#describeConnected(leader, frame.time);
   }
 
+  /** Describes a cluster that has a leader and a majority, although some members are isolated. */
   #describePartitioned(leader: FigureMember, isolated: number[], names: string, connected: number): Sentence {
     const alone = `${names} ${isolated.length > 1 ? "have" : "has"} no majority and can't write`;
     return this.stranded && isolated.includes(this.stranded.member)
@@ -199,6 +204,7 @@ export class Narrator {
         };
   }
 
+  /** Describes a cluster that has a leader and no isolated members, at the simulated time `now`. */
   #describeConnected(leader: FigureMember, now: number): Sentence {
     if (this.stranded?.replaced) {
       return {

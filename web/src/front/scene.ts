@@ -13,7 +13,7 @@ export interface Scene {
   lastSwaps: LastSwaps;
 }
 
-/** The counter value shown until the engine has loaded. */
+/** The value of the demo's replicated counter that is shown until the simulator has loaded. */
 const initialValue = "17";
 
 /** Returns the state of member `id` to show until the engine has loaded. S1 is the leader. */

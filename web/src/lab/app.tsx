@@ -63,7 +63,7 @@ function useEngineNotice(player: Player): void {
   }, [text]);
 }
 
-/** Opens the explanation of the violated property, if any, when playback stops without being paused. */
+/** When playback stops on its own and a property has been violated, shows a banner that explains why. */
 function useExplainOnHalt(player: Player): void {
   const halt = player.haltReason.value;
   useEffect(() => {

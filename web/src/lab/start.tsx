@@ -54,7 +54,10 @@ function isRevisit(): boolean {
   return visit instanceof PerformanceNavigationTiming && visit.type !== "navigate";
 }
 
-/** Opens the file or link in the URL. Returns false if there is none, or if it can't be opened. */
+/**
+ * Opens the scenario that the page's URL encodes, or that `castaway play FILE` serves. Returns false if the
+ * URL refers to no scenario, or if opening it fails.
+ */
 async function openFromUrl(player: Player): Promise<boolean> {
   if (urlParams.link !== "") return openLink(player, urlParams.link);
   const file = urlParams.file ? await fetchServedScenario() : null;

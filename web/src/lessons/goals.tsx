@@ -51,7 +51,9 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
   );
 }
 
-/** Buttons that reveal the hints one at a time and restart the lesson. */
+/**
+ * Shows a button that reveals the hints for the task `goal` one by one, and a button to restart the lesson.
+ */
 function Hints({ goal, run }: { goal: Goal; run: LessonRun }) {
   const [shown, setShown] = useState(0);
   return (

@@ -200,7 +200,7 @@ function Stage({ run }: { run: LessonRun | null }) {
   );
 }
 
-/** Describes the state of the run, or its violation, in a sentence. */
+/** Returns a lesson's status line: the violated guarantee if there is one, or else a cluster summary. */
 function describeState({ summary, verdict }: Frame): string {
   const violated = meanings[verdict.cause?.property ?? ""];
   if (violated) return `A guarantee is violated: “${violated}”`;

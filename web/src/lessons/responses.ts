@@ -4,7 +4,10 @@ import { millisecond } from "../shared/time";
 /** A request that is pending for longer than this simulated time is labelled "no response". */
 const overdueAfter = 100 * millisecond;
 
-/** Returns the text and CSS class of the label for a client's last request, if it needs one. */
+/**
+ * Returns the text and CSS class of the status label next to `client`, such as "no response" or "refused",
+ * at the simulated time `now`. Returns undefined if there is nothing to show.
+ */
 export function responseLabel(client: ClientState, now: number): { text: string; kind: string } | undefined {
   if (client.paused) return { text: "paused", kind: "warn" };
   if (client.request !== "") {

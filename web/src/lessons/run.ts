@@ -29,12 +29,13 @@ const minActionGap = 500 * millisecond;
  */
 const actionTimeout = 10 * second;
 
-/** The number of clients that fit into the figure. */
+/** The maximum number of clients drawn in a lesson's cluster diagram. */
 const maxClients = 4;
 
 /** How long playback freezes after an election, crash or partition, so that the user notices it. */
 const milestoneHoldMs = 1500;
 
+/** Whether `a` and `b` are the same stage of a lesson: its quiz question, the same task, or its end. */
 function isSameStep(a: LessonStep, b: LessonStep): boolean {
   return a.at === b.at && (a.at !== "goal" || b.at !== "goal" || a.goal === b.goal);
 }
@@ -42,7 +43,7 @@ function isSameStep(a: LessonStep, b: LessonStep): boolean {
 /** A lesson in progress: its simulation, the user's quiz answer and actions, and the current step. */
 export class LessonRun {
   readonly player: Player;
-  /** The chosen answer, null before one is chosen. */
+  /** The user's answer to the lesson's opening quiz question, or null if there is none yet. */
   readonly guess = signal<string | null>(null);
   /** The actions performed so far, as returned by actionKey. */
   readonly #performed = signal<readonly string[]>([]);
@@ -79,6 +80,7 @@ export class LessonRun {
   /** The quiz question that opens the lesson. */
   readonly question = computed(() => this.lesson.value?.question);
 
+  /** The user's progress: at the opening quiz question, at one of the lesson's tasks, or finished. */
   readonly step = computed((): LessonStep => {
     const lesson = this.lesson.value;
     if (!lesson || (this.question.value && this.guess.value === null)) return { at: "question" };
@@ -116,6 +118,7 @@ export class LessonRun {
   /** The ID of the first member that each client contacted, by client name. */
   #clientMembers: ReadonlyMap<string, number> = new Map();
 
+  /** Returns the task that the user is working on, or undefined during the quiz and after the lesson. */
   #currentGoal(): Goal | undefined {
     const step = this.step.value;
     return step.at === "goal" ? this.lesson.value?.goals[step.goal] : undefined;
@@ -220,11 +223,12 @@ export class LessonRun {
     }
   }
 
+  /** Returns the playback position, in simulated nanoseconds. */
   #now(): number {
     return this.player.frame.value?.time ?? 0;
   }
 
-  /** Undoes the last step. */
+  /** Goes back one step: hides the final explanation, undoes an action, or reopens the quiz question. */
   async back(): Promise<void> {
     if (this.#explanationRevealed.value) {
       this.#explanationRevealed.value = false;
@@ -237,7 +241,7 @@ export class LessonRun {
     }
   }
 
-  /** Returns for how many milliseconds to freeze playback on the new frame; 0 unless it is notable. */
+  /** Returns how many milliseconds to freeze playback for a new event such as a crash, or 0 if none. */
   #onFrame(): number {
     const { value: now } = this.player.frame;
     const before = this.#previousFrame;

@@ -14,7 +14,7 @@ export interface Block {
   items: Span[][];
 }
 
-/** A heading and the blocks below it. */
+/** A Markdown heading, and the paragraphs and lists below it. */
 export interface Section {
   title: string;
   blocks: Block[];

@@ -2,7 +2,10 @@ import { render } from "preact";
 import type { Player } from "./playback/player";
 import { pageUrl } from "./site";
 
-/** An alert with the engine's fatal error, if any. After a panic, it links to the run. */
+/**
+ * Shows an alert with a restart button if the simulator has hit a fatal error. After a Go panic, the alert
+ * includes a link to the run, for use in a bug report.
+ */
 export function EngineStopped({ player, onRestart }: { player: Player; onRestart: () => void }) {
   if (player.fatalError.value === "") return null;
   const link = player.panicLink.value;

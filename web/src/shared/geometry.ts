@@ -1,5 +1,6 @@
 import type { Message } from "../engine/types";
 
+/** A position or offset in a diagram, in pixels. */
 export interface Point {
   x: number;
   y: number;
@@ -27,6 +28,7 @@ export interface Ring {
 /** How many pixels a message keeps to the right of its link, so that opposite directions do not overlap. */
 const laneOffset = 10;
 
+/** Returns the mean of `points`, or the origin if there are none. */
 export function centroid(points: Point[]): Point {
   const sum = points.reduce((a, p) => ({ x: a.x + p.x, y: a.y + p.y }), { x: 0, y: 0 });
   const n = Math.max(1, points.length);
@@ -53,7 +55,7 @@ export function linkPath(r: Ring, from: number, to: number): Path {
   };
 }
 
-/** Returns the position of a member, or the center of the ring if the member is not on it. */
+/** Returns the center of the member with ID `member` in layout `r`, or r.center if it is not drawn. */
 export function memberPosition(r: Ring, member: number): Point {
   return r.positions[r.ids.indexOf(member)] ?? r.center;
 }
@@ -102,7 +104,7 @@ export function px(value: number): string {
   return String(Math.round(value * 100) / 100);
 }
 
-/** The path of a client's request, from the client's box to the edge of the member. */
+/** Returns the line along which requests are animated from `client` to the member with ID `member`. */
 export function clientPath(
   r: Ring,
   member: number,

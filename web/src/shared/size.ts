@@ -7,7 +7,10 @@ export interface Size {
   height: number;
 }
 
-/** Tracks the size of an element. Diagrams are laid out in pixels, so that text is never stretched. */
+/**
+ * Returns the size of the element in `ref`, or `initial` until it is measured, and re-renders on resize.
+ * Diagrams use it to lay themselves out in pixels, so that text is never stretched.
+ */
 export function useSize(ref: RefObject<Element | null>, initial: Size): Size {
   const [size, setSize] = useState(initial);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** The number of hues for terms. They repeat, so every entry also shows the number of its term. */
+/** The number of colours for Raft terms. Colours repeat, so each log entry also shows its term number. */
 export const termHueCount = 6;
 
 /** Returns the CSS class that gives log entries of the Raft term `term` their colour. */

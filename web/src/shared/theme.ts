@@ -1,6 +1,7 @@
 import { effect, signal } from "@preact/signals";
 import { readSetting, writeSetting } from "./storage";
 
+/** A colour theme. "auto" follows the system's preference. */
 export type Theme = "auto" | "light" | "dark";
 
 /** The localStorage key of the colour theme. */
@@ -21,10 +22,10 @@ export const presenter = signal(readSetting(presenterKey) === "on");
 /** Whether only one pane is visible at a time, as on phones and in the presenter theme. */
 export const singlePane = signal(false);
 
-/** Whether the screen is black, so that the audience looks at the speaker. */
+/** Whether the user has blacked out the screen, as presenters do during a talk. */
 export const screenBlanked = signal(false);
 
-/** Returns the colour theme saved in localStorage, or "auto". */
+/** Returns the colour theme saved in localStorage, or "auto" if there is none. */
 function storedTheme(): Theme {
   const value = readSetting(themeKey);
   return value === "light" || value === "dark" ? value : "auto";
@@ -36,6 +37,7 @@ function resolvedTheme(): "light" | "dark" {
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 }
 
+/** Switches between the light and dark colour themes. */
 export function toggleTheme(): void {
   theme.value = resolvedTheme() === "dark" ? "light" : "dark";
 }

@@ -6,7 +6,7 @@ export const millisecond = 1e6;
 /** One second in nanoseconds, the unit of simulated time. */
 export const second = 1e9;
 
-/** The highest speed: as fast as the engine can simulate. */
+/** The playback speed that stands for "as fast as the simulator can run". */
 export const maxSpeed = Number.POSITIVE_INFINITY;
 
 /** The speeds to choose from, in simulated seconds per second. */

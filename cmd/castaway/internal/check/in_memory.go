@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkInMemory checks the complete history in c.entries and reports the verdict.
+// checkInMemory checks a history that has been loaded completely into c.entries, and prints the verdict.
 func (c *fileChecker) checkInMemory() error {
 	p, err := c.prepareModel()
 	if err != nil {
@@ -60,7 +60,7 @@ func (c *fileChecker) prepareModel() (model.Prepared, error) {
 	return p, err
 }
 
-// checkStore checks c.entries as a history of etcd requests and reports the verdict.
+// checkStore checks that c.entries, a history of etcd requests, is linearizable, and prints the verdict.
 func (c *fileChecker) checkStore() error {
 	h := make(linearize.History, len(c.entries))
 	for i := range c.entries {

@@ -137,7 +137,7 @@ func (c *fileChecker) reportTimeout(phaseText string) error {
 	return c.reportVerdict(linearize.Verdict{Reason: reason}, nil)
 }
 
-// hasTimeLeft reports whether the check is neither canceled nor past its deadline.
+// hasTimeLeft reports whether checking may continue. It is false after cancellation or once --timeout expires.
 func (c *fileChecker) hasTimeLeft() bool {
 	return c.ctx.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline))
 }

@@ -127,7 +127,7 @@ func unknownCommand(cmd *cobra.Command, name string) error {
 	return fmt.Errorf("unknown command %q: see %s --help", name, cmd.CommandPath())
 }
 
-// flagError adds a pointer to the command's help to a flag parsing error.
+// flagError appends "see COMMAND --help" to err, an error from parsing the flags of cmd.
 func flagError(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }

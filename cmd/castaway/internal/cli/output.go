@@ -56,7 +56,7 @@ func (o *Output) Flush() error {
 	return o.err
 }
 
-// writeLines writes the complete lines in the buffer.
+// writeLines flushes the buffer up to and including its last newline.
 func (o *Output) writeLines() { o.write(bytes.LastIndexByte(o.buffer, '\n') + 1) }
 
 // write writes the first n buffered bytes to o.dst and removes them from the buffer. Any error is stored in o.err.

@@ -48,6 +48,7 @@ type countingReader struct {
 	size, read int64
 }
 
+// Read implements io.Reader, and advances the progress bar by the number of bytes read.
 func (r *countingReader) Read(b []byte) (int, error) {
 	n, err := r.in.Read(b)
 	r.read += int64(n)

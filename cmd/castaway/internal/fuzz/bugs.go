@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
+// newBugsCommand returns castaway bugs, which lists the known bugs that can be injected into a simulation.
 func newBugsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bugs",

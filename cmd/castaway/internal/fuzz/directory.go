@@ -62,6 +62,7 @@ func (d *campaignDir) lock() error {
 	return nil
 }
 
+// unlock releases the directory's file lock, so that another fuzzer process can use the directory.
 func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases the lock in any case
 
 // resume restores each shard in list from its saved state. A shard without saved state starts from the directory's
@@ -166,11 +167,12 @@ func (d *campaignDir) quarantine(fileName string, cause error, consequence strin
 	return nil
 }
 
+// warn prints a formatted line to d.stderr.
 func (d *campaignDir) warn(format string, args ...any) {
 	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // nowhere to report it
 }
 
-// errDamaged indicates that a shard's state file can't be parsed or fails validation.
+// errDamaged is returned when a fuzzing shard's state file can't be parsed or fails validation.
 var errDamaged = errors.New("the file is damaged")
 
 // readState reads a fuzzing shard's saved state from fileName. If the contents are invalid, the error wraps
@@ -221,8 +223,8 @@ func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 	return nil
 }
 
-// otherShards returns the saved states of all shards that are not in the list, such as those of
-// earlier invocations with another --jobs.
+// otherShards returns the states of the fuzzing shards that are saved in d but absent from list. For example, an
+// earlier process with a different --jobs leaves such shards behind.
 func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign.State) {
 	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
 	for _, name := range files {
@@ -237,8 +239,8 @@ func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign
 	return others
 }
 
-// saveFinding writes x as an annotated scenario to found/LABEL-DIGEST.scenario, and returns that path without the
-// extension.
+// saveFinding writes the fuzz case x as a commented scenario to found/LABEL-DIGEST.scenario, and returns that path
+// without the extension.
 func (d *campaignDir) saveFinding(x *fuzz.Case, label string) (name string, err error) {
 	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])
 	return name, d.write(name+".scenario", []byte(x.Annotated()))

@@ -231,7 +231,8 @@ type invocationSummary struct {
 	Found      []reportedFinding `json:"found"`
 }
 
-// printSummary prints the campaign's total and the statistics of this process, as text or JSON.
+// printSummary prints, as text or JSON, the cumulative statistics of all fuzzing shards (total), followed by the
+// statistics of this process alone.
 func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
 	this := invocationSummary{

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
+// newFuzzMergeCommand returns castaway fuzz merge, which combines the results in several fuzzing output directories.
 func newFuzzMergeCommand() *cobra.Command {
 	var asJSON bool
 	var into string

@@ -27,6 +27,7 @@ type scoreCommand struct {
 	limit time.Duration
 }
 
+// newFuzzScoreCommand returns castaway fuzz score, which measures how quickly the fuzzer finds each known bug.
 func newFuzzScoreCommand() *cobra.Command {
 	var s scoreCommand
 	cmd := &cobra.Command{
@@ -61,7 +62,8 @@ passes without the bug. A bug is skipped if its first three searches fail.`,
 // little cost in memory.
 const fuzzGCPercent = 400
 
-// bugScore collects the results of all searches for one bug.
+// bugScore records, over repeated fuzzer searches for one injected bug, how much work it took to find the bug and to
+// minimize the failing scenario.
 type bugScore struct {
 	searches    int
 	runs, lines []int
@@ -158,7 +160,7 @@ func (r *bugScore) print(out io.Writer, b *bugs.Bug) error {
 	return err
 }
 
-// mostViolated returns the most frequently violated property, or "".
+// mostViolated returns the property that the searches violated most often, or "" if none found a violation.
 func (r *bugScore) mostViolated() (top string) {
 	for _, property := range slices.Sorted(maps.Keys(r.violations)) {
 		if r.violations[property] > r.violations[top] {

@@ -160,7 +160,7 @@ func (s *search) countRun(c *campaign.Campaign, simulated unit.Time) {
 	}
 }
 
-// status returns one line about the progress of this invocation.
+// status returns the fuzzer's progress line: runs, throughput, simulated time, coverage and failures.
 func (s *search) status() string {
 	seconds := time.Since(s.started).Seconds()
 	return fmt.Sprintf("%d runs, %.0f/s, %v simulated, %d features, %d failed",

@@ -25,6 +25,7 @@ type shrinkFlags struct {
 	quiet   bool
 }
 
+// newFuzzShrinkCommand returns castaway fuzz shrink, which minimizes a failing scenario.
 func newFuzzShrinkCommand() *cobra.Command {
 	var flags shrinkFlags
 	cmd := &cobra.Command{
@@ -132,7 +133,8 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, basePath string) error 
 	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, basePath)))
 }
 
-// renderReport returns an HTML page with diagrams of a case that violates a property.
+// renderReport reruns the failing fuzz case c, and returns an HTML page with diagrams of the run and of the violation
+// described by o.
 func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	s, err := scenario.Parse(c.Annotated())
 	if err != nil {

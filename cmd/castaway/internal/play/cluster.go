@@ -31,6 +31,7 @@ type clusterOptions struct {
 	bug string
 }
 
+// newClusterCommand returns castaway cluster, which serves a simulated cluster to real etcd clients.
 func newClusterCommand() *cobra.Command {
 	var o clusterOptions
 	cmd := &cobra.Command{

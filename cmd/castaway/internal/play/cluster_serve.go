@@ -107,6 +107,7 @@ func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) e
 // forever is an effectively unlimited duration, with headroom against overflow.
 const forever = time.Duration(1<<62 - 1)
 
+// printf writes formatted text to s.out. It is safe for concurrent use.
 func (s *servedCluster) printf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -214,6 +215,7 @@ func parseAction(c *simserver.Cluster, text string) (a action.Action, err error)
 	return schedule[len(schedule)-1].Action, nil
 }
 
+// clusterHelp lists the commands that the console of castaway cluster accepts.
 const clusterHelp = `  isolate leader, partition S1 | S2       partition the network; heal undoes it
   crash S1, kill S1, restart              a crash loses unsynced data, a kill does not
   pause S1, resume                        stop a process for a while
@@ -276,7 +278,7 @@ func (o *clusterOptions) finish(s *servedCluster) (err error) {
 	return err
 }
 
-// saveRun writes the run as a scenario if --save is set.
+// saveRun writes a scenario that reproduces the simulation w to the --save file, if that flag is set.
 func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	if o.save == "" {
 		return nil
@@ -288,7 +290,7 @@ func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	return cli.WriteFile(o.save, []byte(text), 0o666)
 }
 
-// saveHistory writes the clients' requests and responses if --record is set.
+// saveHistory writes the client requests and responses of w to the --record file, if that flag is set.
 func (o *clusterOptions) saveHistory(w *raftsim.World) error {
 	if o.record == "" {
 		return nil

@@ -63,6 +63,8 @@ func (s *servedCluster) servePlayground(ctx context.Context, assets fs.FS, port 
 	return fmt.Sprintf("http://%s/lab.html#live=%s", listener.Addr(), l.token), nil
 }
 
+// handler returns a handler for GET /live, which polls for updates, and POST /live, which performs an action such as a
+// crash.
 func (l *liveAPI) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /live", l.authorize(l.handleUpdate))

@@ -25,6 +25,7 @@ import (
 // defaultPort is the port of the playground unless --port is set.
 const defaultPort = 8473
 
+// errNoPlayground is returned when a command needs the browser UI, but its assets are not embedded in this binary.
 var errNoPlayground = errors.New("this binary was built without the playground: " +
 	"run `make install` in a clone of the repository to get one that has it")
 
@@ -44,6 +45,7 @@ func Commands() []*cobra.Command {
 	return []*cobra.Command{newPlayCommand(), newClusterCommand()}
 }
 
+// newPlayCommand returns castaway play, which serves the browser UI (playground).
 func newPlayCommand() *cobra.Command {
 	var p playgroundServer
 	cmd := &cobra.Command{
@@ -103,6 +105,7 @@ func (p *playgroundServer) play(ctx context.Context) error {
 	return serveHTTP(ctx, listener, handler)
 }
 
+// listen opens a TCP listener on --addr and --port.
 func (p *playgroundServer) listen(ctx context.Context) (net.Listener, error) {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(p.addr, strconv.Itoa(int(p.port))))

@@ -106,6 +106,7 @@ func (s *staticSite) add(assets fs.FS, fileName string) error {
 	return err
 }
 
+// newEncodedFile wraps body, which is already in the given HTTP content encoding, and computes its ETag.
 func newEncodedFile(encoding string, body []byte) encodedFile {
 	sum := sha256.Sum256(body)
 	return encodedFile{encoding, `"` + hex.EncodeToString(sum[:16]) + `"`, body}

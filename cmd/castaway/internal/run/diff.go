@@ -43,6 +43,7 @@ func isPrinted(e *trace.Event) bool {
 	return ok
 }
 
+// newDiffCommand returns castaway diff, which finds the first event in which two simulations differ.
 func newDiffCommand() *cobra.Command {
 	var filterName string
 	cmd := &cobra.Command{

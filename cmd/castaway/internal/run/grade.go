@@ -20,6 +20,7 @@ import (
 // maxSubmissionLength is the longest simulated duration that castaway grade accepts in a student's submission.
 const maxSubmissionLength = 10 * 60 * unit.Second
 
+// newGradeCommand returns castaway grade, which grades students' solutions to a lesson.
 func newGradeCommand() *cobra.Command {
 	var g grader
 	cmd := &cobra.Command{

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
-// submission is a student's run, or the error from reading it.
+// submission is a simulation run that a student handed in for grading, or the error from reading that run.
 type submission struct {
 	id  string
 	run *link.Link

@@ -29,6 +29,7 @@ func newJSONPrinter(out io.Writer) *jsonPrinter {
 	return &jsonPrinter{out: out, encoder: encoder}
 }
 
+// writeLine encodes line as one line of JSON. After the first error, which is kept in j.err, it does nothing.
 func (j *jsonPrinter) writeLine(line any) {
 	if j.err == nil {
 		j.err = j.encoder.Encode(line)
@@ -158,6 +159,7 @@ func memberName(id raft.ID) string {
 	return raft.Name(id)
 }
 
+// formatRequest formats r as an etcdctl command. It returns "" if r is nil.
 func formatRequest(r kv.Request) string {
 	if r == nil {
 		return ""
@@ -165,6 +167,7 @@ func formatRequest(r kv.Request) string {
 	return kv.Command(r)
 }
 
+// errorText returns err.Error(), or "" if err is nil.
 func errorText(err error) string {
 	if err == nil {
 		return ""

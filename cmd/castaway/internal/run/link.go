@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
+// newLinkCommand returns castaway link, which encodes a scenario as a playground URL.
 func newLinkCommand() *cobra.Command {
 	var base string
 	cmd := &cobra.Command{
@@ -47,6 +48,7 @@ input.`,
 	return cmd
 }
 
+// newOpenCommand returns castaway open, which runs the scenario encoded in a playground URL.
 func newOpenCommand() *cobra.Command {
 	var text bool
 	var reportPath string

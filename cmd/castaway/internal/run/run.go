@@ -17,7 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// printer formats a run as it executes.
+// printer writes the output of castaway run, as text or JSON, while the simulation executes.
 type printer interface {
 	begin(*scenario.Scenario)
 	event(*trace.Event)

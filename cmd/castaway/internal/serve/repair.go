@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// newRepairCommand returns castaway repair, which rolls a damaged data directory back to its last intact state.
 func newRepairCommand() *cobra.Command {
 	var yes bool
 	var backup string
@@ -77,6 +78,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	return err
 }
 
+// newVerifyCommand returns castaway verify, which checks the data directory of a stopped server.
 func newVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",

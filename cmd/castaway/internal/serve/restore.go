@@ -27,6 +27,7 @@ type restoreOptions struct {
 // maxRevisionBump is the largest value of --bump-revision, which keeps revisions far from overflowing int64.
 const maxRevisionBump = 1_000_000_000_000_000
 
+// newRestoreCommand returns castaway restore, which creates a data directory from a snapshot file.
 func newRestoreCommand() *cobra.Command {
 	var o restoreOptions
 	cmd := &cobra.Command{

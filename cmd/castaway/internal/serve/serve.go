@@ -237,7 +237,7 @@ func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error)
 	return all, nil
 }
 
-// removeStaleSocket removes a socket that a killed server has left behind. Other files and sockets in use stay.
+// removeStaleSocket deletes the Unix socket at path if nothing is listening on it, as after a server was killed.
 func removeStaleSocket(ctx context.Context, path string) {
 	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSocket {
 		return

@@ -32,7 +32,8 @@ func (c *tlsFlags) addTo(f *pflag.FlagSet) {
 	f.BoolVar(&c.auto, "auto-tls", false, "generate a self-signed certificate at startup")
 }
 
-// tlsConfig returns the configuration for https URLs, nil if there is no certificate.
+// tlsConfig builds the TLS configuration for client connections from the flags. It returns nil if no certificate is
+// configured.
 func (o *serveOptions) tlsConfig() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	switch {

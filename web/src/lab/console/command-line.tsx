@@ -83,7 +83,7 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
   );
 }
 
-/** The completions to list. `active` is the index of the highlighted one, or -1. */
+/** The command completions to list. `active` is the highlighted index, or -1 if there is none. */
 interface CompletionListProps {
   choices: readonly Completion[];
   active: number;
@@ -117,7 +117,10 @@ function CompletionList({ choices, active, onPick }: CompletionListProps) {
   );
 }
 
-/** Requests completions from the engine. Responses for outdated input are ignored. */
+/**
+ * Manages the autocompletion of console commands: the suggestions, which come from the simulator, and the
+ * highlighted index. Responses for outdated input are ignored.
+ */
 function useCompletions(player: Player) {
   const [choices, setChoices] = useState<readonly Completion[]>([]);
   const [active, setActive] = useState(-1);

@@ -25,7 +25,7 @@ const examples: readonly { label: string; text: string }[] = [
   },
 ];
 
-/** The player that executes console commands, and the selection of the member that receives them. */
+/** The props of the etcdctl console: the simulation's controller, and the member that receives commands. */
 interface ConsoleProps {
   player: Player;
   /** The member that receives the commands, 0 for the leader. */
@@ -190,7 +190,10 @@ interface TranscriptProps {
   txnPreview: string;
 }
 
-/** The requests and responses, and a preview of the transaction being typed. Scrolls to the newest entry. */
+/**
+ * Shows a client's requests and responses in the console, and a preview of any transaction being typed.
+ * Scrolls to the newest entry.
+ */
 function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   const box = useRef<HTMLDivElement>(null);
   const newest = ops.at(-1);
@@ -245,7 +248,7 @@ function Exchange({ op, to }: { op: Op; to: string }) {
   );
 }
 
-/** An open watch with its latest events. It stays below all responses, because more events can arrive. */
+/** Shows an open watch and its latest events in the console. `to` names the member that serves the watch. */
 function Watch({ watch, to }: { watch: Watcher; to: string }) {
   const { client, span, changes, received } = watch;
   const earlier = received - changes.length;

@@ -6,7 +6,7 @@ import { currentExample } from "../state/examples";
 import { formatPosition } from "../state/open-scenario";
 import { useTextFrame } from "../ui/frame-hooks";
 
-/** The player whose scenario is edited. */
+/** The props of ScenarioEditor. `player` controls the simulation whose scenario is edited. */
 interface ScenarioEditorProps {
   player: Player;
 }

@@ -37,7 +37,7 @@ export function clientNames(frame: Frame): string[] {
   return [defaultClient, ...others];
 }
 
-/** The name for a new client: you2, you3, … */
+/** Returns the name for a client that the user adds in the console: "you2", "you3" and so on. */
 export function nextClientName(frame: Frame): string {
   const taken = new Set(clientNames(frame));
   for (let n = 2; ; n++) if (!taken.has(`${defaultClient}${n}`)) return `${defaultClient}${n}`;

@@ -28,7 +28,7 @@ export function Inspector({ player }: { player: Player }) {
   );
 }
 
-/** Selects the member whose variables and disk are shown. */
+/** Lets the user choose the member whose Raft state and disk the inspector panel shows. */
 function MemberSelect({ frame }: { frame: Frame }) {
   const { inspect: selected } = viewOptions.value;
   const name = frame.members.find((m) => m.id === frame.inspection?.member)?.name;

@@ -2,7 +2,7 @@ import type { Lease, Member, Watcher } from "../../engine/types";
 import { px } from "../../shared/geometry";
 import { formatDuration } from "../../shared/time";
 
-/** The leases, and when each expires if nobody keeps it alive. */
+/** Lists `leases`, each with the time left until it expires unless it is renewed. */
 export function Leases({ leases }: { leases: Lease[] }) {
   if (leases.length === 0) return <p class="empty">No leases.</p>;
   return (

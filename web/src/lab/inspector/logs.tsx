@@ -76,7 +76,8 @@ export function visibleIndexes(members: Member[], columns = defaultColumns): num
 }
 
 /**
- * Returns the symbol for a member's role: L (leader), L? (isolated leader), C (candidate), × (down), or "".
+ * Returns the symbol for a member's role: L (leader), L? (isolated leader), C (candidate) or × (down).
+ * Returns "" for any other role.
  */
 function roleMark(member: Member): string {
   switch (member.role) {

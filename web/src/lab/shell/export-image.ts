@@ -59,7 +59,7 @@ function cloneWithStyles(source: Element): Element {
   return copy;
 }
 
-/** Returns the image's accessible title, which is the current status sentence. */
+/** Returns an SVG <title> for an exported image, with the text of the page's status line. */
 function titleElement(): Element {
   const element = createSvgElement("title");
   element.textContent = document.querySelector(".status-line")?.textContent ?? "";

@@ -14,7 +14,7 @@ import { MainMenu } from "./main-menu";
 import { SeedInput } from "./seed";
 import { ShareButton } from "./share";
 
-/** The player whose run the lab's header describes, and the callback that opens the help dialog. */
+/** The props of the top bar. `player` controls the simulation, and `onHelp` opens the help dialog. */
 interface HeaderProps {
   /** Whether the engine has opened a run. Until then, the controls that need one are hidden. */
   hasRun: boolean;

@@ -11,7 +11,7 @@ import { memoized } from "../ui/memoized";
 import { downloadBlob, downloadText } from "./download";
 import { exportPng, exportSvg } from "./export-image";
 
-/** The player whose run the menu opens and saves, and the callback that opens the help dialog. */
+/** The props of the main menu. `player` controls the simulation, and `onHelp` opens the help dialog. */
 export interface MainMenuProps {
   player: Player;
   onHelp: () => void;
@@ -119,6 +119,7 @@ const themes: readonly { id: Theme; title: string }[] = [
   { id: "dark", title: "dark" },
 ];
 
+/** Radio buttons that select the colour theme. */
 function ThemePicker() {
   return (
     <fieldset>
@@ -140,7 +141,7 @@ function ThemePicker() {
   );
 }
 
-/** Returns a download file name for the current run. */
+/** Returns a name for a downloaded file: the open example's name, or else "run", followed by `extension`. */
 function fileName(extension: string): string {
   const name = currentExample.value.replace(/^.*\//, "");
   return `${name === "" ? "run" : name}${extension}`;

@@ -5,8 +5,8 @@ import { currentExample, examples } from "../state/examples";
 import type { Shortcut, ShortcutGroup } from "./shortcut-types";
 
 /**
- * The keyboard shortcuts of the RaftScope visualizer. Its B (resume all members) is U here, because slide
- * remotes send B to blank the screen.
+ * Keyboard shortcuts that match those of the RaftScope visualizer. The exception is "resume all members",
+ * which uses U instead of B, because presentation remotes send B to blank the screen.
  */
 export const raftscopeShortcuts: ShortcutGroup = {
   title: "Cluster, as in RaftScope",
@@ -101,7 +101,7 @@ async function openAtFirstMark(player: Player, name: string): Promise<void> {
   await player.find("caption", 1);
 }
 
-/** The member in the highest term that considers itself the leader. */
+/** Returns the leader with the highest term, or undefined if no member considers itself leader. */
 function newestLeader(frame: Frame) {
   return frame.members.filter((m) => m.role === "leader").sort((a, b) => b.term - a.term)[0];
 }

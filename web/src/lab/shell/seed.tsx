@@ -34,7 +34,9 @@ export function SeedInput({ frame, player }: { frame: Frame; player: Player }) {
   );
 }
 
-/** Replaces the seed in a scenario, or adds one after the first line. */
+/**
+ * Returns the text `scenario` with its `seed` statement set to `seed`, adding the statement if necessary.
+ */
 function withSeed(scenario: string, seed: string): string {
   const line = `seed ${seed}`;
   if (/^seed\s.*$/m.test(scenario)) return scenario.replace(/^seed\s.*$/m, line);

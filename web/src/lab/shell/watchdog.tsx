@@ -4,7 +4,7 @@ import type { Player } from "../../shared/playback/player";
 /** The engine counts as unresponsive once a command has been pending for this long. */
 const unresponsiveAfterMs = 5000;
 
-/** An alert that offers to stop an unresponsive engine. */
+/** Shows an alert if the simulator's Web Worker stops responding, with a button that terminates it. */
 export function Watchdog({ player }: { player: Player }) {
   const [slow, setSlow] = useState(false);
   useEffect(() => {

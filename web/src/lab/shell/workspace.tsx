@@ -22,7 +22,7 @@ import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { RunVerdict } from "../verdict/verdict";
 
-/** The player whose run the lab's panels show. */
+/** The props shared by the top-level panels. `player` controls the simulation that they display. */
 interface WorkspaceProps {
   player: Player;
 }

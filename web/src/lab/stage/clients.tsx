@@ -92,6 +92,7 @@ function ClientNode({ client, position, ring, onOpen }: ClientNodeProps) {
   );
 }
 
+/** Shortens `text` to at most `maxLength` characters, ending in "…" if it was cut. */
 function truncate(text: string, maxLength: number): string {
   return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }

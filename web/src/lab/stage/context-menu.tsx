@@ -74,8 +74,8 @@ export function useContextMenu({ player, container, scale, onConsole }: ContextM
 }
 
 /**
- * Returns the position of the pointer or of an element's center within the container, correcting for the
- * presenter theme's zoom.
+ * Returns the position of a mouse event, or of an element's center, relative to the top left corner of
+ * `container`. The result is in pixels before any CSS zoom.
  */
 function relativePosition(where: MouseEvent | Element, container: HTMLElement | null): Point {
   const bounds = container?.getBoundingClientRect();

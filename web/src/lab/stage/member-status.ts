@@ -31,7 +31,10 @@ export function describeMember(m: Member): string {
   return [visibleLabel(m), isolated, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 
-/** Returns a member's visible label. Its accessible name must begin with this text. */
+/**
+ * Returns the text drawn inside member `m`, such as "S1 leader term 2". The member's accessible name must
+ * begin with this text.
+ */
 function visibleLabel(m: Member): string {
   return `${m.name} ${roleLabel(m)} term ${m.term}`;
 }

@@ -227,7 +227,7 @@ function addMemberItems(frame: Frame): MenuItem[] {
   ];
 }
 
-/** The name for a new member. Names are never reused. */
+/** Returns the name for a member to add, such as "S4". The names of removed members are never reused. */
 function nextMemberName(frame: Frame): string {
   return `S${Math.max(0, ...frame.members.map((m) => m.id)) + 1}`;
 }

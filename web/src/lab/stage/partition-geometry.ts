@@ -1,7 +1,7 @@
 import type { BlockedLink } from "../../engine/types";
 import { centroid, memberPosition, type Point, type Ring } from "../../shared/geometry";
 
-/** A pair of members whose link is blocked, with a < b. */
+/** Two member IDs, a < b, and the directions in which a network partition blocks their link. */
 export interface BlockedPair {
   a: number;
   b: number;
@@ -9,7 +9,7 @@ export interface BlockedPair {
   direction: "both" | "ab" | "ba";
 }
 
-/** Merges the two directions of each blocked link. */
+/** Merges the directed `blockedLinks` into one entry per pair of members, sorted by member IDs. */
 export function blockedPairs(blockedLinks: BlockedLink[]): BlockedPair[] {
   const links = new Map<string, BlockedPair>();
   for (const blocked of blockedLinks) {

@@ -11,7 +11,10 @@ import {
   partitionSides,
 } from "./partition-geometry";
 
-/** The boundaries of a complete partition, one around each side except the largest. */
+/**
+ * Draws a curve around each side of a network partition except the largest. `sides` holds the member IDs of
+ * each side, largest last.
+ */
 export function PartitionBoundaries({ ring, sides }: { ring: Ring; sides: number[][] }) {
   const curves = sides.slice(0, -1).map((group) => partitionBoundary(ring, group));
   return (

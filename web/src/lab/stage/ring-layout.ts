@@ -88,7 +88,10 @@ function candidateParams(count: number, width: number, height: number): LayoutPa
   return list.sort((a, b) => score(b) - score(a));
 }
 
-/** Returns the layout for the given parameters, or null if something would overlap. */
+/**
+ * Places the members `ids` on an ellipse in `width` by `height` pixels, according to `params`. Returns null
+ * if members or their log entries would overlap or not fit.
+ */
 function tryLayout(ids: number[], width: number, height: number, params: LayoutParams): Ring | null {
   const layout = uncheckedLayout(ids, width, height, params);
   const { positions, radius, stripWidth } = layout;

@@ -35,7 +35,7 @@ import { layOutSpaceTime, timeWindows } from "./spacetime-layout";
 import type { MenuTarget } from "./target-menu";
 import { Timers } from "./timers";
 
-/** The player and view of the lab's main diagram. onConsole opens the console for a member. */
+/** The props of the main diagram. `view` selects its type, and `onConsole` opens a member's console. */
 export interface StageProps {
   player: Player;
   /** Which diagram to show: the current state with the members in a ring, or messages over time. */

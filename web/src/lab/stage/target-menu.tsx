@@ -114,7 +114,7 @@ function MessageMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Comm
   );
 }
 
-/** The menu of a message that has arrived or was lost. */
+/** The context menu of the delivered or lost message `id`, drawn as an arrow in the space-time diagram. */
 function ArrowMenu({ frame, id, ...rest }: { frame: Frame; id: number } & CommonMenuProps) {
   const arrow = frame.spaceTime?.arrows.find((a) => a.id === id);
   if (!arrow) return null;

@@ -15,7 +15,7 @@ interface TimersProps {
 /** The roles in which a member runs an election or heartbeat timer. */
 const rolesWithTimer: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];
 
-/** The rings around the members. They show how much is left of the election or heartbeat timer. */
+/** Draws a countdown arc around each member for the time left on its election or heartbeat timer. */
 export function Timers({ members, latest, ring }: TimersProps) {
   return (
     <g class="timers">
@@ -56,7 +56,10 @@ function timerRadius(ring: Ring): number {
   return ring.radius - 2;
 }
 
-/** Returns the remaining fraction of a member's timer, 0 if none is running. */
+/**
+ * Returns the fraction (0 to 1) of a member's election or heartbeat timeout that remains at the simulated
+ * `time`, or 0 if no timer is running.
+ */
 function timerFraction({ timerFrom, timerUntil }: Frame["members"][number], time: number): number {
   const timeout = timerUntil - timerFrom;
   return timeout <= 0 ? 0 : Math.min(1, Math.max(0, (timerUntil - time) / timeout));

@@ -2,22 +2,23 @@ import { type Signal, signal } from "@preact/signals";
 import { type Tab, type TabGroup, tabGroups, tabsOf } from "./tabs";
 import { isViewEnabled } from "./url-params";
 
-/** The selected tab of each group, initially its first. */
+/** The selected tab of each tabbed panel. A panel starts on its first tab. */
 const selectedTabs = Object.fromEntries(tabGroups.map((group) => [group, signal(tabsOf(group)[0])])) as {
   [G in TabGroup]: Signal<Tab<G>>;
 };
 
-/** The tabs of a group that this page shows. An embedded page may show only some. */
+/** Returns the tabs of the panel `group` that the URL's embed= and hide= parameters allow. */
 export function visibleTabs<G extends TabGroup>(group: G): Tab<G>[] {
   return tabsOf(group).filter(isViewEnabled);
 }
 
-/** Returns the selected tab of a group, or the first visible one if that tab is hidden. */
+/** Returns the selected tab of the panel `group`, or its first visible tab if the selection is hidden. */
 export function activeTab<G extends TabGroup>(group: G): Tab<G> | undefined {
   const shown = visibleTabs(group);
   return shown.find((tab) => tab === selectedTabs[group].value) ?? shown[0];
 }
 
+/** Switches the panel `group` to `tab`. */
 export function selectTab<G extends TabGroup>(group: G, tab: Tab<G>): void {
   (selectedTabs[group] as Signal<Tab>).value = tab;
 }
@@ -29,7 +30,7 @@ export function savedTabs(): Record<string, unknown> {
   return Object.fromEntries(tabGroups.map((group) => [`${group}Tab`, selectedTabs[group].value]));
 }
 
-/** Restores saved tabs. Unknown ones are ignored. */
+/** Selects each panel's tab from the autosaved UI state `saved`, ignoring unknown tab names. */
 export function restoreTabs(saved: Record<string, unknown>): void {
   for (const group of tabGroups) {
     const tab = tabsOf(group).find((t) => t === saved[`${group}Tab`]);

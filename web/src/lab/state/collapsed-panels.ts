@@ -43,7 +43,7 @@ function formatOverride(panel: CollapsiblePanel, collapsed: boolean): string {
   return `${panel}:${collapsed ? 1 : 0}`;
 }
 
-/** Whether panels can be collapsed. They can't in single-pane mode or when embedded. */
+/** Whether panels can be collapsed. False if the page is embedded, or shows only one panel at a time. */
 export function canCollapse(): boolean {
   return !singlePane.value && !urlParams.embed;
 }
@@ -57,6 +57,7 @@ export function isCollapsed(panel: CollapsiblePanel): boolean {
   return canCollapse() && (overrides.value.get(panel) ?? windowHeight.value < (minWindowHeights[panel] ?? 0));
 }
 
+/** Collapses or expands `panel`, and saves the choice in localStorage. */
 export function setCollapsed(panel: CollapsiblePanel, collapsed: boolean): void {
   if (collapsed === isCollapsed(panel)) return;
   overrides.value = new Map(overrides.value).set(panel, collapsed);

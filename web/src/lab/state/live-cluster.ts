@@ -93,7 +93,7 @@ export class LiveCluster implements LiveSource {
     history.pushState(null, "", location.href.replace(/#.*$/, ""));
   }
 
-  /** Fetches the update that follows the given time; null if the cluster has stopped. */
+  /** Fetches the cluster's inputs since the simulated time `after`. Returns null on failure. */
   async #fetchUpdate(after: number): Promise<LiveUpdate | null> {
     try {
       const response = await this.#fetch(`live?after=${after}`, {});
@@ -105,7 +105,7 @@ export class LiveCluster implements LiveSource {
     return null;
   }
 
-  /** Sends an action. Returns why it was refused, or "". */
+  /** Sends a scenario action, such as "crash S2". Returns an error message, or "" on success. */
   async #postAction(text: string): Promise<string> {
     try {
       const response = await this.#fetch("live", { method: "POST", body: text });
@@ -115,6 +115,7 @@ export class LiveCluster implements LiveSource {
     }
   }
 
+  /** Sends an HTTP request to the `castaway cluster` process, with the bearer token. */
   #fetch(path: string, options: RequestInit): Promise<Response> {
     return fetch(path, { ...options, headers: { Authorization: `Bearer ${this.#token}` } });
   }

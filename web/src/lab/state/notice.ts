@@ -1,8 +1,9 @@
 import { signal } from "@preact/signals";
 
-/** A message to the user, until it is dismissed; "" for none. */
+/** The text of the dismissible message shown to the user, or "" if there is none. */
 export const notice = signal("");
 
+/** Shows `text` as a dismissible message, replacing any previous message. "" hides the message. */
 export function showNotice(text: string): void {
   notice.value = text;
 }

@@ -8,7 +8,7 @@ import { showNotice } from "./notice";
 import { parseUrlParams, urlParams } from "./url-params";
 import { activePane } from "./view-state";
 
-/** The maximum length of a scenario in bytes. With longer ones, the editor would be slow. */
+/** The maximum size of a scenario in bytes. Larger scenarios would make the editor slow. */
 export const maxScenarioBytes = 4 << 20;
 
 /** Seeks a newly opened run to the time in the URL, or else plays it from the scenario's start time. */
@@ -105,6 +105,7 @@ export function formatPosition({ line, column }: Problem): string {
   return column < 1 ? `line ${line}: ` : `line ${line}, column ${column}: `;
 }
 
+/** Formats `size`, given in bytes, as in "4.0 MiB". */
 function formatMiB(size: number): string {
   return `${(size / (1 << 20)).toFixed(1)} MiB`;
 }

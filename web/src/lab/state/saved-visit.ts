@@ -67,7 +67,10 @@ function isVisit(value: unknown): value is SavedVisit {
   );
 }
 
-/** Returns the autosaved JSON, or null. It prefers this browser tab's own copy to the latest of any tab. */
+/**
+ * Returns the JSON of the autosaved run, or null if there is none. This browser tab's copy (sessionStorage)
+ * takes precedence over the copy shared by all tabs (localStorage).
+ */
 function readStorage(): string | null {
   try {
     return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey);

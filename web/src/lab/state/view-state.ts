@@ -3,7 +3,7 @@ import { restoreTabs, savedTabs } from "./active-tabs";
 import { type Pane, panes } from "./tabs";
 import { spaceTimeWindow, updateViewOptions, viewOptions } from "./view-options";
 
-/** The visible pane on phones and in the presenter theme. */
+/** The section of the UI that is visible when only one fits, as on phones and projectors. */
 export const activePane = signal<Pane>("main");
 
 /** The member that receives the commands of the console, 0 for the leader. */

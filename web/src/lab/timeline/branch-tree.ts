@@ -9,7 +9,10 @@ interface TreeItem {
   title: string;
 }
 
-/** Returns the branches in preorder, with siblings ordered by ID. */
+/**
+ * Orders `branches`, the alternative continuations of a run, for display as a tree: each parent precedes its
+ * children, and siblings are sorted by ID.
+ */
 export function branchTree(branches: readonly Branch[]): TreeItem[] {
   const ids = new Set(branches.map((b) => b.id));
   const children = (parent: number) => branches.filter((b) => b.parent === parent);

@@ -9,7 +9,10 @@ import { VerdictMark } from "../verdict/verdict";
 import { branchTitle } from "./branch-tree";
 import { Timeline } from "./timeline";
 
-/** The player whose branches are compared, and the callback that seeks to a simulated time. */
+/**
+ * The props for comparing two branches (alternative continuations) of a run. `player` controls the
+ * simulation, and `onSeek` moves playback to a simulated time.
+ */
 interface BranchComparisonProps {
   player: Player;
   onSeek: (time: number) => void;
@@ -26,7 +29,10 @@ export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
   ) : null;
 }
 
-/** Adds the states of the current branch (`frame`) and of the other branch (`comparison`). */
+/**
+ * The props of ComparisonView. `frame` and `comparison` hold the states of two branches (alternative
+ * continuations) of a run: the current branch, and the branch that it is compared with.
+ */
 interface ComparisonViewProps extends BranchComparisonProps {
   frame: Frame;
   comparison: Comparison;
@@ -128,7 +134,10 @@ function FirstDifference({ comparison, currentTitle, otherTitle, onSeek }: Diffe
   );
 }
 
-/** A table with the members and stores of both branches at the playhead. */
+/**
+ * A table that compares the members and stored keys of two branches (alternative continuations) of a run, at
+ * the current playback time.
+ */
 function SideBySide({
   frame,
   comparison,

@@ -13,7 +13,9 @@ const legendEntries: readonly (OpKind & { label: string })[] = [
   { outcome: "unknown", serializable: false, label: "unknown: no response" },
 ];
 
-/** The legend for operation bars. It lists only the shapes that occur. */
+/**
+ * Explains the bar shapes that represent client operations in the timeline, for the shapes used by `ops`.
+ */
 export function TracksLegend({ ops }: { ops: readonly Op[] }) {
   const present = new Set(ops.map((op) => legendLabel(op)));
   const shown = legendEntries.filter((k) => present.has(k.label));

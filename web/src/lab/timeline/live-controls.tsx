@@ -1,7 +1,7 @@
 import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "../state/notice";
 
-/** The connection to a running cluster, and the player that mirrors it. */
+/** A connection to a `castaway cluster` process, and the Player that replays its run in the browser. */
 interface LiveProps {
   live: LiveSource;
   player: Player;

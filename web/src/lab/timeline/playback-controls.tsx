@@ -9,7 +9,7 @@ import { Next, Pause, Play, Previous, Redo, StepBack, StepForward, ToEnd, ToStar
 import { memoized } from "../ui/memoized";
 import { LiveStatus } from "./live-controls";
 
-/** The buttons that move the playhead. */
+/** The toolbar for playing, pausing and seeking through a simulation run. */
 export function PlaybackControls({ player, children }: { player: Player; children: ComponentChildren }) {
   const marked = useFrameSelector(player, (f) => (f.tracks?.marks ?? []).length > 0);
   const canUndo = useFrameSelector(player, (f) => f.canUndo);
@@ -176,7 +176,7 @@ const SpeedControls = memoized(({ player }: { player: Player }) => {
   );
 });
 
-/** Shows why playback stopped on its own. */
+/** Shows why playback stopped on its own: the scenario's end, a violation, or the time limit of a run. */
 function HaltMessage({ player }: { player: Player }) {
   const violated = useFrameSelector(player, (f) => f.verdict.cause !== undefined);
   const text = {

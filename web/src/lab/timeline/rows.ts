@@ -1,4 +1,4 @@
-/** The y coordinates of the timeline's tracks, in pixels. */
+/** The vertical layout of the timeline's member rows, client rows and time axis, in pixels. */
 export interface Rows {
   /** The IDs of the members that have a row in the timeline, from top to bottom. */
   members: readonly number[];

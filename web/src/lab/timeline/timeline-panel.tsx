@@ -47,7 +47,7 @@ export function TimelinePanel({ player }: { player: Player }) {
   );
 }
 
-/** The player whose current branch the timeline shows, and the callback that seeks to a simulated time. */
+/** The props of BranchTimeline. `player` controls the simulation, and `onSeek` seeks to a simulated time. */
 interface BranchTimelineProps {
   player: Player;
   /** Whether to show only a single track with the leaders. */
@@ -55,7 +55,10 @@ interface BranchTimelineProps {
   onSeek: (time: number) => void;
 }
 
-/** The timeline of the current branch. During playback, the bars are updated less often than the playhead. */
+/**
+ * Draws the timeline of the run's selected branch (alternative continuation). During playback, roles and
+ * operations are redrawn less often than the current-time marker.
+ */
 function BranchTimeline({ player, collapsed, onSeek }: BranchTimelineProps) {
   const { tracks: all, members, head } = useDiagramFrame(player, "tracks", "head");
   const tracks = useMemo(() => (collapsed && all ? { ...all, clients: [], ops: [] } : all), [collapsed, all]);

@@ -169,7 +169,10 @@ interface PlayheadProps {
   children: ComponentChildren;
 }
 
-/** The playhead. It is positioned by seeking a paused animation, which browsers can do without a repaint. */
+/**
+ * Draws the timeline's current-time marker. It is positioned by seeking a paused animation, which browsers
+ * can do without a repaint.
+ */
 function Playhead({ player, scale, axis, children }: PlayheadProps) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -202,7 +205,7 @@ function Playhead({ player, scale, axis, children }: PlayheadProps) {
   );
 }
 
-/** Removes the clients without operations, to save space. */
+/** Returns the timeline data `tracks`, keeping only the clients that have at least one operation. */
 function withoutIdleClients(tracks: Tracks): Tracks {
   return { ...tracks, clients: tracks.clients.filter((name) => tracks.ops.some((op) => op.client === name)) };
 }

@@ -18,7 +18,7 @@ export function zoomOut({ time, head }: PlayheadPosition): void {
   viewport.value = zoomRange(viewport.peek(), false, time, head);
 }
 
-/** Scrolls the viewport so that it includes the playhead. */
+/** Scrolls the timeline, if it is zoomed in, so that the playback position `time` stays visible. */
 export function followPlayhead(time: number): void {
   const shown = viewport.peek();
   if (shown) viewport.value = scrollToInclude(shown, time);

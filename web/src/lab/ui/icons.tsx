@@ -33,12 +33,14 @@ export const Question = () => (
   </Icon>
 );
 
+/** The icon of the play button. */
 export const Play = () => (
   <Icon>
     <path d="M4 2.5v11l9.5-5.5z" />
   </Icon>
 );
 
+/** The icon of the pause button. */
 export const Pause = () => (
   <Icon>
     <path d="M3.5 2.5h3v11h-3zM9.5 2.5h3v11h-3z" />
@@ -52,12 +54,14 @@ export const ToStart = () => (
   </Icon>
 );
 
+/** The icon for stepping playback backward. */
 export const StepBack = () => (
   <Icon>
     <path d="M10 3v10L3 8zM11.5 3h2v10h-2z" />
   </Icon>
 );
 
+/** The icon for stepping playback forward. */
 export const StepForward = () => (
   <Icon>
     <path d="M6 3v10l7-5zM2.5 3h2v10h-2z" />
@@ -72,7 +76,7 @@ export const HalfMoon = () => (
   </Icon>
 );
 
-/** An icon for a branch, indented by its depth in the tree. */
+/** The icon for a branch (alternative continuation) of a run, indented by its nesting `depth`. */
 export function Fork({ depth }: { depth: number }) {
   const width = 6 + 8 * Math.min(4, depth);
   return (
@@ -103,12 +107,14 @@ export const Down = () => (
   </Icon>
 );
 
+/** The icon of the undo button. */
 export const Undo = () => (
   <Icon>
     <path class="stroke" d="M5.5 2.5 2.5 5.5l3 3M3 5.5h6a4 4 0 0 1 0 8H6" />
   </Icon>
 );
 
+/** The icon of the redo button. */
 export const Redo = () => (
   <Icon>
     <path class="stroke" d="M10.5 2.5 13.5 5.5l-3 3M13 5.5H7a4 4 0 0 0 0 8h3" />

@@ -20,7 +20,7 @@ export class BugSearch {
 
   #engine: Engine | null = null;
 
-  /** Searches until a failing run is found and shrunk, or until stop is called. */
+  /** Fuzzes with `bug` injected until a failing run is found and minimized, or until stop is called. */
   async start(bug: string, newEngine: () => Engine): Promise<void> {
     this.stop();
     const engine = newEngine();
@@ -83,5 +83,5 @@ export class BugSearch {
   }
 }
 
-/** The lab's bug search. Only one runs at a time. */
+/** The page's single fuzzer instance, which searches for a run that triggers a known bug. */
 export const bugSearch = new BugSearch();

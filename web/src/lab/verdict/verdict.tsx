@@ -9,6 +9,7 @@ import { useTextFrame } from "../ui/frame-hooks";
 import { Check, Cross, Question } from "../ui/icons";
 import { explainViolation, PropertyDefinition } from "./violation-banner";
 
+/** The icon for each result of the linearizability check. */
 const resultIcons: Record<VerdictResult, () => preact.JSX.Element> = {
   linearizable: Check,
   violation: Cross,
@@ -61,7 +62,7 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
   );
 }
 
-/** Whether the verdict holds only because there are no operations yet. That must not look like a success. */
+/** Whether `verdict` is "linearizable" for an empty history. The UI must not present that as a success. */
 function isVacuous(verdict: Verdict): boolean {
   return verdict.operations === 0 && verdict.result === "linearizable";
 }
@@ -148,7 +149,9 @@ function explainVerdict(verdict: Verdict): string {
   }
 }
 
-/** The first violation, and a button that goes to it. */
+/**
+ * Summarizes the run's first violation of a correctness property, if any, with a button that seeks to it.
+ */
 function Violation({ player }: { player: Player }) {
   const frame = useTextFrame(player, "time");
   const at = frame.tracks?.violation ?? -1;

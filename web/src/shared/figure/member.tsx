@@ -118,7 +118,10 @@ export function roleLabel({ role }: FigureMember, isolated: boolean): string {
   return role === "pre-candidate" ? "candidate" : role;
 }
 
-/** Returns the remaining fraction of the election timeout; 1 for leaders. */
+/**
+ * Returns the fraction (0 to 1) of the election timeout of `m` that remains at the simulated time `now`.
+ * Returns 1 for a leader.
+ */
 function timerFraction(m: FigureMember, now: number): number {
   if (m.role === "leader") return 1;
   if (m.timerUntil <= m.timerFrom) return 0;

@@ -70,7 +70,7 @@ export function hasMilestone(before: Frame, after: Frame): boolean {
   );
 }
 
-/** The target duration of one engine call at the highest speed, in milliseconds. */
+/** How long each call to the simulator should take at maximum playback speed, in real milliseconds. */
 const targetCallMs = 40;
 
 /**

@@ -20,7 +20,7 @@ export interface SavedRun {
   counts?: number[];
 }
 
-/** A connection to a running `castaway cluster` process, whose simulation the Player mirrors. */
+/** A connection to a running `castaway cluster` process, whose simulation is replayed in the browser. */
 export interface LiveSource {
   /** Why the connection ended, "" while it is open. */
   readonly endReason: ReadonlySignal<string>;
@@ -32,13 +32,13 @@ export interface LiveSource {
   detach(): Promise<void>;
 }
 
-/** A command that waits for the engine, and the callback for its result. */
+/** A command waiting to be sent to the simulator, and the callback for its result. */
 interface QueuedCommand {
   command: Command;
   done: (result: CommandResult) => void;
 }
 
-/** The result of a command: the new frame, or why it failed. */
+/** The result of a simulator command: the new simulation state (`frame`) and any error (`problem`). */
 interface CommandResult {
   frame: Frame | null;
   problem: Problem | undefined;
@@ -49,7 +49,8 @@ interface CommandResult {
  * commit or similar event.
  */
 const findBudget = 20_000;
-/** A restore that takes longer than this shows a progress message. */
+
+/** If restoring an autosaved run takes longer than this, the UI shows a progress message. */
 const slowRestoreMs = 500;
 
 /** How many engine commands Player.find sends before it gives up searching for an event. */
@@ -76,6 +77,7 @@ type HaltReason = "" | "end" | "still";
  * newest frame. Methods that return a Problem resolve with undefined on success.
  */
 export class Player {
+  /** The simulation state at the playback position, or null until a run is open. */
   readonly frame = signal<Frame | null>(null);
   readonly playing = signal(false);
   /** The playback speed, in simulated seconds per real second. */
@@ -86,7 +88,7 @@ export class Player {
   readonly haltReason = signal<HaltReason>("");
   /** Whether restoring a saved run is taking long enough to show a progress message. */
   readonly restoring = signal(false);
-  /** The live cluster that the player mirrors, or null. */
+  /** The `castaway cluster` process whose run is being replayed, or null if the run is local. */
   readonly live = signal<LiveSource | null>(null);
   /** Whether the playhead tracks the live cluster's current time. */
   readonly atLiveEdge = signal(false);
@@ -238,10 +240,12 @@ export class Player {
     return this.live.value?.act(text) ?? this.#send({ kind: "act", text });
   }
 
+  /** Undoes the user's last change to the run, such as an injected fault. */
   undo(): Promise<Problem | undefined> {
     return this.#send({ kind: "undo" });
   }
 
+  /** Reapplies the most recently undone change to the run. */
   redo(): Promise<Problem | undefined> {
     return this.#send({ kind: "redo" });
   }
@@ -290,11 +294,12 @@ export class Player {
     return this.#send({ kind: "switch", branch });
   }
 
+  /** Deletes the branch (alternative continuation of the run) with ID `branch`. */
   deleteBranch(branch: number): Promise<Problem | undefined> {
     return this.#send({ kind: "drop", branch });
   }
 
-  /** Compares the current branch with another one; -1 ends the comparison. */
+  /** Compares the run's current branch with the branch whose ID is `branch`. -1 ends the comparison. */
   compare(branch: number): Promise<Problem | undefined> {
     return this.#send({ kind: "compare", branch });
   }
@@ -314,6 +319,7 @@ export class Player {
     });
   }
 
+  /** Starts or resumes playback. */
   play(): void {
     this.playTo(Number.POSITIVE_INFINITY);
   }
@@ -341,11 +347,13 @@ export class Player {
     return this.simulateTo(this.#startTime);
   }
 
+  /** Pauses playback. A connected `castaway cluster` process keeps running. */
   pause(): void {
     this.atLiveEdge.value = false;
     this.playing.value = false;
   }
 
+  /** Switches between playing and paused. */
   toggle(): void {
     if (this.playing.value) this.pause();
     else this.play();
@@ -415,6 +423,7 @@ export class Player {
     return (await this.request(command)).problem;
   }
 
+  /** Executes the queued commands one at a time. Returns at once if another call is already doing so. */
   async #drainQueue(): Promise<void> {
     if (this.#busy) return;
     this.#busy = true;
@@ -464,11 +473,13 @@ export class Player {
     if (!this.frame.value) this.#onFatalError(problem.text);
   }
 
+  /** Pauses playback, and records `reason` as the cause of the simulator's failure. */
   #onFatalError(reason: string): void {
     this.playing.value = false;
     this.fatalError.value ||= reason; // keep the first error: queued commands then fail with less specific ones
   }
 
+  /** Terminates the simulator, starts a new one, and clears the fatal error. */
   #replaceEngine(): void {
     this.#engine.stop();
     this.#engine = this.newEngine();

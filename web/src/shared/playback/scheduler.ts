@@ -1,7 +1,7 @@
 import { type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { Frame } from "../../engine/types";
 
-/** A group of panels that are rendered together. */
+/** A group of UI panels that read the same fields of the simulation state and re-render at the same rate. */
 interface Subscriber {
   readonly frame: Signal<Frame>;
   /** The fields of the frame that the panels read. They re-render only when one of these changes. */
@@ -66,6 +66,7 @@ export class RenderScheduler {
     for (const render of this.#deferred.splice(0).flat()) render();
   }
 
+  /** Publishes `frame` to `subscriber`, which re-renders its panels. */
   #update(subscriber: Subscriber, frame: Frame): void {
     subscriber.frame.value = frame;
     subscriber.updatedAt = this.#frameCount;
