@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Annotated is like String, but adds a comment to each action that describes its effects. The result is a
-// valid scenario if Text succeeds.
+// Annotated simulates c and formats it as a scenario, with a comment on each action that describes its effects. Parse
+// accepts the result, unless c contains something that a scenario can't express.
 func (c *Case) Annotated() string {
 	notes := c.annotate()
 	at := 0
@@ -97,8 +97,8 @@ func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, lastA
 	}
 }
 
-// invokingAction returns the index of the action that sent the request which e completes, or -1 if a workload sent
-// it.
+// invokingAction returns the index in schedule of the action that sent the client request whose end is event e. It
+// returns -1 if a workload sent the request.
 func invokingAction(schedule []action.Scheduled, e *trace.Event) int {
 	for i, x := range slices.Backward(schedule) {
 		a, ok := x.Action.(action.Invoke)

@@ -40,7 +40,7 @@ func (c *Case) Text() (string, error) {
 	return scenario.Write(&c.Config, c.Length, c.Bug)
 }
 
-// String is like Text, but never fails: it prints Go type names for the parts that a scenario can't express.
+// String formats c as a scenario. It prints Go type names for the parts that a scenario can't express.
 func (c *Case) String() string { return scenario.Describe(&c.Config, c.Length, c.Bug) }
 
 // digestLength is the number of hex digits in a result of Case.Digest.

@@ -92,6 +92,7 @@ func (c *Coverage) DecodeBitmap(text string) error {
 	return nil
 }
 
+// errInvalidFeatureList is returned when the input of Coverage.DecodeSparse is malformed.
 var errInvalidFeatureList = errors.New("fuzz: invalid feature list")
 
 // EncodeSparse encodes the positions of the set bits as varint deltas, in base64. For the coverage of a single run

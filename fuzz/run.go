@@ -50,7 +50,8 @@ type Outcome struct {
 	Agreement crosscheck.Agreement
 }
 
-// IsCastawayBug reports whether the run panicked or the two checkers disagreed. An injected bug explains neither.
+// IsCastawayBug reports whether the run exposed a real bug rather than an injected one: it panicked, or our
+// linearizability checker and porcupine disagreed.
 func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
 
 // Run simulates c and checks Raft's invariants and the client history. It records the run's events in coverage, which
@@ -67,7 +68,7 @@ type Observer interface {
 	Observe(*trace.Event)
 }
 
-// Options are the optional arguments of RunWith.
+// Options holds the optional settings for simulating one test case with RunWith.
 type Options struct {
 	// Coverage, if not nil, accumulates the run's coverage.
 	Coverage *Coverage

@@ -14,7 +14,7 @@ import (
 // browser all goroutines share one thread, and a search is never preempted.
 const yieldInterval = 1024
 
-// modelChecker holds the state of one call of CheckModel.
+// modelChecker checks the linearizability of one history against a Model, within a budget of steps.
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
@@ -38,6 +38,7 @@ type modelChecker[S, I, O any] struct {
 // five concurrent writes of different values.
 const defaultMaxConfigs = 512
 
+// newModelChecker returns a checker of history against m. It uses the default step budget if opts sets none.
 func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelChecker[S, I, O] {
 	mc := &modelChecker[S, I, O]{
 		Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs,
@@ -201,10 +202,11 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 	v.Result, v.Order = Linearizable, mc.mergeOrders(orders)
 }
 
-// reportRegisterViolation sets the verdict to a violation that checkRegister found.
-func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segment[S], violation *registerViolation) {
+// reportRegisterViolation marks v as not linearizable, and copies into it the reason and the conflicting operations of
+// violation. seg is the part of a register's history in which the violation was found.
+func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment[S], violation *registerViolation) {
 	v.Algorithm, v.Rationale = UniqueValues, rationales[UniqueValues]
-	v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, part.before.order()
+	v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, seg.before.order()
 	v.Reason = mc.describeOp(violation.conflict[0].index) + " " + violation.reason
 	for _, a := range violation.conflict {
 		if a.index >= 0 && !slices.Contains(v.Conflict, a.index) {
@@ -277,7 +279,7 @@ func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	return all
 }
 
-// spend takes a step from the budget. It returns false when the budget is used up.
+// spend counts one step of work against the check's step limit. It returns false if the check must stop.
 func (mc *modelChecker[S, I, O]) spend() bool {
 	if mc.stopped || mc.steps >= mc.maxSteps {
 		mc.stopped = true
@@ -293,6 +295,7 @@ func (mc *modelChecker[S, I, O]) spend() bool {
 	return !mc.stopped
 }
 
+// equal compares two model states with Model.Equal, or with == if that is nil.
 func (mc *modelChecker[S, I, O]) equal(a, b S) bool {
 	if mc.Equal != nil {
 		return mc.Equal(a, b)
@@ -300,6 +303,7 @@ func (mc *modelChecker[S, I, O]) equal(a, b S) bool {
 	return any(a) == any(b)
 }
 
+// hash returns Model.Hash of state, or 0 if the model has no hash function.
 func (mc *modelChecker[S, I, O]) hash(state S) uint64 {
 	if mc.Hash == nil {
 		return 0

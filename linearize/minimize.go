@@ -183,8 +183,8 @@ func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], ignoreRe
 	return v.Result == Violation
 }
 
-// minimize ignores as many responses as it can while the violation remains. It first tries to keep only the responses
-// at the history indices in suspects, and then drops halves, quarters, and so on down to single responses.
+// minimize ignores as many responses as it can while the history stays non-linearizable. It first tries to keep only
+// the responses at the history indices in suspects, and then drops ever smaller chunks.
 func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	c.relaxed = make([]bool, len(c.ops))
 	var kept, others []int

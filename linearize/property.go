@@ -9,7 +9,7 @@ import (
 // PropertyName is the name of a property of a history or a run, in CamelCase.
 type PropertyName string
 
-// PropertyLinearizability is the property that a Verdict is about.
+// PropertyLinearizability is the name under which the result of a linearizability check is reported.
 const PropertyLinearizability PropertyName = "Linearizability"
 
 // PropertyResult says whether a property holds.
@@ -63,7 +63,7 @@ func (p Property) String() string {
 	return desc
 }
 
-// FirstViolated returns the first violated property in the list, or nil.
+// FirstViolated returns the first violated property in list, or nil if there is none.
 func FirstViolated(list []Property) *Property {
 	for i := range list {
 		if list[i].Result == Violated {

@@ -181,7 +181,7 @@ func (r *registerChecker) groupByValue(initialWrite *registerOp) (decided bool, 
 	return true, nil
 }
 
-// newGroup adds a valueGroup, still without reads, for the value that writer wrote.
+// newGroup records and returns a group that will collect the reads of the value that writer wrote.
 func (r *registerChecker) newGroup(writer *registerOp) *valueGroup {
 	c := &valueGroup{writer: writer}
 	r.groups = append(r.groups, c)
@@ -242,13 +242,14 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 	return blocks, nil
 }
 
-func (b *valueBlock) add(a *registerOp) {
-	b.ops = append(b.ops, a)
-	if a.ret < b.firstToReturn.ret {
-		b.firstToReturn = a
+// add appends op to b, and updates which of b's operations returned first and which was called last.
+func (b *valueBlock) add(op *registerOp) {
+	b.ops = append(b.ops, op)
+	if op.ret < b.firstToReturn.ret {
+		b.firstToReturn = op
 	}
-	if a.call > b.lastCalled.call {
-		b.lastCalled = a
+	if op.call > b.lastCalled.call {
+		b.lastCalled = op
 	}
 }
 
@@ -351,6 +352,7 @@ type positionBound struct {
 	position int
 }
 
+// newInsertionIndex indexes order, a linearization of a register's operations, by call time, return time and value.
 func newInsertionIndex(order []*registerOp) *insertionIndex {
 	n := len(order)
 	p := &insertionIndex{

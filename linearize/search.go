@@ -57,16 +57,17 @@ type searchNode[S any] struct {
 	closed bool
 }
 
-func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], part segment[S], maxSteps int64) *modelSearch[S, I, O] {
+// newModelSearch prepares a depth-first search of up to maxSteps for a linearization of the operations in seg.
+func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S], maxSteps int64) *modelSearch[S, I, O] {
 	s := &modelSearch[S, I, O]{
-		modelChecker: mc, segment: part, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes,
+		modelChecker: mc, segment: seg, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes,
 	}
-	for _, i := range part.ops {
+	for _, i := range seg.ops {
 		if mc.hasResponse(i) {
 			s.completed++
 		}
 	}
-	s.deepest = &searchNode[S]{state: part.start, last: -1}
+	s.deepest = &searchNode[S]{state: seg.start, last: -1}
 	return s
 }
 

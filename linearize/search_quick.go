@@ -77,7 +77,7 @@ func (s *modelSearch[S, I, O]) runQuick() bool {
 	return true
 }
 
-// buildEventList builds the linked list of calls and returns.
+// buildEventList links the calls and returns of q.ops into one list, in time order.
 func (q *quickSearch[S, I, O]) buildEventList() {
 	type event struct {
 		at int64

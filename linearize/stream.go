@@ -151,7 +151,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	return s.verdict, Contradiction{}
 }
 
-// mergedWindows returns the partition's recent operations, p.older and p.newer, without duplicates.
+// mergedWindows returns the last two batches of operations that p has kept, joined without duplicates.
 func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	if len(p.older.ops) == 0 {
 		return p.newer

@@ -85,7 +85,8 @@ func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) 
 	return s
 }
 
-// add processes the next operation in call order. It returns false if there is a violation.
+// add feeds t, the next operation in call order, to the single-pass checker. It returns false if the history so far is
+// not linearizable.
 func (s *sweep[S, I, O]) add(t sweepOp[I, O]) bool {
 	s.count++
 	if !s.advanceTo(t.Call) {
@@ -348,13 +349,14 @@ func (s *sweep[S, I, O]) takeCheckpoint() {
 	}
 }
 
-// giveUp stops tracking states, and leaves all operations after s.checkpoint to the depth-first search.
+// giveUp abandons the single-pass check, and leaves all operations after s.checkpoint to a depth-first search.
 func (s *sweep[S, I, O]) giveUp() {
 	s.gaveUp, s.usedSlots = true, 0
 	s.configs, s.next, s.inFlight = nil, nil, [64]sweepOp[I, O]{}
 }
 
-// remainingOps returns the operations not yet linearized in s.checkpoint, those with an unknown outcome last.
+// remainingOps returns the operations not yet linearized at s.checkpoint, a saved point at which only one state was
+// possible. Operations with an unknown outcome come last.
 func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
 	rest := slices.Clone(s.sinceCheckpoint)
 	for _, c := range s.unknown {
@@ -363,7 +365,8 @@ func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
 	return rest
 }
 
-// remainingSegment returns the suffix of the partition that is left to the depth-first search after s gave up.
+// remainingSegment returns the operations that an abandoned single-pass check has left for a depth-first search, with
+// the state that precedes them.
 func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	rest := s.remainingOps()
 	ops := make([]int, len(rest))

@@ -14,7 +14,7 @@ import (
 var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: " +
 	"sort them, or check the history as a whole")
 
-// errNoOutcome reports an Outcome that is zero or out of range.
+// errNoOutcome is returned when an operation's Outcome is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refused or Unknown")
 
 // Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
@@ -23,13 +23,14 @@ var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refu
 // linearizability.
 func (h History) Validate() error { return h.validate(false) }
 
-// ValidateValues is like Validate, but also rejects requests that can't be checked without revisions.
+// ValidateValues returns an error if an operation in h is malformed, or can't be checked without revisions.
 func (h History) ValidateValues() error { return h.validate(true) }
 
-// Validate is like History.Validate for a single operation.
+// Validate returns an error if op is malformed, for example if it returns before its call.
 func (op *Operation) Validate() error { return op.validate(false) }
 
-// validate implements Validate or, if valuesOnly is set, ValidateValues.
+// validate returns an error for the first malformed operation in h. If valuesOnly is set, it also rejects requests
+// that can't be checked without revisions.
 func (h History) validate(valuesOnly bool) error {
 	for i := range h {
 		op := &h[i]
@@ -74,6 +75,7 @@ type latestOpByClient struct {
 	others map[int]int
 }
 
+// get returns the history index of client's latest operation, or false if there is none.
 func (c *latestOpByClient) get(client int) (index int, ok bool) {
 	if client >= 0 && client < len(c.small) {
 		return int(c.small[client]) - 1, c.small[client] > 0
@@ -82,6 +84,7 @@ func (c *latestOpByClient) get(client int) (index int, ok bool) {
 	return i, ok
 }
 
+// set records opIndex as the history index of client's latest operation.
 func (c *latestOpByClient) set(client, opIndex int) {
 	if client >= 0 && client < len(c.small) {
 		c.small[client] = int32(opIndex + 1)
@@ -158,6 +161,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 	return nil
 }
 
+// validateTxnResponse checks that resp has one response of the right type for each operation in r's executed branch.
 func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
 	branch := r.Failure
 	if resp.Succeeded {
@@ -199,7 +203,8 @@ func validateRequest(r kv.Request, valuesOnly bool) error {
 	return nil
 }
 
-// validateTxnRequest is validateRequest for the comparisons and both branches of a transaction.
+// validateTxnRequest returns an error if r contains a comparison or operation that the checker does not support. If
+// valuesOnly is set, that includes any that depend on revisions.
 func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 	if valuesOnly {
 		for _, c := range r.Compare {

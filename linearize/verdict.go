@@ -83,7 +83,7 @@ func (j Algorithm) String() string {
 	return fmt.Sprintf("algorithm %d", uint8(j))
 }
 
-// Verdict is the outcome of a check.
+// Verdict is the outcome of a linearizability check: its result and, for a violation, the reason.
 type Verdict struct {
 	Result Result
 	// Algorithm is the algorithm that reached the verdict, and Rationale says why it was chosen.

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Shard identifies part I of N of a campaign, counted from 0. Shards generate different runs and need no
-// coordination.
+// Shard identifies part I, counted from 0, of a fuzzing campaign that is split among N workers. Shards generate
+// different runs and need no coordination.
 type Shard struct{ I, N int }
 
 // Finding is a run that violated a property.
@@ -24,8 +24,8 @@ type Finding struct {
 	Run int
 }
 
-// IsCausedBy reports whether the injected bug b explains the violation. The case must pass without b. In addition, the
-// run must contain a fault that the cluster is not designed to tolerate if and only if b needs such a fault.
+// IsCausedBy reports whether the injected bug b explains f's violation. The case must pass without b. A fault outside
+// the fault model must have occurred if b.BeyondModel is set, and must not have occurred otherwise.
 func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
 	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && fuzz.PassesWithoutBug(&f.Case)
 }
@@ -195,7 +195,7 @@ func (c *Campaign) Load(x fuzz.Case) error {
 // sample includes some of the fault-free runs, which occur every 64 runs.
 const DefaultCrossCheckEvery = 5
 
-// CrossChecks counts the runs that porcupine also checked, by how its verdict compared with the main checker's.
+// CrossChecks counts the runs that porcupine also checked, by whether it agreed with our linearizability checker.
 type CrossChecks struct {
 	Agreed      int `json:"agreed"`
 	Disagreed   int `json:"disagreed"`
@@ -217,6 +217,7 @@ func (c *CrossChecks) count(agreement crosscheck.Agreement) {
 	}
 }
 
+// add adds each counter of other to the same counter of c.
 func (c *CrossChecks) add(other CrossChecks) {
 	c.Agreed += other.Agreed
 	c.Disagreed += other.Disagreed

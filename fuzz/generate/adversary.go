@@ -82,8 +82,8 @@ func (a *adversary) Attach(w *raftsim.World) {
 	}
 }
 
-// addWaiters updates a.waiters, the number of fault steps that are waiting for each event kind. It adds delta for each
-// kind that the next step of s awaits.
+// addWaiters adds delta to a.waiters[kind] for each event kind that the fault sequence s is waiting for. a.waiters
+// counts the waiting steps of all sequences.
 func (a *adversary) addWaiters(s *sequence, delta int) {
 	if s.next == len(s.steps) {
 		return
@@ -123,7 +123,8 @@ func (a *adversary) restartExpired() {
 	}
 }
 
-// advance injects the faults of the next step of s and moves past that step, if e is the event that the step awaits.
+// advance checks whether the next step of the fault sequence s is waiting for event e. If so, it injects that step's
+// faults and moves on to the following step.
 func (a *adversary) advance(s *sequence, e *trace.Event) {
 	if s.next == len(s.steps) {
 		return

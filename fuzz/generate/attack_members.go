@@ -109,7 +109,8 @@ func revertedChanges(rng Source) []sequence {
 	}
 }
 
-// campaignAgain forces several election timeouts at the deposed leader whose event started the fault sequence.
+// campaignAgain schedules four election timeouts, within 900 ms, at member b.first. Fault sequences use it to make a
+// deposed leader run for election again.
 func campaignAgain(a *adversary, b *bindings, at unit.Time) {
 	do := together(
 		maybe(crash(first, 5*ms)),
@@ -138,7 +139,7 @@ func partialChangeStep(rng Source) step {
 }
 
 // lateChanges returns fault sequences that change the membership repeatedly, so that a change may still be in progress
-// when the fault phase ends.
+// when fault injection stops and the cluster must recover.
 func lateChanges(rng Source) []sequence {
 	list := []injection{
 		removeMember(leader),

@@ -179,8 +179,8 @@ func together(list ...injection) injection {
 	}
 }
 
-// manualClients names the clients that have no workload, and send only the reads and writes that the adversary
-// schedules.
+// manualClients names the clients that have no workload. They send only the reads and writes that the fuzzer schedules
+// along with its faults.
 var manualClients = []string{"h1", "h2", "h3"}
 
 // readAt returns an injection that sends a linearizable read to member x, whether or not x is the leader.
@@ -203,8 +203,8 @@ func (a *adversary) invoke(id action.Target, t unit.Time, r kv.Request) {
 	a.schedule(t, action.Invoke{Client: manualClients[a.rng("client", len(manualClients))], Member: id, Request: r})
 }
 
-// pauseClient returns an injection that pauses the client of the triggering event for up to limit. If the event had no
-// client, it pauses a random client.
+// pauseClient returns an injection that pauses a client for up to limit. It picks the client whose event triggered the
+// injection, or a random client if the event involved none.
 func pauseClient(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		client := b.client

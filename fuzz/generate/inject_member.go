@@ -16,7 +16,7 @@ func addMembers(a *adversary, _ *bindings, at unit.Time) {
 	}
 }
 
-// addTwoMembers adds two members in one change.
+// addTwoMembers schedules a single membership change that adds two members.
 func addTwoMembers(a *adversary, _ *bindings, at unit.Time) {
 	if a.newest+2 < action.MaxIDs {
 		a.newest += 2

@@ -7,28 +7,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// delayMessage returns an injection that delays the message of the triggering event by up to limit.
+// delayMessage returns an injection that reacts to the sending of a Raft message by delaying it by up to limit.
 func delayMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Delay, By: a.randomDuration(limit)})
 	}
 }
 
-// duplicateMessage returns an injection that duplicates the message of the triggering event, and delays the copy by up
-// to limit.
+// duplicateMessage returns an injection that reacts to the sending of a Raft message by duplicating it. The copy is
+// delayed by up to limit.
 func duplicateMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Duplicate, By: a.randomDuration(limit)})
 	}
 }
 
-// dropMessage schedules the loss of the message of the triggering event.
+// dropMessage schedules the loss of the Raft message that a fault sequence has just matched, which b identifies.
 func dropMessage(a *adversary, b *bindings, at unit.Time) {
 	a.scheduleMessageFault(b, at, action.MessageFault{Fault: action.Drop})
 }
 
-// holdMessage delays the message of the triggering event by two seconds, and records it in b.held so that a later step
-// can deliver it sooner.
+// holdMessage delays by two seconds the Raft message that a fault sequence has just matched. It records the message in
+// b.held, so that a later step can deliver it sooner.
 func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	if name, ok := a.w.MessageName(b.message); ok {
 		b.held = append(b.held, name)
@@ -36,11 +36,11 @@ func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	}
 }
 
-// releaseHeld delivers the messages that holdMessage has delayed, after healing their links.
+// releaseHeld delivers b.held, the messages that earlier steps of a fault sequence delayed, after healing their links.
 func releaseHeld(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
 
-// releaseTo returns an injection that delivers the messages to member x that holdMessage has delayed. Messages to
-// other members arrive only when their delay expires.
+// releaseTo returns an injection that delivers to member x the messages that earlier steps of its fault sequence
+// delayed. Messages to other members arrive only when their delay expires.
 func releaseTo(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		id := x.resolve(a, b)
@@ -58,8 +58,8 @@ func (a *adversary) release(b *bindings, t unit.Time, messages []action.MessageN
 	b.held = nil
 }
 
-// healForHeld returns an injection that heals the links between member x and the recipients of the messages that
-// holdMessage has delayed.
+// healForHeld returns an injection that heals the links between member x and the recipient of each message that
+// earlier steps of its fault sequence delayed.
 func healForHeld(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, name := range b.held {
@@ -68,7 +68,8 @@ func healForHeld(x memberSelector) injection {
 	}
 }
 
-// scheduleMessageFault schedules fault for the message of the triggering event, if that message is still in flight.
+// scheduleMessageFault schedules fault for the Raft message that a fault sequence has just matched, which b
+// identifies. It does nothing if that message is no longer in flight.
 func (a *adversary) scheduleMessageFault(b *bindings, at unit.Time, fault action.MessageFault) {
 	if name, ok := a.w.MessageName(b.message); ok {
 		fault.Message = name

@@ -20,8 +20,8 @@ func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	return x
 }
 
-// truncateAfterSettle removes the actions after the first action.Settle, which ends the fault phase, and adjusts
-// c.Length.
+// truncateAfterSettle removes from c the actions after the first action.Settle, which stops fault injection and lets
+// the cluster recover. It adjusts c.Length to match.
 func truncateAfterSettle(c *fuzz.Case) {
 	list := c.Config.Schedule
 	i := slices.IndexFunc(list, func(x action.Scheduled) bool {

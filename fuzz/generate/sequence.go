@@ -55,8 +55,8 @@ type bindings struct {
 	held []action.MessageName
 }
 
-// bindFirst makes later steps of a fault sequence treat the current event as the sequence's first event when they
-// select the members to target. It schedules no fault.
+// bindFirst saves the member and peer of the latest matched event as b.first and b.firstPeer, so that later steps of a
+// fault sequence can target them. It schedules no fault.
 func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
 
 // bind records the member and peer of the event that has just fired a step of a fault sequence. If isFirstStep is set,
@@ -159,7 +159,7 @@ type trigger struct {
 	match func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool)
 }
 
-// roleChange returns a trigger for the role changes that satisfy filter.
+// roleChange returns a trigger that fires when a member changes its Raft role, if the event satisfies filter.
 func roleChange(filter func(e *trace.Event) bool) trigger {
 	return trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, 0, filter(e)

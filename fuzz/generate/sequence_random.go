@@ -41,7 +41,7 @@ func randomDelay(rng Source) unit.Time {
 	return []unit.Time{0, 2 * ms, 20 * ms, longDelay}[rng("span", 4)]
 }
 
-// randomMemberSelector picks at random how a fault chooses its target member.
+// randomMemberSelector returns a random rule for choosing the member that a fault targets, such as "the leader".
 func randomMemberSelector(rng Source) memberSelector {
 	return memberSelector(rng("who", int(anyOther)+1))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// prepareForAttack sets the fault phase of c to between 0.8 and 2.5 seconds, and keeps at most two workload clients.
-// If election timeouts are long, it also forces an election at the start.
+// prepareForAttack trims the test case c for a run with targeted faults: fault injection ends after 0.8 to 2.5
+// seconds, and at most two clients run a workload. If election timeouts are long, it forces an election at the start.
 func prepareForAttack(c *fuzz.Case, rng Source) {
 	end := rng.millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end

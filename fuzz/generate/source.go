@@ -22,12 +22,13 @@ func NewSource(seed uint64) Source {
 	}
 }
 
+// coinFlip returns true with probability 1/2. label names the choice being made.
 func (d Source) coinFlip(label string) bool { return d(label, 2) == 1 }
 
-// oneInThree returns true with probability 1/3.
+// oneInThree returns true with probability 1/3. label names the choice being made.
 func (d Source) oneInThree(label string) bool { return d(label, 3) == 2 }
 
-// millis returns a whole number of milliseconds from minimum to limit, inclusive.
+// millis returns a random duration of whole milliseconds in [minimum, limit]. label names the choice being made.
 func (d Source) millis(label string, minimum, limit int) unit.Time {
 	return unit.Time(minimum+d(label, limit-minimum+1)) * unit.Millisecond
 }

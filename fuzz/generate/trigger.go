@@ -70,7 +70,7 @@ var (
 	}}
 )
 
-// triggers lists the event conditions from which randomSequences picks.
+// triggers lists the simulator events, such as a granted vote, at which a random fault sequence can inject faults.
 var triggers = []trigger{
 	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest, grantsVote,
 	sendsEntries, receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, receivesConfig,
@@ -87,6 +87,7 @@ var messageTriggers = []trigger{
 	acksSnapshot, sendsTimeoutNow, requestsReadIndex, repliesToReadIndex, forwardsProposal,
 }
 
+// hasEntries reports whether m carries log entries, unlike a heartbeat.
 func hasEntries(m *raft.AppendEntries) bool { return len(m.Entries) > 0 }
 
 // makesVoter reports whether m contains a configuration entry in which member id is a voter.

@@ -27,8 +27,8 @@ type Cause struct {
 	At unit.Time
 }
 
-// ErrNoRule is returned by Explain if the injected bug changes options or a client, instead of replacing a function in
-// the configuration's Rules.
+// ErrNoRule is returned by Explain when an injected bug has no buggy function (rule) whose calls could be bisected,
+// because the bug only changes options or a client.
 var ErrNoRule = errors.New("fuzz: the bug replaces no rule")
 
 // Explain finds the cause of the violation in a case with an injected bug. It reruns the case many times, to bisect
@@ -93,7 +93,8 @@ func violationTime(c *fuzz.Case, fullOutcome *fuzz.Outcome) unit.Time {
 	return bisect(fullOutcome.At, fails)
 }
 
-// lastRequiredAction returns the index of the last action without which the case passes, or -1.
+// lastRequiredAction returns the index of the last scheduled action whose removal makes the failing case c pass, or -1
+// if there is none.
 func lastRequiredAction(c *fuzz.Case) int {
 	for i := range slices.Backward(c.Config.Schedule) {
 		without := *c
@@ -150,15 +151,15 @@ func (t *ruleExperiment) wrapDifferingRule(buggyRules, correctRules reflect.Valu
 	return false
 }
 
-// run simulates the case once, letting the buggy function return at most t.maxWrongResults wrong results. It first
-// resets t.divergences, the count of wrong results.
+// run simulates t.c once, and disables its injected bug after the bug has caused t.maxWrongResults wrong results. It
+// first resets t.divergences, the count of wrong results.
 func (t *ruleExperiment) run() (fuzz.Outcome, error) {
 	t.divergences = 0
 	return fuzz.Run(&t.c, nil)
 }
 
-// findDivergence returns the number and time of the simulator step in which the buggy function returns its n-th wrong
-// result.
+// findDivergence returns the number and time of the simulator step in which a function with an injected bug returns
+// its n-th wrong result.
 func (t *ruleExperiment) findDivergence(n int) (int64, unit.Time, error) {
 	t.maxWrongResults, t.divergences = n, 0
 	w, err := raftsim.New(t.c.Config)

@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// removeClients removes the clients that the violation does not need, by delta debugging.
+// removeClients removes as many clients as it can from the case being shrunk, while the case still fails.
 func (s *Shrinker) removeClients() {
 	minimize.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
 		return s.tryWithSeeds(func(c *fuzz.Case) {
@@ -154,7 +154,8 @@ func (s *Shrinker) holdsForAllRequests() bool {
 	return s.Best.Check == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
 }
 
-// inlineWorkloads replaces each client's workload by the few requests that the violation requires.
+// inlineWorkloads tries to replace each client's random workload with an explicit schedule of the few requests that
+// are needed for the case to fail.
 func (s *Shrinker) inlineWorkloads() {
 	if !s.holdsForAllRequests() {
 		return

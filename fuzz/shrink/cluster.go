@@ -79,8 +79,8 @@ func dropInvalidActions(c *fuzz.Case) {
 	})
 }
 
-// memberAdditions returns one Reconfigure at time zero for each action in list that adds members, so that other
-// actions on those members can be validated individually.
+// memberAdditions extracts the additions of members from the schedule list, and moves them to time zero. With them as
+// a prefix, an action that targets an added member can be validated without the rest of the schedule.
 func memberAdditions(list []action.Scheduled) (adding []action.Scheduled) {
 	for _, x := range list {
 		if r, ok := x.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
@@ -188,8 +188,8 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 	return false
 }
 
-// tryText parses lines as a scenario, which replaces s.Best if it is shorter and still fails. It reports whether
-// s.Best was replaced.
+// tryText parses lines as a scenario. If the scenario fails and is shorter than s.Best, the smallest failing case so
+// far, it replaces s.Best and tryText returns true.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// shortenRun ends the run as early as possible while preserving the violation.
+// shortenRun reduces the simulated duration of the case being shrunk, as far as the case still fails.
 func (s *Shrinker) shortenRun() {
 	at := (s.Outcome.At/ms + 1) * ms
 	if at < s.Best.Length {
@@ -25,7 +25,7 @@ func (s *Shrinker) shortenRun() {
 	s.roundEnd()
 }
 
-// roundEnd rounds the length of the run up to a nearby round duration, if the case still fails.
+// roundEnd rounds up the simulated duration of the case being shrunk, for readability, if the case still fails.
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
 		at := (s.Best.Length + granularity - 1) / granularity * granularity
@@ -36,13 +36,13 @@ func (s *Shrinker) roundEnd() {
 	}
 }
 
-// truncateAt makes the run end at the given time.
-func truncateAt(c *fuzz.Case, at unit.Time) {
-	c.Length = at
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool { return x.At > at })
+// truncateAt shortens the run of c to endTime, and removes the actions that are scheduled later.
+func truncateAt(c *fuzz.Case, endTime unit.Time) {
+	c.Length = endTime
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool { return x.At > endTime })
 }
 
-// removeActions removes unnecessary actions by delta debugging.
+// removeActions removes as many scheduled actions as it can from the case being shrunk, by delta debugging.
 func (s *Shrinker) removeActions() {
 	minimize.List(s.Best.Config.Schedule, func(list []action.Scheduled) bool {
 		return s.tryWithSeeds(func(c *fuzz.Case) { c.Config.Schedule = slices.Clone(list) })

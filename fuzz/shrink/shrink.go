@@ -54,7 +54,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	}
 }
 
-// Lines returns the number of lines in the scenario text of s.Best, excluding the version header.
+// Lines returns the number of scenario lines of the smallest failing case so far, excluding the version header.
 func (s *Shrinker) Lines() int { return strings.Count(s.Best.String(), "\n") - 1 }
 
 // Run shrinks s.Best until no simplification succeeds, MaxEvents is reached or Stop returns true. It first keeps the
@@ -83,7 +83,8 @@ func (s *Shrinker) Run() {
 // targetLines is the scenario length, in lines, that is short enough to skip the costly retries with other seeds.
 const targetLines = 6
 
-// runPasses repeats the simplification passes until s.Best stops changing, at most five times.
+// runPasses applies all simplifications to s.Best, the smallest failing case so far, until it stops changing. It makes
+// at most five rounds.
 func (s *Shrinker) runPasses() {
 	passes := []func(){
 		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs,

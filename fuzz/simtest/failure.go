@@ -59,4 +59,5 @@ func (f *shrunkFailure) String() string {
 		indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
 }
 
+// indent prefixes every line of text with spaces.
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }

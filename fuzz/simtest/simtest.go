@@ -71,7 +71,7 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	r.summarize(t)
 }
 
-// runner tests the seeds of one call of Run.
+// runner holds the settings of one simulation test, and counts how many of its random seeds have run and failed.
 type runner struct {
 	testName string
 	// callSite is the file and line of the call of Run. t.Helper can't find it from the queue's worker goroutines.
@@ -110,7 +110,7 @@ func (r *runner) testSeed(t *testing.T, seed uint64) {
 	}
 }
 
-// fail fails the subtest of a seed with a message and the command that repeats it.
+// fail fails t with message, and prints the command that reruns the test with only this seed.
 func (r *runner) fail(t *testing.T, seed uint64, message string) {
 	message += "\nTo repeat it: " + seedtest.Command(r.testName, seedtest.SeedFlag(seed))
 	_, _ = fmt.Fprintf(t.Output(), "%s: seed %d: %s\n", r.callSite, seed, strings.TrimSpace(indent(message)))

@@ -268,7 +268,7 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, firstResult *parti
 	return firstResult
 }
 
-// spend takes one step from the budget. It returns false if steps or memory are used up.
+// spend counts one step of porcupine's search. It returns false if the step or memory limit is reached.
 func (c *Checker) spend() bool { return !c.exhausted() && c.budget.Spend() }
 
 // exhausted reports whether the step budget or the memory limit is used up.

@@ -29,7 +29,7 @@ const (
 	NotCompared Agreement = "not-compared"
 )
 
-// Report holds the results of two checkers on the linearizability of one history.
+// Report holds the linearizability results of Castaway's own checker and of porcupine for one history.
 type Report struct {
 	// Main is the main checker's result for linearizability alone, without other guarantees.
 	Main linearize.Result
@@ -45,7 +45,7 @@ func Run(h linearize.History, mainResult linearize.Result) Report {
 	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
 }
 
-// Agreement says whether porcupine confirms the main checker's result.
+// Agreement says whether porcupine confirms the result of Castaway's own linearizability checker.
 func (c Report) Agreement() Agreement {
 	switch {
 	case c.Main == linearize.Undecided, c.Porcupine.Err != nil:
@@ -58,7 +58,7 @@ func (c Report) Agreement() Agreement {
 	return Disagreed
 }
 
-// String describes the agreement in one line.
+// String says in one line whether porcupine agrees with Castaway's own linearizability checker.
 func (c Report) String() string {
 	if c.Porcupine.Err != nil {
 		return fmt.Sprintf("porcupine could not check the history: %v", c.Porcupine.Err)

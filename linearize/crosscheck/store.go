@@ -13,14 +13,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// ForStore returns a checker for a history of the store, as an alternative to kvcheck.Check.
+// ForStore returns a porcupine checker for h, a history of etcd requests. It is an alternative to kvcheck.Check.
 func ForStore(h linearize.History) *Checker { return newStoreChecker(h, h.LacksRevisions()) }
 
-// ForValues returns a checker that ignores revisions and versions, like kvcheck.CheckValues.
+// ForValues returns a porcupine checker for h, a history of etcd requests, that ignores revisions and versions.
 func ForValues(h linearize.History) *Checker { return newStoreChecker(h, true) }
 
-// storeModel is the specification as a nondeterministic model for porcupine. Its inputs are indices into the history.
-// See the package documentation.
+// storeModel is a nondeterministic porcupine model of etcd's key-value store, in which leases may expire at any time.
+// Its inputs are indices into the history. See the package documentation.
 type storeModel struct {
 	history    linearize.History
 	checker    *Checker
@@ -51,7 +51,7 @@ type storeID struct {
 	revision, compacted kv.Revision
 }
 
-// storeChange is an operation, or the expiry of a lease if op is nil.
+// storeChange is one transition of the store's state: a client operation or, if op is nil, the expiry of a lease.
 type storeChange struct {
 	op      *linearize.Operation
 	expired kv.LeaseID
@@ -133,7 +133,8 @@ func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.E
 	return e
 }
 
-// initStore creates the empty store, after all operations have been added.
+// initStore creates the empty reference store on which m executes operations, and tells it about the lease grants with
+// an unknown outcome. Call it after all operations have been added.
 func (m *storeModel) initStore() {
 	m.store = spec.New(spec.Options{KeepPast: m.readsPast, Journal: true, Digest: true, ValuesOnly: m.valuesOnly})
 	m.current = &storeVersion{id: m.id()}
@@ -208,8 +209,8 @@ func (m *storeModel) applyOperation(s storeState, v *storeVersion, op *linearize
 	return next
 }
 
-// mayAdvance reports whether a write may be linearized next in store state v. It may only if s has linearized all
-// responses up to v's revision, because none of them could follow a write that raises the revision.
+// mayAdvance reports whether a write may raise the revision of v, one of the possible store states in s. This prunes
+// the search: every operation that returned v's revision or a lower one must be linearized first.
 func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	if !m.checker.lookAhead {
 		return true
@@ -217,8 +218,8 @@ func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
 	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
 }
 
-// mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may be linearized next in store state v.
-// That requires mayAdvance, and that no acknowledged write created the next revision.
+// mayAdvanceUnobserved reports whether a lease expiry or a timed-out write may create the revision after store state
+// v. No acknowledged write may have that revision, and s must include all responses at lower revisions.
 func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
 	return m.valuesOnly || !m.written[v.id.revision+1] && m.mayAdvance(s, v)
 }
@@ -236,7 +237,8 @@ func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
 	return m.current
 }
 
-// apply applies c to the store, and reports whether the specification allows c and its recorded response.
+// apply executes c, an operation or a lease expiry, on the reference store. It reports whether etcd's semantics allow
+// c and its recorded response.
 func (m *storeModel) apply(c storeChange) bool {
 	m.store.SetGrantDeadline(c.grantsUntil)
 	if c.op == nil {
@@ -279,7 +281,7 @@ type versionSet struct {
 	index map[storeID]bool
 }
 
-// add adds v unless it is nil or in the set, and reports whether it did.
+// add inserts the store state v into s. It returns false if v is nil or already present.
 func (s *versionSet) add(v *storeVersion) bool {
 	if v == nil || s.contains(v) {
 		return false
@@ -288,6 +290,7 @@ func (s *versionSet) add(v *storeVersion) bool {
 	return true
 }
 
+// contains reports whether s has a store state with the same fingerprint as v.
 func (s *versionSet) contains(v *storeVersion) bool {
 	if len(s.list) <= 1 {
 		return len(s.list) == 1 && s.list[0].id == v.id
@@ -308,6 +311,7 @@ func (s storeState) equal(other storeState) bool {
 		!slices.ContainsFunc(other.versions, func(v *storeVersion) bool { return !set.contains(v) })
 }
 
+// hash returns a hash of the possible store states in s, independent of their order.
 func (s storeState) hash() (sum uint64) {
 	for _, v := range s.versions {
 		sum += v.id.digest.Hash()

@@ -80,7 +80,8 @@ func (p *result) finish(missingInput string) linearize.Property {
 	return linearize.Property(*p)
 }
 
-// Check checks all guarantees, and returns one result for each.
+// Check checks the recorded run r against etcd's guarantees other than linearizability, such as those on watches and
+// durability. It returns one result per guarantee.
 func Check(r *Record) []linearize.Property {
 	log := newReplayedLog(r.Applied, r.Poll)
 	return []linearize.Property{

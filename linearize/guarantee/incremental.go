@@ -95,7 +95,7 @@ func NewIncremental() *Incremental {
 	}
 }
 
-// SuspectedViolation describes the first inconsistency that was found, or returns "".
+// SuspectedViolation describes the first inconsistency found in the run, or returns "" if there is none.
 func (inc *Incremental) SuspectedViolation() string { return inc.suspected }
 
 // suspectf records a suspected violation, unless one is recorded already.
@@ -112,7 +112,7 @@ func (inc *Incremental) Call(opIndex int, callTime int64) {
 	})
 }
 
-// Apply records the next log entry, when the first member applies it.
+// Apply records a, the next committed log entry. Call it once per entry, when a member first applies it.
 func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	mark, before := inc.store.Mark(), inc.store.Revision()
 	err := inc.store.ApplyLogged(a.Request)
@@ -161,7 +161,7 @@ func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, hadEffect 
 	delete(inc.unknownWrites, entry.Op)
 }
 
-// findInFlight returns the index in inc.inFlight of the operation with history index op, or −1.
+// findInFlight returns the index in inc.inFlight of the operation with history index op, or −1 if it is not in flight.
 func (inc *Incremental) findInFlight(op int) int {
 	return slices.IndexFunc(inc.inFlight, func(u inFlightOp) bool { return u.op == op })
 }
@@ -266,7 +266,8 @@ func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operat
 	return 0
 }
 
-// entriesToReach returns how many entries of inc.recent must be applied to reach revision r.
+// entriesToReach returns how many of the retained log entries, inc.recent, must be applied for the store to reach
+// revision r.
 func (inc *Incremental) entriesToReach(r kv.Revision) int {
 	if r <= inc.baseRevision {
 		return 0

@@ -10,7 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// replayedLog holds the revisions and events that the specification derives from the applied log.
+// replayedLog holds the revisions and watch events that result from replaying a run's applied Raft log on the
+// reference store.
 type replayedLog struct {
 	applied []linearize.AppliedEntry
 	// entryOfRevision holds, for each revision from 2 on, the position in applied of the entry that created it.
@@ -96,7 +97,8 @@ func opsOf(entry *linearize.AppliedEntry) []int {
 	return []int{entry.Op}
 }
 
-// checkAppliedLog reports whether the applied log agrees with the specification.
+// checkAppliedLog returns the result of the guarantee AppliedLog: each applied entry had the same effect on the
+// cluster's revision as it has on the reference store.
 func (log *replayedLog) checkAppliedLog() linearize.Property {
 	p := result{Name: AppliedLog, Checked: len(log.applied)}
 	if log.mismatch != nil {
@@ -105,7 +107,8 @@ func (log *replayedLog) checkAppliedLog() linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// missingInput returns "the applied log" if the run did not record one, and "" otherwise.
+// missingInput names the data whose absence prevents a check, for the user. It returns "the applied log" if the run
+// did not record its log, and "" if nothing is missing.
 func (log *replayedLog) missingInput() string {
 	if log.applied == nil {
 		return "the applied log"

@@ -79,7 +79,7 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 	return p.finish(log.missingInput())
 }
 
-// checkHonesty checks that no request that was refused with a definite error changed the store.
+// checkHonesty checks that every request that the cluster reported as definitely failed left the store unchanged.
 func checkHonesty(r *Record) linearize.Property {
 	p := result{Name: Honesty}
 	refused := 0

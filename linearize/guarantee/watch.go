@@ -189,8 +189,8 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	return true
 }
 
-// explainUnexpectedEvent says why an event is wrong: either earlier events were skipped, or the log has no more
-// events.
+// explainUnexpectedEvent returns the reason to report when a watch receives an event out of sequence: it skipped
+// earlier events, or the log has no more events for it.
 func (w *watchChecker) explainUnexpectedEvent() string {
 	if w.next > w.lastRevision() {
 		return "the log has no more events for it"
@@ -198,6 +198,7 @@ func (w *watchChecker) explainUnexpectedEvent() string {
 	return "it missed the events before"
 }
 
+// formatEvent formats a watch event as "put …" or "delete …", for a violation's message.
 func formatEvent(e *kv.Event) string {
 	if e.Kind == kv.EventDelete {
 		return "delete " + format.Shorten(e.KV.Key)

@@ -31,7 +31,7 @@ type Keyword string
 
 func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1} }
 
-// errClosingBracket reports a closing bracket where a value was expected.
+// errClosingBracket is returned when the EDN reader finds a closing bracket where it expected a value.
 var errClosingBracket = errors.New("closing bracket")
 
 // next returns the file's next value and the line where it begins, or io.EOF.
@@ -71,9 +71,10 @@ func (r *ednReader) next() (any, int, error) {
 	}
 }
 
-// errDiscarded tells the caller to skip a value that EDN's discard marker #_ comments out.
+// errDiscarded is returned in place of a value that EDN's discard marker #_ comments out. Callers skip the value.
 var errDiscarded = errors.New("skipped")
 
+// readByte reads one byte and tracks the line number. It fails if the current value exceeds MaxLine bytes.
 func (r *ednReader) readByte() (byte, error) {
 	c, err := r.in.ReadByte()
 	if err != nil {
@@ -88,6 +89,7 @@ func (r *ednReader) readByte() (byte, error) {
 	return c, nil
 }
 
+// unreadByte pushes back c, the byte that was just read, and restores the line number.
 func (r *ednReader) unreadByte(c byte) {
 	r.in.UnreadByte() //nolint:errcheck // a byte was just read
 	r.size--

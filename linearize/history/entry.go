@@ -50,8 +50,8 @@ type Band struct {
 	Label    string
 }
 
-// AppliedEntry is an entry of the applied log as read from a file; see linearize.AppliedEntry. Op is the index of its
-// operation in the file, or −1.
+// AppliedEntry is an applied Raft log entry, as read from a history file. Op is the index in the file of the client
+// operation that caused the entry, or −1 if none did.
 type AppliedEntry struct {
 	Line     int
 	Op       int
@@ -60,6 +60,7 @@ type AppliedEntry struct {
 	Request  kv.Request
 }
 
+// formatMap formats m as "{a 1, b 2}", sorted by key.
 func formatMap(m map[string]any) string {
 	items := make([]string, 0, len(m))
 	for _, k := range slices.Sorted(maps.Keys(m)) {
@@ -83,7 +84,7 @@ func (e *Entry) DescribeCall() string {
 	return call
 }
 
-// DescribeResult formats the response, the error, or the fact that there was neither.
+// DescribeResult formats the operation's response or error, or says that the client received no response.
 func (e *Entry) DescribeResult() string {
 	switch {
 	case e.Outcome == linearize.Unknown:

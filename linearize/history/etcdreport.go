@@ -39,7 +39,7 @@ func OpenReport(report fs.FS) (*Reader, error) {
 	return r, nil
 }
 
-// etcdMerger merges the operations of all clients in call order.
+// etcdMerger merges the per-client files of an etcd robustness report into one history, in call order.
 type etcdMerger struct {
 	// clients holds the clients that have unread operations.
 	clients []*etcdClient
@@ -64,7 +64,7 @@ func (m *etcdMerger) open(report fs.FS, fileName string) error {
 	return m.advance(len(m.clients) - 1)
 }
 
-// nextEntry returns the remaining operation that was called first.
+// nextEntry consumes and returns the earliest-called unread operation among all clients' files.
 func (m *etcdMerger) nextEntry() (*Entry, error) {
 	if len(m.clients) == 0 {
 		return nil, io.EOF
@@ -94,6 +94,7 @@ func (m *etcdMerger) advance(i int) (err error) {
 	return err
 }
 
+// close closes the operations.json file of each client that has not been read to its end.
 func (m *etcdMerger) close() (err error) {
 	for _, c := range m.clients {
 		err = errors.Join(err, c.file.Close())
@@ -102,7 +103,7 @@ func (m *etcdMerger) close() (err error) {
 	return err
 }
 
-// readEtcdWatchEvents reads the events of all watches, without duplicates.
+// readEtcdWatchEvents returns the distinct watch events that the clients in an etcd robustness report received.
 func readEtcdWatchEvents(report fs.FS) ([]kv.Event, error) {
 	names, err := fs.Glob(report, "client-*/watch.json")
 	if err != nil {
@@ -288,6 +289,7 @@ func (p etcdPair) pair() kv.KeyValue {
 // etcdReader reads one client's operations.json from a report of etcd's robustness tests.
 type etcdReader struct{ objects jsonSplitter }
 
+// newEtcdReader returns a reader for one client's operations.json from an etcd robustness report.
 func newEtcdReader(in *bufio.Reader) *etcdReader {
 	return &etcdReader{jsonSplitter{in: in}}
 }

@@ -182,6 +182,7 @@ func parseLogLine(text string, lineNumber int) (event, bool, error) {
 	return e, true, err
 }
 
+// isNumber reports whether word is a decimal integer.
 func isNumber(word string) bool {
 	_, err := strconv.Atoi(word)
 	return err == nil

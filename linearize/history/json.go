@@ -132,7 +132,7 @@ func (o *jsonSplitter) checkField(name, followingText []byte) {
 	}
 }
 
-// stringEnd returns the index of the first unescaped double quote in b, or −1.
+// stringEnd returns the index of the first unescaped double quote in b, or −1 if there is none.
 func stringEnd(b []byte) int {
 	for i := 0; i < len(b); i++ {
 		switch b[i] {

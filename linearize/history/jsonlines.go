@@ -62,6 +62,7 @@ type jsonReader struct {
 	alarms []int
 }
 
+// newJSONReader returns a reader for a history in the JSON lines format.
 func newJSONReader(in *bufio.Reader, options *Options) *jsonReader {
 	j := &jsonReader{objects: jsonSplitter{in: in, isKnownField: isLineField}, options: options}
 	j.pairer = newEventPairer(j.nextEvent)
@@ -231,6 +232,7 @@ func (l *jsonLine) readTimes(e *Entry) error {
 	return nil
 }
 
+// returnBeforeCallError returns the error for an operation whose return time, ret, precedes its call time.
 func returnBeforeCallError(call, ret int64) error {
 	return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter or clock",
 		ret, call)

@@ -60,9 +60,10 @@ type pendingEntry struct {
 	done bool
 }
 
-func newEventPairer(next func() (event, error)) *eventPairer {
+// newEventPairer returns an eventPairer that reads calls and returns from nextEvent and combines them into operations.
+func newEventPairer(nextEvent func() (event, error)) *eventPairer {
 	return &eventPairer{
-		nextEvent: next, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
+		nextEvent: nextEvent, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
 	}
 }
 

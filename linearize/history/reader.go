@@ -244,7 +244,7 @@ func (r *Reader) Bands() []Band {
 	return nil
 }
 
-// Applied returns the entries of the applied log that have been read so far.
+// Applied returns the applied Raft log entries that the history file has listed so far.
 func (r *Reader) Applied() []AppliedEntry {
 	if r.json == nil {
 		return nil

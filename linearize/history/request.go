@@ -18,6 +18,7 @@ import (
 // byteString is a string of arbitrary bytes. If it is not UTF-8, its JSON form is {"hex": "…"}.
 type byteString string
 
+// MarshalJSON encodes t as a JSON string if it is valid UTF-8, and as {"hex": "…"} otherwise.
 func (t byteString) MarshalJSON() ([]byte, error) {
 	if utf8.ValidString(string(t)) {
 		return json.Marshal(string(t))
@@ -25,6 +26,7 @@ func (t byteString) MarshalJSON() ([]byte, error) {
 	return json.Marshal(map[string]string{"hex": hex.EncodeToString([]byte(t))})
 }
 
+// UnmarshalJSON decodes either a JSON string or an object {"hex": "…"}.
 func (t *byteString) UnmarshalJSON(b []byte) error {
 	if len(b) > 0 && b[0] == '{' {
 		var raw struct {
@@ -57,6 +59,7 @@ type requestJSON struct {
 	List        *struct{}    `json:"lease_list,omitempty"`
 }
 
+// rangeJSON is the JSON form of a kv.RangeRequest.
 type rangeJSON struct {
 	Key          byteString  `json:"key"`
 	End          byteString  `json:"end,omitempty"`
@@ -73,6 +76,7 @@ type rangeJSON struct {
 	MaxCreate    kv.Revision `json:"max_create_revision,omitempty"`
 }
 
+// putJSON is the JSON form of a kv.PutRequest.
 type putJSON struct {
 	Key         byteString `json:"key"`
 	Value       byteString `json:"value,omitempty"`
@@ -82,18 +86,21 @@ type putJSON struct {
 	IgnoreLease bool       `json:"ignore_lease,omitempty"`
 }
 
+// deleteJSON is the JSON form of a kv.DeleteRangeRequest.
 type deleteJSON struct {
 	Key    byteString `json:"key"`
 	End    byteString `json:"end,omitempty"`
 	PrevKV bool       `json:"prev_kv,omitempty"`
 }
 
+// txnJSON is the JSON form of a kv.TxnRequest.
 type txnJSON struct {
 	Compare []compareJSON  `json:"compare,omitempty"`
 	Success []*requestJSON `json:"success,omitempty"`
 	Failure []*requestJSON `json:"failure,omitempty"`
 }
 
+// compareJSON is the JSON form of a kv.Compare, one condition of a transaction.
 type compareJSON struct {
 	Key      byteString `json:"key"`
 	End      byteString `json:"end,omitempty"`
@@ -103,6 +110,7 @@ type compareJSON struct {
 	Number   int64      `json:"number,omitempty"`
 }
 
+// compactJSON is the JSON form of a kv.CompactRequest.
 type compactJSON struct {
 	Revision kv.Revision `json:"revision"`
 }
@@ -139,13 +147,13 @@ func parseEnum[T fmt.Stringer](enumName, name string, values []T) (T, error) {
 	return values[i], nil
 }
 
-// parseAPIEnum is like parseEnum, for the enumerations of etcd's API. It also accepts the names of undefined values,
-// because clients can send those.
+// parseAPIEnum returns the value of an etcd API enumeration whose String is name. It tries definedValues first, and
+// then all other numbers, because clients can send those too. enumName is used in the error message.
 func parseAPIEnum[T interface {
 	~uint8
 	fmt.Stringer
-}](kind, name string, defined []T) (T, error) {
-	v, err := parseEnum(kind, name, defined)
+}](enumName, name string, definedValues []T) (T, error) {
+	v, err := parseEnum(enumName, name, definedValues)
 	for n := 0; err != nil && n <= math.MaxUint8; n++ {
 		if T(n).String() == name {
 			return T(n), nil
@@ -180,6 +188,7 @@ func decodeStrict(b []byte, dst any, validNames []string) error {
 	return simplifyJSONError(err)
 }
 
+// request converts r to a kv.Request, which is nil if r is nil. It fails if no field of r is set.
 func (r *requestJSON) request() (kv.Request, error) {
 	switch {
 	case r == nil:
@@ -215,6 +224,7 @@ func (r *requestJSON) request() (kv.Request, error) {
 		"lease_time_to_live or lease_list")
 }
 
+// request converts r to a kv.RangeRequest. It fails if the sort order or sort target is unknown.
 func (r *rangeJSON) request() (kv.Request, error) {
 	order, err1 := parseAPIEnum("order", r.Order, sortOrders)
 	target, err2 := parseAPIEnum("sort_by", r.Target, sortTargets)
@@ -227,6 +237,7 @@ func (r *rangeJSON) request() (kv.Request, error) {
 	}, errors.Join(err1, err2)
 }
 
+// request converts t, with its comparisons and both branches, to a kv.TxnRequest.
 func (t *txnJSON) request() (kv.Request, error) {
 	txn := kv.TxnRequest{}
 	for _, c := range t.Compare {
@@ -305,6 +316,7 @@ func encodeRange(r kv.RangeRequest) *rangeJSON {
 	return j
 }
 
+// encodeTxn converts r, with its comparisons and both branches, to its JSON form.
 func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	txn := &txnJSON{}
 	for _, c := range r.Compare {

@@ -33,6 +33,7 @@ type responseJSON struct {
 // leaseID is the JSON form of a lease ID: a number or, on input only, a hexadecimal string as etcdctl prints it.
 type leaseID kv.LeaseID
 
+// UnmarshalJSON decodes a lease ID from a decimal number or a hexadecimal string.
 func (id *leaseID) UnmarshalJSON(b []byte) error {
 	digits, base := string(b), 10
 	if b[0] == '"' {
@@ -201,6 +202,7 @@ func ResponseJSON(resp kv.Response) any {
 	return j
 }
 
+// encodeResponse converts resp to its JSON form. It fails for responses that are not about keys or leases.
 func encodeResponse(resp kv.Response) (responseJSON, error) {
 	j := responseJSON{Revision: resp.At()}
 	switch resp := resp.(type) {

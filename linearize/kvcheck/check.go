@@ -38,7 +38,7 @@ func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 	return v
 }
 
-// checker holds the state of one call of Check.
+// checker checks the linearizability of one history of etcd requests, using the revisions in its responses.
 type checker struct {
 	*replayPlan
 	opts    linearize.Options
@@ -109,7 +109,7 @@ func (c *checker) search() {
 	}
 }
 
-// formatGaps returns a phrase such as "the 3 unacknowledged revisions".
+// formatGaps says how many revisions no acknowledged write created, as in "the 3 unacknowledged revisions".
 func (c *checker) formatGaps() string {
 	if len(c.gaps) == 1 {
 		return "the one unacknowledged revision"
@@ -117,8 +117,8 @@ func (c *checker) formatGaps() string {
 	return fmt.Sprintf("the %d unacknowledged revisions", len(c.gaps))
 }
 
-// maxFallbackOps limits the length of the histories that are passed to the fallback search, whose memory grows
-// quadratically.
+// maxFallbackOps is the longest history that is passed to the generic linearize.CheckModel when checking in revision
+// order is inconclusive. The generic search needs quadratic memory.
 const maxFallbackOps = 4000
 
 // runFallback checks the history with linearize.CheckModel, after raising the step budget to maxSteps. It updates the

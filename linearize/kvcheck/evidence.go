@@ -108,7 +108,7 @@ func (e *gapEvidence) addVersion(key string, modRevision, readRevision kv.Revisi
 	f.versions = append(f.versions, observedVersion{modRevision, readRevision, p})
 }
 
-// merge adds to s another observation of the same key and mod revision.
+// merge combines s with other, a second client observation of the same key at the same mod revision.
 func (s *observedVersion) merge(other observedVersion) {
 	s.until = max(s.until, other.until)
 	if s.pair == nil {
@@ -149,7 +149,8 @@ func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
 	}
 }
 
-// addDeletion records that span may have been deleted at revision rev. A range is assumed to cover every key.
+// addDeletion records that span may have been deleted at revision rev. For simplicity, a multi-key span is treated as
+// if it covered all keys.
 func (e *gapEvidence) addDeletion(span kv.Span, rev kv.Revision) {
 	if span.End != "" {
 		e.rangeDeletes = append(e.rangeDeletes, rev)

@@ -36,8 +36,8 @@ const (
 	maxMinimizeOps   = 400       // longer histories are not minimized
 )
 
-// FindCore returns, for a violation that Check found, operations whose responses contradict each
-// other.
+// FindCore returns a small set of operations in h whose responses contradict each other, like an unsatisfiable core. v
+// must be a violation that Check found in h.
 func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return linearize.Contradiction{}

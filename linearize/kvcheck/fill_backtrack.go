@@ -8,7 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// undoChoice rolls the store and the linearization back to before the write that was chosen for revision fr.gap.
+// undoChoice retracts the search's guess about which write created the unacknowledged revision fr.gap. It rolls back
+// the store and the linearization, and makes that write available again.
 func (f *searchFiller) undoChoice(fr *searchFrame) {
 	switch fr.chosen.kind {
 	case chooseCandidate:
@@ -21,8 +22,9 @@ func (f *searchFiller) undoChoice(fr *searchFrame) {
 	f.linearized = f.linearized[:fr.linearizedLen]
 }
 
-// backtrack implements gapFiller by conflict-directed backjumping. keys is the conflict set: the keys on which the
-// mismatched response depends. It grows as alternatives fail.
+// backtrack implements gapFiller by conflict-directed backjumping, after a response did not match. keys is the
+// conflict set: the keys on which that response depends. It grows as alternatives fail. The result is the index in
+// f.order at which to resume, or −1 if no alternative is left.
 //
 // A chosen write that touches the conflict set may be replaced by any other write. Any other chosen write is replaced
 // only by a write that touches the set, and is jumped over if there is none.
@@ -85,7 +87,8 @@ func (f *searchFiller) chooseAffecting(fr *searchFrame, conflictKeys *keySet) bo
 	return false
 }
 
-// coversRequiredWrites reports whether f.candidates[n] may write every key known to have changed at revision fr.gap.
+// coversRequiredWrites reports whether the timed-out write f.candidates[n] may write every key that clients saw change
+// at revision fr.gap.
 func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
 	for _, m := range f.requiredWrites[fr.gap] {
 		if !f.candidates[n].keys.all && !f.candidates[n].keys.named[m.key] {
@@ -114,6 +117,7 @@ type keySet struct {
 	all   bool
 }
 
+// add inserts key into the set.
 func (k *keySet) add(key string) {
 	if k.named == nil {
 		k.named = map[string]bool{}

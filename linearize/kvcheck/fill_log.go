@@ -41,7 +41,8 @@ func newLogFiller(rp *replayer, appliedLog []linearize.AppliedEntry) *logFiller 
 	return f
 }
 
-// fill implements gapFiller. It applies the log entry that created the store's next revision.
+// fill implements gapFiller. It creates the store's next revision, which no client saw acknowledged, from the applied
+// log, and reports whether it could. pos is the index in f.order of the next operation to replay.
 func (f *logFiller) fill(pos int) bool {
 	if f.nextGap >= len(f.gaps) || f.gaps[f.nextGap] != f.store.Revision()+1 {
 		return false
@@ -80,7 +81,8 @@ func (f *logFiller) fill(pos int) bool {
 	return true
 }
 
-// findWriter returns the history index of the first unused operation with request r and an unknown outcome, or −1.
+// findWriter returns the history index of the first timed-out operation with request r that has not been linearized
+// yet, or −1 if there is none.
 func (f *logFiller) findWriter(r kv.Request) int {
 	for _, i := range f.unknownWrites {
 		if !f.used[int(i)] && spec.SameRequest(r, f.history[i].Request) {

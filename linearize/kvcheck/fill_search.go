@@ -100,8 +100,8 @@ func newSearchFiller(rp *replayer, watchEvents []kv.Event) *searchFiller {
 	return f
 }
 
-// fill implements gapFiller. It creates the store's next revision with the first write that agrees with what clients
-// saw, and keeps the alternatives for backtracking.
+// fill implements gapFiller. It creates the store's next revision with the first unacknowledged write that agrees with
+// what clients saw, and reports whether there is one. pos indexes the next operation in f.order.
 func (f *searchFiller) fill(pos int) bool {
 	gap := f.store.Revision() + 1
 	fr := searchFrame{pos: pos, journalLen: f.store.Mark(), linearizedLen: len(f.linearized), gap: gap}
@@ -116,7 +116,8 @@ func (f *searchFiller) fill(pos int) bool {
 	return false
 }
 
-// takeConflictKeys implements gapFiller. It returns and clears the keys on which the last failure depends.
+// takeConflictKeys implements gapFiller. It returns and clears the keys involved in the search's latest dead end,
+// which determine how far to backtrack.
 func (f *searchFiller) takeConflictKeys() *keySet {
 	keys := f.conflictKeys
 	f.conflictKeys = nil

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// stateTree adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one.
-// So a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
+// stateTree adapts the reference store to linearize.Model. A search keeps many states, but a spec.Store holds only
+// one. So a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
 type stateTree struct {
 	history linearize.History
 	store   *spec.Store
@@ -128,8 +128,8 @@ func (tree *stateTree) step(parent *stateNode, i int, hasResponse bool) (*stateN
 	return next, true
 }
 
-// apply applies op to the store and reports whether the specification allows it. The response is compared only if
-// hasResponse is set.
+// apply executes op on the reference store, and reports whether etcd's semantics allow it. The response is compared
+// only if hasResponse is set.
 func (tree *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
 	seen := op.Response
 	if !hasResponse {
@@ -142,7 +142,8 @@ func (tree *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
 	return hasResponse || tree.valuesOnly || tree.store.Revision() == before || tree.gaps[tree.store.Revision()]
 }
 
-// model returns the tree as a linearize.Model whose inputs are indices into the history.
+// model returns a linearize.Model of etcd's store, whose states are nodes of tree and whose inputs are history
+// indices.
 func (tree *stateTree) model() linearize.Model[*stateNode, int, struct{}] {
 	return linearize.Model[*stateNode, int, struct{}]{
 		Init: tree.path[0],

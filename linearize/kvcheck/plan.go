@@ -29,7 +29,7 @@ func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
 // isRead reports whether s is the sort key of an operation that changed no key, and so created no revision.
 func (s slot) isRead() bool { return s&1 == 1 }
 
-// replayPlan is a history sorted by the revisions in its responses, ready to be replayed on the specification.
+// replayPlan is a history sorted by the revisions in its responses, ready to be replayed on the reference store.
 type replayPlan struct {
 	history linearize.History
 	// order holds the history indices of the operations with a response, sorted by revision. Within a revision the
@@ -101,6 +101,7 @@ func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
 // compaction or lease request (revisionless).
 type requestTraits struct{ serializable, readsPast, revisionless bool }
 
+// classifyRequest determines whether r is serializable, reads a past revision, or is a compaction or lease request.
 func classifyRequest(r kv.Request) requestTraits {
 	switch r := r.(type) {
 	case kv.RangeRequest:

@@ -74,7 +74,7 @@ func (rp *replayer) violation() *violation {
 	return f
 }
 
-// formatExpected says what the response would have been according to the specification.
+// formatExpected describes the response that op should have received, according to the mismatch s.
 func formatExpected(op *linearize.Operation, s *replayMismatch) string {
 	if s.err != nil {
 		return fmt.Sprintf("store would refuse it (%v)", s.err)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// replayer executes a history in revision order on the specification, and compares every response. A gapFiller
+// replayer executes a history in revision order on the reference store, and compares every response. A gapFiller
 // supplies the write for each unacknowledged revision, and backtracks when a response does not match.
 type replayer struct {
 	*replayPlan
@@ -33,7 +33,7 @@ type replayer struct {
 	mismatch *replayMismatch
 }
 
-// replayMismatch describes an operation whose response the replay could not reproduce.
+// replayMismatch describes an operation whose recorded response the reference store could not reproduce.
 type replayMismatch struct {
 	op       int
 	revision kv.Revision
@@ -197,7 +197,7 @@ func (rp *replayer) recordMismatch(pos int, s *replayMismatch) {
 	}
 }
 
-// recordWrongResponse records that rp.order[pos] has a wrong response, and what the specification returned instead.
+// recordWrongResponse records that operation rp.order[pos] has a wrong response, along with the correct response.
 func (rp *replayer) recordWrongResponse(pos int) {
 	if rp.mismatch != nil && pos <= rp.deepest {
 		return

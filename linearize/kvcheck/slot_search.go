@@ -132,9 +132,9 @@ func (g *slotSearch) run() bool {
 	return false
 }
 
-// maxLeaseScore returns an upper bound on the total leaseWeight of the leases left alive by any order of ops (history
-// indices). The search stops early when an order reaches the bound. A lease that ops only observe also counts, because
-// a timed-out grant may have created it.
+// maxLeaseScore returns an upper bound on the weighted count of leases that any order of ops (history indices) leaves
+// alive. The search stops early when an order reaches the bound. A lease that ops only observe also counts, because a
+// timed-out grant may have created it.
 func (g *slotSearch) maxLeaseScore(ops []int32) int {
 	mayBeAlive, granted := map[kv.LeaseID]bool{}, map[kv.LeaseID]bool{}
 	for id := range g.store.LiveLeases() {
@@ -182,7 +182,8 @@ func (g *slotSearch) hasConflictingTTLs(ops []int32) bool {
 	return false
 }
 
-// leaseScore rates the current order of operations: it is the sum of leaseWeight over the leases left alive.
+// leaseScore rates the order of operations being tried by a weighted count of the leases that it leaves alive. Higher
+// is better, because later responses may need those leases.
 func (g *slotSearch) leaseScore() int {
 	n := 0
 	for id := range g.store.LiveLeases() {
@@ -200,7 +201,7 @@ func (g *slotSearch) leaseWeight(id kv.LeaseID) int {
 	return 1
 }
 
-// leaseLookahead is the number of later responses that neededLeases examines.
+// leaseLookahead is the number of upcoming responses that are scanned to find out which leases must stay alive.
 const leaseLookahead = 256
 
 // neededLeases returns the leases that must be alive before rp.order[from], according to the next response that

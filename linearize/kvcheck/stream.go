@@ -110,8 +110,8 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	return !s.done, nil
 }
 
-// enqueue counts op in the verdict and adds it to s.pending, unless it was refused, is serializable, or has no
-// response and can't write.
+// enqueue counts op in the verdict and buffers it for checking. It does not buffer refused operations, serializable
+// reads, or timed-out requests that can't write.
 func (s *Stream) enqueue(op linearize.Operation) {
 	number := s.count
 	s.count++
@@ -255,6 +255,7 @@ func (s *Stream) dropChecked(rp *replayer, end int) {
 	s.store.LimitPast(maxPastVersions)
 }
 
+// reportUndecided ends the check without deciding linearizability, and stores reason in the verdict.
 func (s *Stream) reportUndecided(reason string) {
 	s.done = true
 	s.verdict.Reason = reason

@@ -83,7 +83,8 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 	}
 }
 
-// appendKVAdapter returns the model and the entry parser for histories of get, put and append on strings.
+// appendKVAdapter returns a model of strings with get, put and append, and a parser for its operations in history
+// files.
 func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput, string] {
 	return &adapter[appendState, appendInput, string]{
 		model: appendKVModel,

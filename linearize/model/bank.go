@@ -84,7 +84,8 @@ func (c sortedMap) sameBalances(d sortedMap) bool {
 	return covers(c, d) && covers(d, c)
 }
 
-// bankAdapter returns the model and the entry parser for bank transfers. The first read reveals the initial balances.
+// bankAdapter returns a model of bank transfers, and a parser for its operations in history files. The first read
+// reveals the initial balances.
 func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sortedMap] {
 	return &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel,

@@ -55,7 +55,7 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 	},
 }
 
-// counterAdapter returns the model and the entry parser for histories of integer counters.
+// counterAdapter returns a model of integer counters, and a parser for its operations in history files.
 func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInput, int64] {
 	return &adapter[counterState, counterInput, int64]{
 		model: counterModel,

@@ -18,7 +18,8 @@ const (
 	maxHintCandidates = 8         // values to try, or operations to name, in one hint
 )
 
-// hintSearch checks modified copies of the violating partition, to find a modification that makes it linearizable.
+// hintSearch looks for recording mistakes, such as a wrong initial value, that would explain a non-linearizable
+// history. It checks modified copies of the failing partition until one is linearizable.
 type hintSearch struct {
 	named   Named
 	options Options
@@ -71,6 +72,7 @@ func (t *hintSearch) check(entries []history.Entry, initial Initial) linearize.V
 	return v
 }
 
+// isLinearizable reports whether entries are proven linearizable when starting from the given initial state.
 func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bool {
 	return t.check(entries, initial).Result == linearize.Linearizable
 }

@@ -27,7 +27,7 @@ type initialValue struct {
 	value any
 }
 
-// observedInitial is an unknown initial state. Any state that explains the responses is accepted.
+// observedInitial stands for --initial observed: the initial state is unknown, and is inferred from the responses.
 var observedInitial = Initial{allKeys: initialValue{given: true, observed: true}}
 
 // ParseInitial parses the arguments of --initial: VALUE for all keys, or KEY=VALUE for one. A VALUE is a number, nil,
@@ -58,6 +58,8 @@ func ParseInitial(args []string) (Initial, error) {
 	return i, nil
 }
 
+// parseInitialValue parses one value of the --initial flag: a scalar, a list such as [1 2], or "observed" to infer the
+// value from the responses.
 func parseInitialValue(text string) initialValue {
 	if text == "observed" {
 		return initialValue{given: true, observed: true}
@@ -102,7 +104,8 @@ func (i Initial) forKey(key string) initialValue {
 	return i.allKeys
 }
 
-// unusedKey returns the first key that has an initial value in i but does not occur in entries, or "".
+// unusedKey returns the first key that has an initial value in i but does not occur in entries, or "" if there is
+// none.
 func (i Initial) unusedKey(entries []history.Entry) string {
 	if len(i.keys) == 0 {
 		return ""
@@ -189,7 +192,8 @@ type unknownValue struct{ excluded string }
 // encode formats v, with its type, as one line of the list of ruled-out values, u.excluded.
 func (u unknownValue) encode(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
 
-// mayBe reports whether the unknown initial value can be v, which it can unless a failed compare-and-swap expected v.
+// mayBe reports whether a register's unknown initial value can be v. It returns false if a failed compare-and-swap has
+// ruled v out.
 func (u unknownValue) mayBe(v any) bool {
 	return !slices.Contains(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
 }

@@ -128,7 +128,8 @@ func newOwnerResolver(entries []history.Entry) ownerResolver {
 	return o
 }
 
-// owner returns the lock owner of e: the client named in the results, or else e's value, or else its process.
+// owner returns on whose behalf the lock operation e runs. Depending on the history's format, that is the "client"
+// field of the results, e's value, or the process that issued e.
 func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	if name, ok := clientOf(e); ok {
 		return name, nil

@@ -23,6 +23,7 @@ func (c sortedMap) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(c, key, func(c mapEntry, key string) int { return strings.Compare(c.key, key) })
 }
 
+// get returns the value of key, or nil if key is absent.
 func (c sortedMap) get(key string) any {
 	if i, ok := c.find(key); ok {
 		return c[i].value
@@ -50,6 +51,7 @@ func (c sortedMap) String() string {
 	return strings.Join(items, ", ")
 }
 
+// hash returns a hash of all keys and values in c.
 func (c sortedMap) hash() uint64 {
 	var h uint64
 	for _, e := range c {
@@ -131,7 +133,8 @@ func describeMulti(in multiInput, out *multiOutput) string {
 	return strings.Join(items, ", ")
 }
 
-// multiRegisterAdapter returns the model and the entry parser for transactions that read and write several registers.
+// multiRegisterAdapter returns a model of transactions on several registers, and a parser for its operations in
+// history files.
 func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap, multiInput, multiOutput] {
 	return &adapter[sortedMap, multiInput, multiOutput]{
 		model: multiRegisterModel(initial), parse: parseMulti,

@@ -42,7 +42,7 @@ var mutexModel = linearize.Model[mutexState, mutexInput, struct{}]{
 	},
 }
 
-// mutexAdapter returns the model and the entry parser for locks that any client may release.
+// mutexAdapter returns a model of locks that any client may release, and a parser for its operations in history files.
 func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, mutexInput, struct{}] {
 	return &adapter[mutexState, mutexInput, struct{}]{
 		model:        mutexModel,
@@ -57,6 +57,7 @@ func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, mutexInput, str
 	}
 }
 
+// formatLockOp returns "acquire" or "release", followed by the lock's key if it has one.
 func formatLockOp(acquire bool, key string) string {
 	if acquire {
 		return withKey("acquire", key)
@@ -64,6 +65,7 @@ func formatLockOp(acquire bool, key string) string {
 	return withKey("release", key)
 }
 
+// isAcquire reports whether e takes a lock, that is, whether its function is "acquire" or "lock".
 func isAcquire(e *history.Entry) bool { return e.F == "acquire" || e.F == "lock" }
 
 // initiallyFree returns the zero S, an unlocked lock. It returns an error if the user gave an initial value s.

@@ -32,7 +32,7 @@ type Options struct {
 	Guessed bool
 }
 
-// Prepared is a history that has been converted for a model, ready to be checked.
+// Prepared is a history whose entries have been parsed into one model's operations, ready for a linearizability check.
 type Prepared interface {
 	// Check decides whether the history is linearizable, with linearize.CheckModel.
 	Check(linearize.Options) linearize.Verdict
@@ -234,8 +234,8 @@ func initialError(n Named, err error) error {
 	return fmt.Errorf("--initial: the model %s: %w", n.Name, err)
 }
 
-// readOnlyIfUnknown wraps a Model.ReadOnly so that no operation with a response counts as read-only. That is needed
-// if the initial state is unknown, because a response that reveals it changes the model's state.
+// readOnlyIfUnknown restricts the predicate readOnly (see Model.ReadOnly) to operations with an unknown outcome. It is
+// used if the initial state is not given, because a read that reveals that state then changes the model's state.
 func readOnlyIfUnknown[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
 	return func(in I, out *O) bool { return out == nil && readOnly != nil && readOnly(in, nil) }
 }
@@ -260,6 +260,7 @@ func (n Named) unknownFunctionText(f string, modelInferred bool) string {
 	return fmt.Sprintf("%s; for %s use --model with %s", desc, f, strings.Join(others, ", "))
 }
 
+// Check implements Prepared. It decides whether p's history is linearizable with respect to p's model.
 func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
 	return linearize.CheckModel(p.model, p.ops, opts)
 }
@@ -274,8 +275,8 @@ func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) li
 	return linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
 }
 
-// modelForSubset returns the model for checking only part of the history. If the initial state is unknown, any
-// response may then be the first to reveal that state, so no operation with a response counts as read-only.
+// modelForSubset returns a variant of p's model for checking only some of the history's operations. If the initial
+// state is unknown, it treats every completed read as a state change, because any may be the first to reveal it.
 func (p *prepared[S, I, O]) modelForSubset() linearize.Model[S, I, O] {
 	m := p.model
 	if p.options.Initial.anyObserved() {

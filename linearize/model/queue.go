@@ -17,6 +17,7 @@ type stackNode struct {
 	hash uint64
 }
 
+// push returns a new stack with v on top of p. It does not modify p.
 func (p *stackNode) push(v any) *stackNode {
 	return &stackNode{v, p, hashUint(p.hashOrZero() ^ hashValue(v))}
 }
@@ -29,6 +30,7 @@ func (p *stackNode) hashOrZero() uint64 {
 	return p.hash
 }
 
+// equal reports whether the stacks p and q hold the same values in the same order.
 func (p *stackNode) equal(q *stackNode) bool {
 	for p != q {
 		if p == nil || q == nil || p.hash != q.hash || p.value != q.value {
@@ -51,6 +53,7 @@ func (p *stackNode) list() []any {
 // String returns text such as `[3 2 1]`, with the top first.
 func (p *stackNode) String() string { return formatList(p.list()) }
 
+// formatList formats list as "[1 2 3]". Beyond 20 elements, it prints an ellipsis and the total count.
 func formatList(list []any) string {
 	const maxListed = 20
 	if len(list) <= maxListed {
@@ -89,6 +92,7 @@ const (
 	hashBaseInverse = 0xf1de83e19937733d
 )
 
+// enqueue returns a copy of the queue with v added at the tail.
 func (l queueState) enqueue(v any) queueState {
 	return queueState{
 		front:    l.front,
@@ -126,6 +130,7 @@ func (l queueState) list() []any {
 	return append(l.front.list(), behind...)
 }
 
+// equal reports whether the queues l and m hold the same values in the same order.
 func (l queueState) equal(m queueState) bool {
 	return l.hash == m.hash && l.power == m.power &&
 		(l.front == m.front && l.back == m.back || slices.Equal(l.list(), m.list()))
@@ -196,7 +201,8 @@ func (in collectionInput) describe(out *any) string {
 	return desc + ": " + history.Text(*out)
 }
 
-// queueAdapter returns the model and the entry parser for queues. With --initial [1 2], 1 is dequeued first.
+// queueAdapter returns a model of FIFO queues, and a parser for its operations in history files. A queue's initial
+// elements are listed head first.
 func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, collectionInput, any] {
 	m := queueModel
 	m.Feasible = queueFeasible(initial.listElements())
@@ -211,7 +217,8 @@ func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, colle
 	}
 }
 
-// stackAdapter returns the model and the entry parser for stacks. With --initial [1 2], 2 is popped first.
+// stackAdapter returns a model of stacks, and a parser for its operations in history files. A stack's initial elements
+// are listed bottom first.
 func stackAdapter([]history.Entry, Initial) *adapter[*stackNode, collectionInput, any] {
 	return &adapter[*stackNode, collectionInput, any]{
 		model: stackModel,

@@ -91,6 +91,7 @@ func (u unknownValue) step(input *registerInput, output *registerOutput) (any, b
 	return u.exclude(input.old), true
 }
 
+// describeCall formats the operation without its result, such as "write x 3" or "cas x 1 to 2".
 func (in *registerInput) describeCall() string {
 	switch in.f {
 	case write:
@@ -102,6 +103,8 @@ func (in *registerInput) describeCall() string {
 	return withKey("read", in.key)
 }
 
+// describeResult formats the operation's result: the value read, "ok", "another value" for a failed compare-and-swap,
+// or "no response" if out is nil.
 func (in *registerInput) describeResult(out *registerOutput) string {
 	switch {
 	case out == nil:
@@ -114,7 +117,7 @@ func (in *registerInput) describeResult(out *registerOutput) string {
 	return "ok"
 }
 
-// registerAdapter returns the model and the entry parser for registers with read, write and compare-and-swap.
+// registerAdapter returns a model of compare-and-swap registers, and a parser for its operations in history files.
 func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, registerOutput] {
 	return &adapter[any, *registerInput, registerOutput]{
 		model: registerModel,

@@ -21,8 +21,10 @@ type bitSet struct {
 // bitPage is a block of 2,048 bits of a bitSet, the unit of copy-on-write.
 type bitPage [32]uint64
 
+// pageBits is the number of bits in one bitPage.
 const pageBits = 64 * len(bitPage{})
 
+// has reports whether n is in the set.
 func (e bitSet) has(n int) bool {
 	return n/pageBits < len(e.pages) && e.pages[n/pageBits][n%pageBits/64]&(1<<(n%64)) != 0
 }
@@ -83,6 +85,7 @@ func (e bitSet) disjoint(f bitSet) bool {
 	return e.allWords(f, func(a, b uint64) bool { return a&b == 0 })
 }
 
+// equal reports whether e and f have the same elements.
 func (e bitSet) equal(f bitSet) bool {
 	return e.size == f.size && e.hash == f.hash && e.subsetOf(f)
 }
@@ -199,7 +202,8 @@ func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool
 	return func(s setState) bool { return s.partial || s.present.subsetOf(largest) || largest.subsetOf(s.present) }
 }
 
-// setAdapter returns the model and the entry parser for sets. The parser maps each distinct element to a bit index.
+// setAdapter returns a model of sets, and a parser for its operations in history files. The parser maps each distinct
+// element to a bit index.
 func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput] {
 	names := new([]any)
 	numbers := map[any]int{}

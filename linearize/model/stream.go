@@ -5,7 +5,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Stream checks a history while it is read; see linearize.ModelStream.
+// Stream checks the linearizability of a history one entry at a time, while the history's file is being read.
 type Stream interface {
 	// Add checks the next operation, in the order of calls. It returns false when further
 	// operations can't change the result. The error is a *history.Error.

@@ -83,6 +83,7 @@ func expectAck(e *history.Entry) error {
 		e.F, history.Text(e.Result))
 }
 
+// hashUint returns a deterministic hash of x.
 func hashUint(x uint64) uint64 { return mix.Bits(x + 1) }
 
 func hashString(s string) uint64 {

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
+// pageStyle is the CSS that puts the HTML report's timeline diagram in a scrollable box.
 const pageStyle = ".picture { overflow-x: auto; border: 1px solid var(--line); border-radius: 6px; }"
 
 // HTML writes a self-contained page with the given title to out. It shows the explanation e and the timeline p, and
@@ -72,6 +73,7 @@ func (p *Picture) closeUp() *Picture {
 	return core
 }
 
+// capitalize returns s with its first letter, which must be ASCII, in upper case.
 func capitalize(s string) string {
 	if s == "" {
 		return s

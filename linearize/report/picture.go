@@ -105,7 +105,7 @@ func (p *Picture) layout() *layout {
 	return l
 }
 
-// visibleBars returns the bars to draw, in the order of their calls.
+// visibleBars returns the operations to draw, in call order. For a long history, that is only an excerpt.
 func (p *Picture) visibleBars() []Bar {
 	bars := slices.Clone(p.Bars)
 	slices.SortStableFunc(bars, func(a, b Bar) int { return cmp.Compare(a.Call, b.Call) })

@@ -52,7 +52,7 @@ func (f Fault) String() string {
 	}[f]
 }
 
-// Params describes the history to generate.
+// Params configures the random history that Generate returns.
 type Params struct {
 	Operations, Clients, Keys int
 	// UnknownPercent is the share of operations with an unknown outcome, in percent.

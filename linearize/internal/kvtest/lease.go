@@ -11,6 +11,7 @@ import (
 // leaseTTL is the TTL of all generated leases, in seconds.
 const leaseTTL = 5
 
+// isAlive reports whether lease id currently exists in s.
 func isAlive(s *spec.Store, id kv.LeaseID) bool {
 	return slices.Contains(slices.Collect(s.LiveLeases()), id)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// NaiveStore is a minimal store that shares no code with the specification. It keeps one map per revision, and
-// supports neither leases nor nested transactions.
+// NaiveStore is a minimal key-value store for testing the checkers' reference store, spec.Store, with which it shares
+// no code. It keeps one map per revision, and supports neither leases nor nested transactions.
 type NaiveStore struct{ states []map[string]kv.KeyValue }
 
 // NewNaiveStore returns an empty store at revision 1.
@@ -111,6 +111,7 @@ func (n *NaiveStore) txn(r kv.TxnRequest, workingCopy map[string]kv.KeyValue, wr
 	return resp
 }
 
+// keysIn returns the keys of m that lie in the range s, in ascending order.
 func keysIn(m map[string]kv.KeyValue, s kv.Span) []string {
 	var keys []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {

@@ -26,8 +26,8 @@ func (s *Store) Step(r kv.Request, resp kv.Response) bool {
 	return s.Apply(r) == nil && (resp == nil || s.Matches(r, resp))
 }
 
-// ApplyLogged applies one entry of the applied log. The log includes expiries, so unlike ApplyLease it never assumes
-// that a lease has expired unobserved.
+// ApplyLogged executes r, a request from a committed Raft log entry. Such a log lists lease expiries explicitly, so
+// ApplyLogged never assumes that a lease has expired unobserved.
 func (s *Store) ApplyLogged(r kv.Request) error {
 	if !IsLeaseRequest(r) {
 		return s.Apply(r)
@@ -135,6 +135,7 @@ func (s *Store) deleteKey(c *KeyState) {
 	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()}, false)
 }
 
+// compact sets the compaction revision to r.Revision. It fails if that is already compacted or in the future.
 func (s *Store) compact(r kv.CompactRequest) error {
 	switch {
 	case r.Revision < 0, r.Revision <= s.compacted:
@@ -148,7 +149,7 @@ func (s *Store) compact(r kv.CompactRequest) error {
 	return nil
 }
 
-// txn evaluates all comparisons, checks for every possible error, and only then executes the chosen branches.
+// txn executes transaction r atomically: it evaluates all comparisons and checks for errors before it changes any key.
 func (s *Store) txn(r kv.TxnRequest) error {
 	if err := s.checkTxn(r, &openEndedDeletes{}); err != nil {
 		return err

@@ -136,8 +136,8 @@ func (s *Store) observeAlive(id kv.LeaseID) bool {
 	return true
 }
 
-// MayGrant reports whether a grant with an unknown outcome, called by the time passed to SetGrantDeadline, can have
-// created lease id.
+// MayGrant reports whether a timed-out grant request can have created lease id. Only requests sent by the time last
+// passed to SetGrantDeadline count.
 func (s *Store) MayGrant(id kv.LeaseID) bool {
 	for _, grant := range s.unknownGrants {
 		if (grant.id == id || grant.id == 0) && grant.call <= s.grantDeadline {

@@ -11,7 +11,8 @@ import (
 // ErrForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
 var ErrForgotten = errors.New("the checker no longer has that revision")
 
-// checkRead returns the error for a read at revision r outside a transaction, if any.
+// checkRead returns an error if revision r can't be read outside a transaction, for example because it is compacted.
+// Zero or less means the current revision.
 func (s *Store) checkRead(r kv.Revision) error {
 	if r <= 0 {
 		return nil // the current revision
@@ -118,6 +119,7 @@ func sortPairs(r *kv.RangeRequest, pairs []kv.KeyValue) {
 	})
 }
 
+// compareBy compares a and b by the field that target selects, and returns −1, 0 or +1.
 func compareBy(target kv.SortTarget, a, b *kv.KeyValue) int {
 	switch target {
 	case kv.SortByVersion:

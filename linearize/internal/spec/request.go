@@ -146,6 +146,7 @@ func EachKey(r kv.Request, visit func(key string)) (complete bool) {
 	return complete
 }
 
+// hasNestedTxn reports whether either branch of r contains another transaction.
 func hasNestedTxn(r kv.TxnRequest) bool {
 	for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
 		for _, op := range ops {

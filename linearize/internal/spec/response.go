@@ -44,6 +44,7 @@ type responseBuffer struct {
 	tieEnds []int
 }
 
+// reset empties the buffer for the next response, and keeps the capacity of its slices.
 func (a *responseBuffer) reset() {
 	a.revision, a.count, a.more, a.hasPrev, a.succeeded = 0, 0, false, false, false
 	a.kvs, a.inner, a.tieEnds = a.kvs[:0], a.inner[:0], a.tieEnds[:0]
@@ -175,6 +176,7 @@ func (a *responseBuffer) response(r kv.Request) kv.Response {
 	return kv.CompactResponse{Header: h}
 }
 
+// clonePairs returns a copy of pairs, or nil if it is empty.
 func clonePairs(pairs []kv.KeyValue) []kv.KeyValue {
 	if len(pairs) == 0 {
 		return nil

@@ -215,7 +215,7 @@ func (s *Store) LimitPast(maxVersions int) {
 	s.oldestKept = s.revision
 }
 
-// SetOldestKept makes reads below revision r return ErrForgotten, as they must after ForgetBefore(r).
+// SetOldestKept declares r to be the oldest revision still in memory. Reads below r then return ErrForgotten.
 func (s *Store) SetOldestKept(r kv.Revision) { s.oldestKept = r }
 
 // toggleKeyDigest XORs the hash of key c, if it is live, into the store's digest. A second call removes it again.
@@ -267,6 +267,7 @@ type sortedKeys struct{ chunks [][]*KeyState }
 // chunkSize is the number of keys above which a chunk of sortedKeys is split in half.
 const chunkSize = 256
 
+// insert adds the new key c at its sorted position, and splits its chunk if that exceeds chunkSize.
 func (o *sortedKeys) insert(c *KeyState) {
 	if len(o.chunks) == 0 {
 		o.chunks = [][]*KeyState{{c}}

@@ -148,6 +148,7 @@ func (c *writeSet) addTxn(txn kv.TxnRequest) error {
 	return nil
 }
 
+// contains reports whether c has a put of key, or a deletion whose range covers key.
 func (c *writeSet) contains(key string) bool {
 	return slices.Contains(c.puts, key) || slices.ContainsFunc(c.dels, func(d kv.Span) bool {
 		return key == d.Key && d.End == "" || d.Key <= key && key < d.End
