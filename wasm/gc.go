@@ -25,7 +25,7 @@ const (
 // gcSentinel is an unreachable object whose finalizer signals that a collection has finished.
 type gcSentinel struct{ _ [32]byte }
 
-// startGCPacer sets the GC percentage, and adjusts it after every collection.
+// startGCPacer retunes GOGC after every garbage collection, aiming for a heap size between minHeap and maxHeap.
 func startGCPacer() {
 	sizes := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"},

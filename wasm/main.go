@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
+// main exposes the playground's engine to JavaScript as the global function castaway, and then blocks forever.
 func main() {
 	startGCPacer()
 	s := session.New()

@@ -42,7 +42,7 @@ func All() []Bug {
 	return slices.Concat(electionBugs(), replicationBugs(), membershipBugs(), readBugs(), serviceBugs(), diskBugs())
 }
 
-// codePrefix is the prefix of the names that Bug.Code returns.
+// codePrefix begins every opaque bug alias, which exercises use to hide a bug's name.
 const codePrefix = "hidden-"
 
 // Code returns an opaque alias for the bug, for exercises in which the name would give away the solution.

@@ -5,7 +5,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// diskBugs returns bugs in what a member assumes about its disk.
+// diskBugs returns the injectable bugs in which a member makes a wrong assumption about its disk.
 func diskBugs() []Bug {
 	return []Bug{
 		{

@@ -5,7 +5,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// electionBugs returns bugs that let the wrong member lead.
+// electionBugs returns the injectable bugs in Raft's leader election.
 func electionBugs() []Bug {
 	return []Bug{
 		{

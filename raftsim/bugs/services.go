@@ -69,7 +69,7 @@ func serviceBugs() []Bug {
 	}
 }
 
-// unfence replaces every fenced lock workload with one that omits the fencing check.
+// unfence makes the clients of c that hold a distributed lock write without checking their fencing token.
 func unfence(c *raftsim.Config) {
 	for i := range c.Clients {
 		if lock, ok := c.Clients[i].Workload.(*workload.Lock); ok && lock.Fenced {
@@ -81,7 +81,7 @@ func unfence(c *raftsim.Config) {
 // unfencedLock is a lock workload that declares the Fencing invariant, but writes without comparing its token.
 type unfencedLock struct{ workload.Lock }
 
-// Next returns the lock workload's next request, but strips the fencing check from writes to the resource.
+// Next returns the wrapped Lock's next request, but turns a fenced write to l.Resource into an unconditional put.
 func (l *unfencedLock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	r, more := l.Lock.Next(t)
 	if txn, ok := r.(kv.TxnRequest); ok {

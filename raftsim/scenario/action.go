@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// parsedAction is a fault or request from a scenario, with its normalized text if that differs from its String.
+// parsedAction is a fault or request from a scenario. text, if set, replaces action.String() when formatting.
 type parsedAction struct {
 	action action.Action
 	text   string
@@ -24,18 +24,17 @@ func (d parsedAction) canonicalText() string {
 	return d.action.String()
 }
 
-// actions maps each action keyword to its parser. parseActionArgs handles `link`, `client` and `when` itself, because
-// their canonical text can differ from the action's String.
+// actions maps each action keyword to its parser, except `link`, `client` and `when` (see parseActionArgs).
 var actions = []keywordParser[action.Action]{
-	{"crash", parseCrash},
+	{"crash", parseCrashAction},
 	{"kill", multiMemberParser(func(t action.Target) action.Action { return action.Kill{Member: t} })},
-	{"restart", parseRestart},
+	{"restart", parseRestartAction},
 	{"force-new-cluster", singleMemberParser(func(t action.Target) action.Action {
 		return action.ForceNewCluster{Member: t}
 	})},
 	{"snapshot", parseSnapshotAction},
 	{"pause", parsePause},
-	{"resume", parseResume},
+	{"resume", parseResumeAction},
 	{"clock", parseClock},
 	{"timeout", singleMemberParser(func(t action.Target) action.Action { return action.Timeout{Member: t} })},
 	{"transfer", singleMemberParser(func(t action.Target) action.Action { return action.Transfer{To: t} })},
@@ -43,7 +42,7 @@ var actions = []keywordParser[action.Action]{
 	{"end-faults", func(*parser) (action.Action, error) { return action.EndFaults{}, nil }},
 	{"partition", parsePartition},
 	{"isolate", parsePartition},
-	{"heal", parseHeal},
+	{"heal", parseHealAction},
 	{"bridge", singleMemberParser(func(t action.Target) action.Action { return action.Bridge{Member: t} })},
 	{"ring", func(*parser) (action.Action, error) { return action.Ring{}, nil }},
 	{"flap", parseFlap},
@@ -93,7 +92,7 @@ func (s *Scenario) parseAction(text string) (parsedAction, error) {
 	return d, nil
 }
 
-// readAction is like parseAction, but returns a plain error and its byte offset in text.
+// readAction parses text as an action, such as `crash S2`. errOffset is the byte offset of err in text.
 func (s *Scenario) readAction(text string) (d parsedAction, errOffset int, err error) {
 	if err := syntax.CheckText(text); err != nil {
 		return parsedAction{}, syntax.OffsetOf(err, 0), err
@@ -116,7 +115,7 @@ func (s *Scenario) readAction(text string) (d parsedAction, errOffset int, err e
 	return d, syntax.OffsetOf(err, r.Offset()), err
 }
 
-// action reads an action keyword and its arguments.
+// action reads a fault or a request, such as `crash S2`: a keyword and its arguments.
 func (r *parser) action() (parsedAction, error) {
 	name, err := r.Choice("action", actionNames...)
 	if err != nil {
@@ -129,7 +128,7 @@ func (r *parser) action() (parsedAction, error) {
 	return d, err
 }
 
-// parseActionArgs reads the arguments that follow the action keyword name.
+// parseActionArgs reads the arguments of the action whose keyword, such as "crash", is given in name.
 func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	switch name {
 	case "link":
@@ -199,6 +198,7 @@ type atStatement struct {
 	parsedAction
 }
 
+// parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption, a bookmark or a quiz.
 func parseAtStatement(r *parser) (statement, error) {
 	at, err := parseWord(r, "a time", unit.ParseTime)
 	if err != nil {

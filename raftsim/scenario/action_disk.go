@@ -52,7 +52,7 @@ func parseDisk(r *parser) (action.Action, error) {
 	}
 }
 
-// parseDiskFull reads the free space of a disk: a size, or `unlimited`.
+// parseDiskFull reads the argument of the fault `disk MEMBER full`: the remaining free space, or `unlimited`.
 func parseDiskFull(r *parser, member action.Target) (action.Action, error) {
 	if r.Accept(action.Unlimited) {
 		return action.FillDisk{Member: member, Bytes: -1}, nil

@@ -36,7 +36,7 @@ func forMembers(members []action.Target, base action.Action) action.Action {
 	return action.Each{Action: base, Members: members}
 }
 
-func parseCrash(r *parser) (action.Action, error) {
+func parseCrashAction(r *parser) (action.Action, error) {
 	members, err := r.members("torn")
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func parseCrash(r *parser) (action.Action, error) {
 	return forMembers(members, action.Crash{Member: members[0], Torn: r.Accept("torn")}), nil
 }
 
-func parseRestart(r *parser) (action.Action, error) {
+func parseRestartAction(r *parser) (action.Action, error) {
 	if r.Done() {
 		return action.Restart{}, nil
 	}
@@ -72,7 +72,7 @@ func parsePause(r *parser) (action.Action, error) {
 	return action.PauseClient{Client: name, For: t}, err
 }
 
-func parseResume(r *parser) (action.Action, error) {
+func parseResumeAction(r *parser) (action.Action, error) {
 	if r.Done() {
 		return action.Resume{}, nil
 	}
@@ -106,8 +106,7 @@ func parseSettle(r *parser) (action.Action, error) {
 	return action.Settle{Within: within}, err
 }
 
-// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that take new
-// members.
+// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that add one.
 var membershipChanges = []struct {
 	word  string
 	isNew bool

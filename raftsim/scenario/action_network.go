@@ -42,7 +42,7 @@ func parseMultiwayPartition(r *parser) (action.Action, error) {
 	}
 }
 
-func parseHeal(r *parser) (action.Action, error) {
+func parseHealAction(r *parser) (action.Action, error) {
 	a, b, oneWay, err := r.groups()
 	return action.Heal{A: a, B: b, OneWay: oneWay}, err
 }

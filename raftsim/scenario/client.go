@@ -33,7 +33,7 @@ type clientStatement struct {
 	settings []parsedSetting[raftsim.Client]
 }
 
-func parseClient(r *parser) (statement, error) {
+func parseClientStatement(r *parser) (statement, error) {
 	s := &clientStatement{}
 	if err := s.parseNames(r); err != nil {
 		return nil, err
@@ -86,8 +86,7 @@ func (s *clientStatement) parseNames(r *parser) error {
 	return nil
 }
 
-// suggestWorkload replaces the error for a missing workload with a suggestion, if one of the client names looks like a
-// misspelled workload.
+// suggestWorkload returns err, or a "did you mean" error if a client name looks like a misspelled workload keyword.
 func (s *clientStatement) suggestWorkload(err error) error {
 	for _, name := range s.names {
 		if near := syntax.Nearest(name, workloadNames()); near != "" {
@@ -309,7 +308,7 @@ var clientSettings = []setting[raftsim.Client]{
 		"endpoint", parseEndpoint,
 		fieldDiff(action.Target.String, func(c *raftsim.Client) *action.Target { return &c.Endpoint }),
 	},
-	positiveTimeSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
+	positiveDurationSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
 }
 
 // workloadClientSettings lists the settings for clients that generate their own requests.

@@ -18,7 +18,7 @@ import (
 // membersStatement is the line `members N`, which sets the initial cluster size.
 type membersStatement int
 
-func parseMembers(r *parser) (statement, error) {
+func parseMembersStatement(r *parser) (statement, error) {
 	n, err := r.Int("how many members", 1, action.MaxMembers)
 	return membersStatement(n), err
 }
@@ -49,7 +49,7 @@ func (s batchStatement) applyTo(sc *Scenario) error {
 // quotaStatement is the line `quota-backend-bytes SIZE`, which limits the store's size like etcd's flag.
 type quotaStatement int64
 
-func parseQuota(r *parser) (statement, error) {
+func parseQuotaStatement(r *parser) (statement, error) {
 	n, err := parseWord(r, "a size such as 64KiB", unit.ParseSize)
 	if err == nil && n == 0 {
 		err = errors.New("expected a size of at least 1B")
@@ -86,7 +86,7 @@ func (s corruptCheckStatement) applyTo(sc *Scenario) error {
 // seedStatement is the line `seed N`, which seeds all random choices of the run.
 type seedStatement uint64
 
-func parseSeed(r *parser) (statement, error) {
+func parseSeedStatement(r *parser) (statement, error) {
 	n, err := parseWord(r, "a number", parseUint64)
 	return seedStatement(n), err
 }
@@ -182,11 +182,11 @@ type clusterStatement struct {
 
 var timingSettings = []setting[raftsim.Config]{
 	rangeSetting("election", func(c *raftsim.Config) *unit.Range { return &c.Timing.Election }),
-	timeSetting("heartbeat", func(c *raftsim.Config) *unit.Time { return &c.Timing.Heartbeat }),
+	durationSetting("heartbeat", func(c *raftsim.Config) *unit.Time { return &c.Timing.Heartbeat }),
 }
 
 var clocksSettings = []setting[raftsim.Config]{
-	timeSetting("offset", func(c *raftsim.Config) *unit.Time { return &c.Clocks.Offset }),
+	durationSetting("offset", func(c *raftsim.Config) *unit.Time { return &c.Clocks.Offset }),
 	newSetting("drift", "millionths such as 100ppm", unit.ParsePPM, unit.FormatPPM,
 		func(c *raftsim.Config) *int64 { return &c.Clocks.Drift }),
 }
@@ -247,6 +247,7 @@ func parseBeyondModel(*parser) (statement, error) { return beyondModelStatement{
 
 func (beyondModelStatement) canonicalText() string { return "beyond-model" }
 
+// applyTo permits faults in sc that Raft is not designed to survive.
 func (beyondModelStatement) applyTo(sc *Scenario) error {
 	sc.config.BeyondModel = true
 	return nil
@@ -328,7 +329,7 @@ func formatBandwidth(n int64) string {
 // networkStatement is the line `network SETTINGS`, which sets the default latency, loss and bandwidth of links.
 type networkStatement []parsedSetting[action.Link]
 
-func parseNetwork(r *parser) (statement, error) {
+func parseNetworkStatement(r *parser) (statement, error) {
 	if r.Done() {
 		return nil, fmt.Errorf("the line ends too early: expected %s", syntax.OneOf(settingNames(linkSettings)))
 	}

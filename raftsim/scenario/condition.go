@@ -65,8 +65,7 @@ func countCondition(count func(*raftsim.World) int) func(*parser) (condition, er
 	}
 }
 
-// clientCondition returns a parser that reads a client name. The resulting condition applies predicate to that
-// client's last operation.
+// clientCondition returns a parser of a client name. Its condition applies predicate to that client's last operation.
 func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
 	return func(r *parser) (condition, error) {
 		name, err := parseWord(r, "a client's name", r.sc.parseClientName)
@@ -165,8 +164,7 @@ func highestTerm(w *raftsim.World) int {
 	return int(term)
 }
 
-// isSplitVote reports whether several members ask for votes in the newest term, and none of them
-// can win any more, because too many votes went to others.
+// isSplitVote reports whether the newest term has several candidates, none of which can still win a majority.
 func isSplitVote(w *raftsim.World) bool {
 	term := raft.Term(highestTerm(w))
 	// votes counts the votes for each member. open counts the running members that have not voted yet.

@@ -18,7 +18,7 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	if i := s.findLine("seed"); i >= 0 {
 		lines[i].text = withLineEnding(text+prefixIfSet(" ", lines[i].comment), lines[i].text)
 	} else {
-		lines = s.insert(1, text)
+		lines = s.insertLine(1, text)
 	}
 	return mustParse(lines)
 }
@@ -39,7 +39,7 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 	if actionTime > s.length {
 		lines = s.withLength(min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second))
 	}
-	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(actionTime), added.canonicalText())
+	edited := (&Scenario{lines: lines}).insertLine(s.insertionIndex(actionTime), added.canonicalText())
 	next, err := Parse((&Scenario{lines: edited}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
@@ -62,14 +62,14 @@ func (s *Scenario) insertionIndex(actionTime unit.Time) int {
 	if pos = s.findLine("at"); pos < 0 {
 		pos = s.findLine("run")
 	}
-	for pos > 1 && isComment(s.lines[pos-1]) {
+	for pos > 1 && isCommentOnly(s.lines[pos-1]) {
 		pos--
 	}
 	return pos
 }
 
-// insert returns a copy of s.lines with text inserted as a new line at index i.
-func (s *Scenario) insert(i int, text string) []line {
+// insertLine returns a copy of s.lines with text inserted as a new line at index i.
+func (s *Scenario) insertLine(i int, text string) []line {
 	end := trailingNewline(s.lines[i-1].text)
 	lines := slices.Clone(s.lines)
 	if end == "" { // the last line has no line break
@@ -88,7 +88,7 @@ func (s *Scenario) withLength(length unit.Time) []line {
 	return lines
 }
 
-func isComment(l line) bool { return l.statement == nil && l.comment != "" }
+func isCommentOnly(l line) bool { return l.statement == nil && l.comment != "" }
 
 // prefixIfSet returns lead + text, or "" if text is empty.
 func prefixIfSet(lead, text string) string {
@@ -159,10 +159,10 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 	if pos < 0 {
 		pos = s.findLine("run")
 	}
-	for pos > 1 && isComment(s.lines[pos-1]) {
+	for pos > 1 && isCommentOnly(s.lines[pos-1]) {
 		pos--
 	}
-	next, err := Parse((&Scenario{lines: s.insert(pos, bugStatement(name).canonicalText())}).String())
+	next, err := Parse((&Scenario{lines: s.insertLine(pos, bugStatement(name).canonicalText())}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
 	}

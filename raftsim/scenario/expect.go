@@ -36,7 +36,7 @@ var expectations = []keywordParser[expectation]{
 	{"stale-writes", parseExpectStaleWrites},
 }
 
-func parseExpect(r *parser) (statement, error) {
+func parseExpectStatement(r *parser) (statement, error) {
 	name, err := r.Choice("expectation", keywordsOf(expectations)...)
 	if err != nil {
 		return nil, err
@@ -162,6 +162,7 @@ func (e expectCount) applyTo(sc *Scenario) error {
 	return nil
 }
 
+// check reports whether the number of trace events that matched e.Pattern is in the expected range.
 func (e expectCount) check(r *Result) (actual string, met bool) {
 	n := r.counts[*e.index]
 	return strconv.Itoa(n), e.contains(n)

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// findWorkload returns the first client workload of type W in sc that satisfies predicate, or nil.
+// findWorkload returns the first client workload of type W in sc that satisfies predicate, or nil if none does.
 func findWorkload[W any](sc *Scenario, predicate func(*W) bool) *W {
 	for i := range sc.config.Clients {
 		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && predicate(w) {
@@ -41,8 +41,7 @@ func (e expectIncrements) canonicalText() string { return "increments " + kv.Quo
 
 func (expectIncrements) applyTo(*Scenario) error { return nil }
 
-// check requires the counter's final value to equal the number of acknowledged increments, plus the unacknowledged
-// ones that took effect.
+// check compares the counter's final value with the number of increments that took effect, acknowledged or not.
 func (e expectIncrements) check(r *Result) (actual string, met bool) {
 	i := slices.IndexFunc(r.Counters, func(c Counter) bool { return c.Key == string(e) })
 	c := r.Counters[i]
@@ -84,8 +83,7 @@ func (e expectBank) check(r *Result) (actual string, met bool) {
 	return fmt.Sprintf("every read finds a total of %d", int64(e.bank.Accounts)*e.bank.Balance), true
 }
 
-// expectStaleWrites is `expect stale-writes LOCK AMOUNT`. It counts the writes to a protected
-// resource that took effect after the lock had passed to another client.
+// expectStaleWrites is the assertion `expect stale-writes LOCK RANGE` on successful writes by former lock holders.
 type expectStaleWrites struct {
 	alwaysValid
 	lock *workload.Lock
@@ -109,6 +107,7 @@ func (e expectStaleWrites) canonicalText() string {
 	return "stale-writes " + kv.Quote(e.lock.Key) + " " + e.String()
 }
 
+// check reports whether the number of writes with an outdated fencing token is in the expected range.
 func (e expectStaleWrites) check(r *Result) (actual string, met bool) {
 	n := len(e.lock.StaleWrites(r.World))
 	return strconv.Itoa(n), e.contains(n)
@@ -165,6 +164,7 @@ func (e expectResponse) canonicalText() string {
 	return words
 }
 
+// check reports whether e.client received e.responses, in order, for its executions of e.command.
 func (e expectResponse) check(r *Result) (actual string, met bool) {
 	var found []string
 	holds := true

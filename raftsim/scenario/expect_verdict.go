@@ -44,8 +44,7 @@ func propertyNames() []string {
 	return append(append(check.Properties(), linearizability), guaranteeNames...)
 }
 
-// guaranteeNames lists the client guarantees other than linearizability, including the invariants of locks, leases and
-// workloads.
+// guaranteeNames lists the client-visible properties other than linearizability, including workload invariants.
 var guaranteeNames = func() (names []string) {
 	for _, name := range append(guarantee.Names(), check.LockOwnership, check.LeaseIsKept) {
 		names = append(names, string(name))
@@ -68,6 +67,7 @@ type expectHolds struct {
 	property string
 }
 
+// parseExpectHolds reads the PROPERTY of `expect holds PROPERTY`, which the run must not violate.
 func parseExpectHolds(r *parser) (expectation, error) {
 	property, err := r.Choice("property", propertyNames()...)
 	return expectHolds{property: property}, err
@@ -75,7 +75,7 @@ func parseExpectHolds(r *parser) (expectation, error) {
 
 func (e expectHolds) canonicalText() string { return "holds " + kv.Quote(e.property) }
 
-// check implements expectation. A guarantee that the run did not check does not count as holding.
+// check reports whether the run verified e.property. A property that was never tested counts as not met.
 func (e expectHolds) check(r *Result) (actual string, met bool) {
 	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Holds
@@ -97,6 +97,7 @@ func parseExpectViolated(r *parser) (expectation, error) {
 
 func (e expectViolated) canonicalText() string { return "violated " + kv.Quote(e.property) }
 
+// check reports whether the run violated e.property, as the scenario expects.
 func (e expectViolated) check(r *Result) (actual string, met bool) {
 	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Violated

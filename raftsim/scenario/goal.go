@@ -184,7 +184,7 @@ func (s goalStatement) applyTo(sc *Scenario) error {
 // hintStatement is the line `hint TEXT`, which adds a hint to the preceding `goal` line.
 type hintStatement string
 
-func parseHint(r *parser) (statement, error) {
+func parseHintStatement(r *parser) (statement, error) {
 	text, err := r.NonEmpty("a sentence in quotes")
 	return hintStatement(text), err
 }
@@ -200,7 +200,7 @@ func (s hintStatement) applyTo(sc *Scenario) error {
 	return nil
 }
 
-// lastGoal returns the most recently parsed goal, or nil if there is none.
+// lastGoal returns the lesson task of the most recently parsed `goal` line, or nil if there is none.
 func (s *Scenario) lastGoal() *Goal {
 	if len(s.goals) == 0 {
 		return nil
@@ -215,13 +215,13 @@ type GoalResult struct {
 	At      unit.Time
 }
 
-// goalState is the progress towards a goal, with the time of its last change.
+// goalState records how many steps of a lesson's Goal a run has completed, and when that progress last changed.
 type goalState struct {
 	goalProgress
 	at unit.Time
 }
 
-// TrackGoals makes w, which must run s, evaluate the goals after every step. GoalsAt returns the results.
+// TrackGoals makes w, a simulation of s, evaluate s's `goal` lines after every step. GoalsAt returns the results.
 func (s *Scenario) TrackGoals(w *raftsim.World) {
 	if len(s.goals) > 0 {
 		w.Derive(s.updateGoals)

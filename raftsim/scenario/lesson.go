@@ -50,7 +50,7 @@ func (s *Scenario) Marks() []Mark { return slices.Clone(s.lesson.marks) }
 // Questions returns the quiz questions from the `at TIME ask` lines, in order of time.
 func (s *Scenario) Questions() []Question { return slices.Clone(s.lesson.questions) }
 
-// lessonStatements lists the keywords that can follow `at TIME` but are not actions.
+// lessonStatements lists the parsers of the `at TIME` lines that only annotate a run: `say`, `mark` and `ask`.
 var lessonStatements = []struct {
 	word  string
 	parse func(*parser, statementTime) (timedStatement, error)
@@ -84,6 +84,7 @@ type sayStatement struct {
 	text string
 }
 
+// parseSayStatement reads the TEXT of `at TIME say TEXT`, a caption to show during playback.
 func parseSayStatement(r *parser, at statementTime) (timedStatement, error) {
 	text, err := r.NonEmpty("a sentence in quotes")
 	return &sayStatement{at, text}, err
@@ -135,6 +136,7 @@ const (
 	wrongAnswer = "wrong"
 )
 
+// parseAskStatement reads the quiz question and the answers of an `at TIME ask …` line.
 func parseAskStatement(r *parser, at statementTime) (timedStatement, error) {
 	s := &askStatement{statementTime: at}
 	var err error
@@ -172,6 +174,7 @@ func (s *askStatement) canonicalText() string {
 	return words
 }
 
+// applyTo appends the quiz question s to sc's lesson.
 func (s *askStatement) applyTo(sc *Scenario) error {
 	sc.lesson.questions = append(sc.lesson.questions, Question{s.scheduledAt(), s.text, s.answers})
 	return nil

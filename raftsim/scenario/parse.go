@@ -89,18 +89,18 @@ const (
 	numPhases
 )
 
-// statementKinds lists the kinds of statements.
+// statementKinds lists every keyword that can begin a scenario line, with the parser for such lines.
 var statementKinds = []statementKind{
-	{keyword: "members", parse: parseMembers},
-	{keyword: "seed", parse: parseSeed, phase: phaseCluster},
+	{keyword: "members", parse: parseMembersStatement},
+	{keyword: "seed", parse: parseSeedStatement, phase: phaseCluster},
 	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
 	{keyword: "batch", parse: parseBatchStatement, phase: phaseCluster},
 	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
 	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
-	{keyword: "network", parse: parseNetwork, phase: phaseCluster},
+	{keyword: "network", parse: parseNetworkStatement, phase: phaseCluster},
 	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},
 	{keyword: "snapshots", parse: clusterSettingsParser("snapshots", snapshotsSettings), phase: phaseCluster},
-	{keyword: "quota-backend-bytes", parse: parseQuota, phase: phaseCluster},
+	{keyword: "quota-backend-bytes", parse: parseQuotaStatement, phase: phaseCluster},
 	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
 	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},
@@ -108,12 +108,12 @@ var statementKinds = []statementKind{
 	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
 	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
 	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},
-	{keyword: "client", parse: parseClient, repeatable: true, phase: phaseClients},
+	{keyword: "client", parse: parseClientStatement, repeatable: true, phase: phaseClients},
 	{keyword: "at", parse: parseAtStatement, repeatable: true, phase: phaseSchedule},
 	{keyword: "goal", parse: parseGoal, repeatable: true, phase: phaseExpectations},
-	{keyword: "hint", parse: parseHint, repeatable: true, phase: phaseExpectations},
+	{keyword: "hint", parse: parseHintStatement, repeatable: true, phase: phaseExpectations},
 	{keyword: "offer", parse: parseOfferStatement, repeatable: true, phase: phaseExpectations},
-	{keyword: "expect", parse: parseExpect, repeatable: true, phase: phaseExpectations},
+	{keyword: "expect", parse: parseExpectStatement, repeatable: true, phase: phaseExpectations},
 }
 
 // line is one line of a scenario.
@@ -248,8 +248,7 @@ func (s *Scenario) build() error {
 	return nil
 }
 
-// locateConfigError converts a validation error of the configuration to an *Error, at the line of the invalid action if
-// there is one.
+// locateConfigError converts err from Config.Validate to an *Error, at the line of the invalid action if known.
 func (s *Scenario) locateConfigError(err error) error {
 	var invalid *raftsim.ScheduleError
 	if !errors.As(err, &invalid) {
@@ -349,7 +348,7 @@ func (s *Scenario) checkStatementCounts() error {
 	return nil
 }
 
-// findLine returns the index of the first line that begins with word, or -1.
+// findLine returns the index of the first line whose keyword is word, or -1 if there is none.
 func (s *Scenario) findLine(word string) int {
 	return slices.IndexFunc(s.lines, func(l line) bool { return l.kind != nil && l.kind.keyword == word })
 }

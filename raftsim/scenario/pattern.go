@@ -23,8 +23,7 @@ const (
 // requestKinds lists the etcdctl commands by which an event pattern can filter, as in `of put`.
 var requestKinds = slices.DeleteFunc(etcdctl.Commands(), func(c string) bool { return c == "compact" || c == "watch" })
 
-// parsePattern reads the name of an event, followed by `at MEMBER`, `by CLIENT`, `of MESSAGE` or
-// `of COMMAND`, and `on KEY` in any order.
+// parsePattern reads an event name and optional filters: `at MEMBER`, `by CLIENT`, `of MESSAGE|COMMAND`, `on KEY`.
 func parsePattern(r *parser) (p action.Pattern, err error) {
 	if p.Event, err = r.Choice("event", trace.EventNames()...); err != nil {
 		return p, err

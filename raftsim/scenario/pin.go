@@ -20,6 +20,7 @@ func parseBenignStatement(*parser) (statement, error) { return benignStatement{}
 
 func (benignStatement) canonicalText() string { return "benign" }
 
+// applyTo makes every random choice in sc default to its fault-free outcome.
 func (benignStatement) applyTo(sc *Scenario) error {
 	sc.config.Benign = true
 	return nil

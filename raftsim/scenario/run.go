@@ -115,13 +115,13 @@ func (r *Result) collectCounters(s *Scenario) {
 	for _, c := range s.config.Clients {
 		w, ok := c.Workload.(*workload.CASCounter)
 		if ok && !slices.ContainsFunc(r.Counters, func(c Counter) bool { return c.Key == w.Key }) {
-			r.Counters = append(r.Counters, r.counter(w.Key))
+			r.Counters = append(r.Counters, r.tallyIncrements(w.Key))
 		}
 	}
 }
 
-// counter tallies the increments of key in r.History by outcome.
-func (r *Result) counter(key string) Counter {
+// tallyIncrements tallies the increments of key in r.History by outcome.
+func (r *Result) tallyIncrements(key string) Counter {
 	c := Counter{Key: key}
 	c.Final, _ = r.finalValue(key)
 	for i, op := range r.History {

@@ -56,12 +56,12 @@ func rangeSetting[C any](name string, field func(*C) *unit.Range) setting[C] {
 	return newSetting(name, "a time such as 5ms, or 1ms..5ms", unit.ParseRange, unit.Range.String, field)
 }
 
-func timeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
+func durationSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
 	return newSetting(name, "a time such as 20ms", unit.ParseTime, unit.Time.String, field)
 }
 
-// positiveTimeSetting returns a setting whose value is a time longer than 0.
-func positiveTimeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
+// positiveDurationSetting returns a setting whose value is a time longer than 0.
+func positiveDurationSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
 	return newSetting(name, "a time such as 20ms", unit.ParsePositiveTime, unit.Time.String, field)
 }
 

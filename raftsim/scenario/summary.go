@@ -48,7 +48,7 @@ func (r *Result) formatVerdict() string {
 	return words
 }
 
-// Reason returns one sentence that says why the run is not linearizable.
+// Reason explains in one sentence which property the run violated, or why its verdict is undecided.
 func (r *Result) Reason() string {
 	if violation := r.World.Violation(); violation != nil {
 		return violation.Error()
@@ -67,7 +67,7 @@ func (r *Result) violatesLinearizability() bool {
 	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != crosscheck.Disagreed
 }
 
-// ViolatedProperty returns the name of the violated property that Result.Reason explains, or "" if none.
+// ViolatedProperty returns the name of a property that the run violated, or "" if there is none.
 func (r *Result) ViolatedProperty() string {
 	if violation := r.World.Violation(); violation != nil {
 		return violation.Property
@@ -81,7 +81,7 @@ func (r *Result) ViolatedProperty() string {
 	return ""
 }
 
-// String returns the counter and its increments on one line.
+// String formats the counter's key, final value and increment tallies on one line.
 func (c Counter) String() string {
 	return fmt.Sprintf(
 		"%s is %s at the end; increments: %d acknowledged, %d unknown of which %d took effect; %d lost races",
@@ -105,8 +105,7 @@ func (e Expectation) String() string {
 	return fmt.Sprintf("%s: %s: %s", e.Text, holds, e.Found)
 }
 
-// FormatEvent formats an event as a line of the trace, with its time and without a line break. It returns false for
-// events that the trace omits.
+// FormatEvent formats e as a timestamped trace line without a newline, or returns false if traces omit e.
 func FormatEvent(e *trace.Event) (string, bool) {
 	sentence, ok := e.Sentence()
 	if !ok {

@@ -34,7 +34,7 @@ func Describe(c *raftsim.Config, length unit.Time, bug string) string {
 	return describe(c, length, bug).text.String()
 }
 
-// describe prints the scenario for Write and Describe, and returns the printer that holds the text.
+// describe formats configuration c as scenario text, and returns the printer that holds that text.
 func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	w := &printer{defaults: raftsim.DefaultConfig(defaultMembers)}
 	w.writeLine(versionLine)
@@ -164,7 +164,7 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 	}
 }
 
-// formatClient returns the part of a `client` statement after the names.
+// formatClient formats c's workload and settings, which follow the client's name in a `client` line.
 func (w *printer) formatClient(c raftsim.Client) string {
 	if lock, ok := c.Workload.(*workload.Lock); ok && lock.Writes < 1 {
 		normalized := *lock

@@ -50,11 +50,11 @@ func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if b.Transfers > 0 && b.completed >= b.Transfers {
 		return nil, false
 	}
-	return b.read(), true
+	return b.readAccounts(), true
 }
 
-// read returns the range request that reads all accounts.
-func (b *Bank) read() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix(b.Prefix)} }
+// readAccounts returns the range request that reads all accounts.
+func (b *Bank) readAccounts() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix(b.Prefix)} }
 
 // afterRead returns the request that follows a read of all accounts: their creation if there are none, or else a
 // transfer. It returns false if no transfer is possible, which stops the client.
@@ -68,7 +68,8 @@ func (b *Bank) afterRead(t *raftsim.Turn, allAccounts kv.RangeResponse) (kv.Requ
 	return nil, false
 }
 
-// createAccounts returns the request that creates all accounts, unless they exist.
+// createAccounts returns a transaction that creates b.Accounts keys with the initial balance, unless the first one
+// exists.
 func (b *Bank) createAccounts() kv.Request {
 	r := kv.TxnRequest{Compare: []kv.Compare{{Key: withNumber(b.Prefix, 0), Target: kv.TargetCreate}}}
 	for i := range b.Accounts {
@@ -131,7 +132,7 @@ func (b *Bank) Validate() error {
 	return cmp.Or(checkNotEmpty("prefix", b.Prefix), checkNotNegative("transfers", b.Transfers))
 }
 
-// String describes the client's progress.
+// String reports how many transfers the client has completed.
 func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.completed) }
 
 // BankKeepsMoney names the invariant that a read of all accounts misses none, and sums to the initial total.
@@ -142,11 +143,11 @@ func (b *Bank) Invariant() raftsim.Invariant {
 	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.checkTotal}
 }
 
-// checkTotal describes how a read of all accounts violates BankKeepsMoney, or returns "". It accepts an empty result,
-// because the accounts may not have been created yet.
+// checkTotal returns a complaint if r reads all accounts, and response has a missing account, an invalid balance or a
+// wrong total. Otherwise it returns "". An empty response passes, because the accounts may not exist yet.
 func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 	all, ok := response.(kv.RangeResponse)
-	if read, isRange := r.(kv.RangeRequest); !ok || !isRange || read.Span != b.read().Span || all.Count == 0 {
+	if read, isRange := r.(kv.RangeRequest); !ok || !isRange || read.Span != b.readAccounts().Span || all.Count == 0 {
 		return ""
 	}
 	if len(all.KVs) != b.Accounts {
@@ -166,7 +167,7 @@ func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 	return ""
 }
 
-// Check returns an error that names the first operation that violates BankKeepsMoney.
+// Check returns an error for the first read in h that finds a missing account, an invalid balance or a wrong total.
 func (b *Bank) Check(h linearize.History) error {
 	for i, op := range h {
 		if why := b.checkTotal(op.Request, op.Response); why != "" {

@@ -48,7 +48,7 @@ func TestBankRequests(t *testing.T) {
 
 func TestCheckBank(t *testing.T) {
 	bank := &Bank{Prefix: "b/", Accounts: 2, Balance: 10}
-	read := bank.read()
+	read := bank.readAccounts()
 	spoiled := accounts(5, 15).(kv.RangeResponse)
 	spoiled.KVs[1].Value = "x"
 	for _, test := range []struct {

@@ -52,6 +52,7 @@ func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	return read, !c.isDone()
 }
 
+// isDone reports whether the client has made c.Increments increments. A limit of 0 is never reached.
 func (c *CASCounter) isDone() bool { return c.Increments > 0 && c.completed >= c.Increments }
 
 // valueAfter returns the counter's value just after the increment request, in the form of a read response: the value
@@ -95,8 +96,8 @@ func (c *CASCounter) increment(lastRead kv.RangeResponse) (kv.Request, bool) {
 	return txn, true
 }
 
-// mayHaveSucceeded reports whether the transaction of e succeeded or has an unknown outcome. Retrying it could then
-// apply it twice.
+// mayHaveSucceeded reports whether e, the result of a client's transaction, is a success or unknown. In both cases a
+// retry could apply the transaction twice.
 func mayHaveSucceeded(e *raftsim.LastResult) bool { return succeeded(e.Response) || e.Unknown() }
 
 // IsIncrement reports whether r is a compare-and-swap that adds 1 to key, as a CASCounter sends.
@@ -124,7 +125,7 @@ func IsIncrement(r kv.Request, key string) bool {
 	}
 }
 
-// String describes the client's progress.
+// String reports the counter's key and how many increments the client has completed.
 func (c *CASCounter) String() string {
 	return fmt.Sprintf("cas-counter %s: %d increments done", c.Key, c.completed)
 }

@@ -40,7 +40,8 @@ type Election struct {
 	termsWon, proclamations int
 }
 
-// electionStep is the kind of the client's last request.
+// electionStep identifies the request that an Election client sent last, such as a campaign, to interpret its
+// response.
 type electionStep uint8
 
 const (
@@ -57,7 +58,7 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if !e.isLeader && e.Terms > 0 && e.termsWon >= e.Terms {
 		return e.shutDown()
 	}
-	request := e.session.request(t, e.TTL)
+	request := e.session.grantOrKeepAlive(t, e.TTL)
 	e.step = electionLease
 	switch {
 	case request != nil:
@@ -183,7 +184,7 @@ func (e *Election) Validate() error {
 	)
 }
 
-// String describes the client's state as the client sees it.
+// String reports the client's lease, and whether the client believes that it is a candidate or the leader.
 func (e *Election) String() string {
 	role := "no candidate"
 	switch {

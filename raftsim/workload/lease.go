@@ -46,7 +46,7 @@ func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
 	case l.registeredLease != 0 && t.Now >= l.deregisterAt:
 		return l.deregister(t), true
 	}
-	if request := l.session.request(t, l.TTL); request != nil {
+	if request := l.session.grantOrKeepAlive(t, l.TTL); request != nil {
 		return request, true
 	}
 	if l.registeredLease == 0 {
@@ -98,7 +98,8 @@ func (l *Lease) deregister(t *raftsim.Turn) kv.Request {
 	return l.session.revoke()
 }
 
-// readAfterExpiry forgets the expired lease and returns a read of the client's key, which should be gone.
+// readAfterExpiry runs after the client has waited for its lease to expire. It forgets the lease, and returns a read
+// of the key that was attached to it, which should be gone.
 func (l *Lease) readAfterExpiry(t *raftsim.Turn) kv.Request {
 	l.awaitingExpiry = false
 	l.session.reset()
@@ -119,7 +120,7 @@ func (l *Lease) Validate() error {
 	)
 }
 
-// String describes the client's state as the client sees it.
+// String reports the client's lease, and whether the client believes that its key is registered.
 func (l *Lease) String() string {
 	state := "not registered"
 	switch {

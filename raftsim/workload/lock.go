@@ -52,7 +52,7 @@ type Lock struct {
 	rounds, totalWrites int
 }
 
-// lockStep is the kind of the client's last request.
+// lockStep identifies the request that a Lock client sent last, such as an acquisition, to interpret its response.
 type lockStep uint8
 
 const (
@@ -68,7 +68,7 @@ func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
 		return l.shutDown()
 	}
-	request := l.session.request(t, l.TTL)
+	request := l.session.grantOrKeepAlive(t, l.TTL)
 	l.step = lockLease
 	switch {
 	case request != nil:
@@ -150,8 +150,9 @@ func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
 	}
 }
 
-// work simulates work under the lock by setting t.Pause, and returns the write to send afterwards. If the work
-// outlasts a third of the TTL, it pauses only that long and returns nil, to leave time for a keep-alive.
+// work simulates a critical section by setting t.Pause, and returns the write to l.Resource that ends it. If the
+// section outlasts a third of the lease's TTL, work pauses only that long and returns nil, to leave time for a
+// keep-alive.
 func (l *Lock) work(t *raftsim.Turn) kv.Request {
 	if l.workDoneAt == 0 {
 		l.workDoneAt = t.Now + t.Duration(l.Work)
@@ -216,7 +217,7 @@ func (l *Lock) Validate() error {
 	)
 }
 
-// String describes the client's state as the client sees it.
+// String reports the client's lease, and whether the client believes that it holds the lock.
 func (l *Lock) String() string {
 	if l.token == 0 {
 		return fmt.Sprintf("lock %s: %v, does not hold it", l.Key, &l.session)
@@ -244,7 +245,7 @@ func (l *Lock) Fencing() raftsim.Invariant {
 	return raftsim.Invariant{Name: Fencing, Observe: func(r kv.Request, response kv.Response) string {
 		if l.isAcquisition(r, response) {
 			newest = response.At()
-		} else if token, ok := l.tokenOf(r, response); ok && token < newest {
+		} else if token, ok := l.writtenToken(r, response); ok && token < newest {
 			return fmt.Sprintf("writes to %s with token %d, although lock %q has since been acquired with token %d",
 				l.Resource, token, l.Key, newest)
 		}
@@ -279,8 +280,9 @@ func (l *Lock) isAcquisition(r kv.Request, response kv.Response) bool {
 	return ok && put.Key == l.Key
 }
 
-// tokenOf returns the fencing token in the value that r wrote to Resource, or false if r wrote no such value.
-func (l *Lock) tokenOf(r kv.Request, response kv.Response) (kv.Revision, bool) {
+// writtenToken returns the fencing token that request r wrote to the lock-protected key l.Resource. The token is the
+// first word of the value. It returns false if r is not such a write.
+func (l *Lock) writtenToken(r kv.Request, response kv.Response) (kv.Revision, bool) {
 	if txn, ok := r.(kv.TxnRequest); ok && succeeded(response) && len(txn.Success) == 1 {
 		r = txn.Success[0]
 	}

@@ -58,46 +58,47 @@ func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 	switch t.Choose(8) {
 	case 0, 1, 2:
-		return m.get(t), true
+		return m.randomGet(t), true
 	case 3, 4:
-		return m.put(t), true
+		return m.randomPut(t), true
 	case 5:
-		return kv.DeleteRangeRequest{Span: m.span(t), PrevKV: t.Choose(2) == 1}, true
+		return kv.DeleteRangeRequest{Span: m.randomSpan(t), PrevKV: t.Choose(2) == 1}, true
 	default:
-		return m.txn(t, 2), true
+		return m.randomTxn(t, 2), true
 	}
 }
 
-// key returns one of the workload's keys at random.
-func (m *Mixed) key(t *raftsim.Turn) string {
+// randomKey returns one of the workload's keys at random.
+func (m *Mixed) randomKey(t *raftsim.Turn) string {
 	return withNumber(m.Prefix, int(t.Choose(uint64(m.Keys))))
 }
 
-// span returns a random key range: a single key, the range between two keys, or the whole prefix.
-func (m *Mixed) span(t *raftsim.Turn) kv.Span {
+// randomSpan returns a random key range: a single key, the range between two keys, or the whole prefix.
+func (m *Mixed) randomSpan(t *raftsim.Turn) kv.Span {
 	switch t.Choose(4) {
 	default:
-		return kv.Span{Key: m.key(t)}
+		return kv.Span{Key: m.randomKey(t)}
 	case 2:
-		a, b := m.key(t), m.key(t)
+		a, b := m.randomKey(t), m.randomKey(t)
 		return kv.Span{Key: min(a, b), End: max(a, b) + "\x00"}
 	case 3:
 		return kv.Prefix(m.Prefix)
 	}
 }
 
-// recentRevision returns a random one of the ten revisions up to m.maxRevision, most often m.maxRevision itself.
+// recentRevision returns a random one of the last ten store revisions up to the highest that the client has seen. The
+// highest is the most likely.
 func (m *Mixed) recentRevision(t *raftsim.Turn) kv.Revision {
 	back := kv.Revision(t.Choose(2) * t.Choose(10))
 	return max(1, m.maxRevision-back)
 }
 
-// value returns a value that is unique to the client and its current request.
-func (m *Mixed) value(t *raftsim.Turn) string { return fmt.Sprintf("%s.%d", t.Name, m.sent) }
+// uniqueValue returns a value that is unique to the client and its current request.
+func (m *Mixed) uniqueValue(t *raftsim.Turn) string { return fmt.Sprintf("%s.%d", t.Name, m.sent) }
 
-// get returns a range request with random keys and options.
-func (m *Mixed) get(t *raftsim.Turn) kv.Request {
-	r := kv.RangeRequest{Span: m.span(t), Serializable: t.Happens(m.Serializable)}
+// randomGet returns a range request with random keys and options.
+func (m *Mixed) randomGet(t *raftsim.Turn) kv.Request {
+	r := kv.RangeRequest{Span: m.randomSpan(t), Serializable: t.Happens(m.Serializable)}
 	switch t.Choose(6) {
 	case 1:
 		r.Revision = m.recentRevision(t)
@@ -113,9 +114,9 @@ func (m *Mixed) get(t *raftsim.Turn) kv.Request {
 	return r
 }
 
-// put returns a put with a random key and random options.
-func (m *Mixed) put(t *raftsim.Turn) kv.Request {
-	r := kv.PutRequest{Key: m.key(t), Value: m.value(t), PrevKV: t.Choose(4) == 1}
+// randomPut returns a put with a random key and random options.
+func (m *Mixed) randomPut(t *raftsim.Turn) kv.Request {
+	r := kv.PutRequest{Key: m.randomKey(t), Value: m.uniqueValue(t), PrevKV: t.Choose(4) == 1}
 	switch t.Choose(8) {
 	case 1:
 		r.IgnoreValue, r.Value = true, ""
@@ -123,28 +124,28 @@ func (m *Mixed) put(t *raftsim.Turn) kv.Request {
 		r.IgnoreLease = true
 	case 3:
 		if len(m.leases) > 0 {
-			r.Lease = m.lease(t)
+			r.Lease = m.randomLease(t)
 		}
 	}
 	return r
 }
 
-// txn returns a random transaction with at most depth levels of transactions nested in it.
-func (m *Mixed) txn(t *raftsim.Turn, depth int) kv.Request {
+// randomTxn returns a random transaction with at most depth levels of transactions nested in it.
+func (m *Mixed) randomTxn(t *raftsim.Turn, depth int) kv.Request {
 	var r kv.TxnRequest
 	for range t.Choose(3) {
-		r.Compare = append(r.Compare, m.compare(t))
+		r.Compare = append(r.Compare, m.randomCompare(t))
 	}
 	r.Success, r.Failure = m.branch(t, depth), m.branch(t, depth)
 	return r
 }
 
-// compare returns a random comparison for a transaction.
-func (m *Mixed) compare(t *raftsim.Turn) kv.Compare {
-	c := kv.Compare{Key: m.key(t), Target: kv.Target(t.Choose(4)), Operator: kv.Operator(t.Choose(4))}
+// randomCompare returns a random comparison for a transaction.
+func (m *Mixed) randomCompare(t *raftsim.Turn) kv.Compare {
+	c := kv.Compare{Key: m.randomKey(t), Target: kv.Target(t.Choose(4)), Operator: kv.Operator(t.Choose(4))}
 	switch c.Target {
 	case kv.TargetValue:
-		c.Value = m.value(t)
+		c.Value = m.uniqueValue(t)
 	case kv.TargetVersion:
 		c.Number = int64(t.Choose(3))
 	default:
@@ -161,15 +162,15 @@ func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 		var op kv.Request
 		switch t.Choose(4) {
 		case 0:
-			op = m.get(t)
+			op = m.randomGet(t)
 		case 1:
-			op = m.put(t)
+			op = m.randomPut(t)
 		case 2:
-			op = kv.DeleteRangeRequest{Span: m.span(t)}
+			op = kv.DeleteRangeRequest{Span: m.randomSpan(t)}
 		default:
-			op = m.get(t)
+			op = m.randomGet(t)
 			if depth > 0 {
-				op = m.txn(t, depth-1)
+				op = m.randomTxn(t, depth-1)
 			}
 		}
 		if !kv.ReadOnly(op) && changes {
@@ -181,8 +182,10 @@ func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 	return ops
 }
 
-// lease returns a random element of m.leases, which must not be empty.
-func (m *Mixed) lease(t *raftsim.Turn) kv.LeaseID { return m.leases[t.Choose(uint64(len(m.leases)))] }
+// randomLease returns a random element of m.leases, which must not be empty.
+func (m *Mixed) randomLease(t *raftsim.Turn) kv.LeaseID {
+	return m.leases[t.Choose(uint64(len(m.leases)))]
+}
 
 // leaseRequest returns a random lease operation, or a put that attaches a key to a lease.
 func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
@@ -192,7 +195,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-maxMixedLeases+1):]), id)
 		return kv.LeaseGrantRequest{ID: id, TTL: m.TTL}
 	}
-	id := m.lease(t)
+	id := m.randomLease(t)
 	switch kind {
 	case 1:
 		return kv.LeaseRevokeRequest{ID: id}
@@ -203,7 +206,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	case 4:
 		return kv.LeaseListRequest{}
 	default:
-		return kv.PutRequest{Key: m.key(t), Value: m.value(t), Lease: id}
+		return kv.PutRequest{Key: m.randomKey(t), Value: m.uniqueValue(t), Lease: id}
 	}
 }
 
@@ -231,5 +234,5 @@ func (m *Mixed) Validate() error {
 	)
 }
 
-// String describes the client's progress.
+// String reports how many requests the client has sent.
 func (m *Mixed) String() string { return fmt.Sprintf("mixed: %d requests made", m.sent) }

@@ -55,8 +55,8 @@ func (g *Register) Validate() error {
 	)
 }
 
-// String describes the client's progress.
+// String reports how many requests the client has sent.
 func (g *Register) String() string { return fmt.Sprintf("register: %d requests made", g.sent) }
 
-// withNumber returns a prefix followed by a number.
+// withNumber returns prefix followed by n in decimal, such as "key3".
 func withNumber(prefix string, n int) string { return prefix + strconv.Itoa(n) }

@@ -27,9 +27,9 @@ type session struct {
 	validUntil unit.Time
 }
 
-// request returns the grant or keep-alive that the lease needs now, or nil. A keep-alive is due when less than two
-// thirds of ttl remain.
-func (s *session) request(t *raftsim.Turn, ttl kv.TTL) kv.Request {
+// grantOrKeepAlive returns a grant if the client has no lease, or a keep-alive if less than two thirds of ttl remain.
+// Otherwise it returns nil.
+func (s *session) grantOrKeepAlive(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 	if s.id == 0 {
 		s.id, s.requestedAt = kv.LeaseID(t.ID()), t.Now
 	}
@@ -91,6 +91,7 @@ func (s *session) revoke() kv.Request {
 	return kv.LeaseRevokeRequest{ID: s.id}
 }
 
+// reset forgets the client's lease without revoking it.
 func (s *session) reset() { *s = session{} }
 
 func (s *session) String() string {
@@ -100,4 +101,5 @@ func (s *session) String() string {
 	return fmt.Sprintf("lease %v", s.id)
 }
 
+// ttlDuration converts a lease's TTL from seconds to a simulated duration.
 func ttlDuration(ttl kv.TTL) unit.Time { return unit.Time(ttl) * unit.Second }

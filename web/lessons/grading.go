@@ -74,11 +74,12 @@ func goalConditions(sc *scenario.Scenario) []string {
 	return lines
 }
 
-// liveness names the one cluster property that is checked only after faults end, and so can't be a Challenge's goal.
+// liveness is the name of the property that a cluster recovers once faults end. Challenge rejects bugs that violate
+// it, because it is not checked after each event.
 const liveness = "Liveness"
 
-// Challenge returns an exercise without hints: the cluster of a bug's example scenario, without its actions, and with
-// an opaque code in place of the bug's name. The goal is to violate a safety property.
+// Challenge returns an exercise in which a student must find faults that make the named bug violate a safety property.
+// The exercise is the bug's example scenario, with its actions removed and the bug's name hidden behind an alias.
 func Challenge(bug string) (*scenario.Scenario, error) {
 	b, ok := bugs.Find(bug)
 	if !ok {

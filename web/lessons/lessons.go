@@ -27,7 +27,7 @@ const (
 	pageSuffix        = ".md"
 )
 
-// Lesson is a scenario together with the text that is shown beside it.
+// Lesson is an interactive Raft tutorial for the playground: a scenario, and the text that is shown beside it.
 type Lesson struct {
 	// Name is the base name of the lesson's files, such as 04-two-leaders.
 	Name     string

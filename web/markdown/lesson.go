@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Lesson is the text of a lesson, in the form that docs/teach/lessons.md describes.
+// Lesson is the parsed Markdown text of a playground tutorial. docs/teach/lessons.md describes its format.
 type Lesson struct {
 	Title string `json:"title"`
 	// Intro is the introductory text, which is shown before the lesson's quiz question.

@@ -122,7 +122,7 @@ func parseSections(source []byte) ([]Section, error) {
 	return sections, c.err
 }
 
-// addBlock adds a paragraph, list or comment to a section.
+// addBlock converts n, a Markdown paragraph, list or HTML comment, and appends it to s. Other nodes are errors.
 func (c *converter) addBlock(s *Section, n ast.Node) {
 	switch n := n.(type) {
 	case *ast.Paragraph:

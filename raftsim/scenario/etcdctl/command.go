@@ -70,13 +70,13 @@ func Parse(text string) (Command, error) {
 	return c, syntax.WithoutOffset(err)
 }
 
-// Read is like [Parse], but reads the command from the rest of a line that is already split into words.
+// Read parses an etcdctl command from the remaining words of r.
 func Read(r *syntax.Reader) (Command, error) { return parseCommand(r, 0) }
 
 // Commands returns the names of the supported commands.
 func Commands() []string { return slices.Clone(commands) }
 
-// parseCommand reads a command. depth is the number of enclosing transactions.
+// parseCommand reads an etcdctl command and its arguments. depth is the number of transactions that enclose it.
 func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 	name, err := r.Choice("command", commands...)
 	if err != nil {
@@ -156,6 +156,7 @@ func parseDel(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, exp
 	return del, isPrefixWithExplicitEnd(del.Span, args), err
 }
 
+// parseCompaction reads the revision argument of etcdctl's `compaction` command.
 func parseCompaction(r *syntax.Reader) (kv.Request, error) {
 	n, err := r.Int("a revision", math.MinInt64, math.MaxInt64)
 	if err == nil {
@@ -172,6 +173,7 @@ func leaseIDSetter(id *kv.LeaseID) func(string) error {
 	}
 }
 
+// parseLeaseID parses a hexadecimal lease ID, as etcdctl prints it.
 func parseLeaseID(text string) (kv.LeaseID, error) {
 	n, err := strconv.ParseInt(text, 16, 64)
 	if err != nil {

@@ -42,7 +42,7 @@ func parseCompare(text string) (kv.Compare, error) {
 	return compare, nil
 }
 
-// cutCompare implements parseCompare, which adds text to the error message.
+// cutCompare parses a transaction's comparison, such as `value("counter") = "5"`. The caller adds text to any error.
 func cutCompare(text string) (c kv.Compare, err error) {
 	name, rest, ok := strings.Cut(text, "(")
 	if !ok {
@@ -112,6 +112,7 @@ func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 	return rest, err
 }
 
+// parseCompareTarget returns the field that a transaction's comparison tests, given a name such as "value" or "mod".
 func parseCompareTarget(name string) (kv.Target, error) {
 	var valid []string
 	for _, t := range compareTargets {

@@ -11,6 +11,7 @@ import (
 // leaseCommands are the words that can follow `lease`.
 var leaseCommands = []string{"grant", "revoke", "keep-alive", "timetolive", "list"}
 
+// parseLeaseCommand reads a subcommand of etcdctl's `lease`, such as `grant 60`.
 func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
 	name, err := r.Choice("lease command", leaseCommands...)
 	if err != nil {

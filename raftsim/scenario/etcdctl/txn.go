@@ -16,7 +16,7 @@ type txnBuilder struct {
 	depth int
 	// key is the value of the last --key option. Comparisons such as --compare=value=5 apply to it.
 	key string
-	// then is the compaction to send after the transaction succeeds (--action=compaction), or nil.
+	// then is the compaction to send after the transaction succeeds (--action=compaction), or nil if there is none.
 	then kv.Request
 	// canonical contains the options read so far, in canonical form. short is set once the short syntax (--key,
 	// --action) has been used.
@@ -135,8 +135,8 @@ func (t *txnBuilder) addCompare(text string) error {
 	return nil
 }
 
-// shortCompare parses a comparison on the last --key. For `value=5`, name is "value" and rest is "=5". `value=` tests
-// that the key does not exist.
+// shortCompare parses an abbreviated comparison, which tests the key given by the preceding --key flag. For `value=5`,
+// name is "value" and rest is "=5". A bare `value=` tests that the key does not exist.
 func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	c := kv.Compare{Key: t.key}
 	if t.key == "" {

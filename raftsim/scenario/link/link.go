@@ -55,7 +55,8 @@ func Make(s *scenario.Scenario, engineVersion string) (*Link, error) {
 	return &Link{Scenario: s, Engine: engineVersion, Marks: m.Marks}, nil
 }
 
-// Marker records the hashes (marks) of a run in progress, for inclusion in a Link.
+// Marker samples the event hash of a running simulation at fixed virtual times. A Link stores these samples (marks),
+// so that its recipient can verify a replay.
 type Marker struct {
 	// Marks holds the hashes recorded so far, in order of time.
 	Marks []Mark

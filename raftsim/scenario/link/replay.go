@@ -37,7 +37,8 @@ func (r *Replay) Observe(w *raftsim.World) {
 	}
 }
 
-// Describe tells the user whether the replay matched the shared run. engineVersion is the running Castaway version.
+// Describe returns a message that says whether the replay reproduced the event hashes in its Link. engineVersion is
+// the running Castaway version.
 func (r *Replay) Describe(engineVersion string) string {
 	switch {
 	case len(r.link.Marks) == 0:

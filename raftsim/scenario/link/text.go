@@ -35,7 +35,7 @@ var (
 	ErrTooLarge = errors.New("the link is too large")
 )
 
-// crcTable is the CRC-32C table for the payload's checksum.
+// crcTable is the CRC-32C table for the checksum that detects a truncated or mistyped link.
 var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 // String returns the link as a URL fragment, including the #.

@@ -68,8 +68,8 @@ func Request(r kv.Request) string {
 	return Truncate(out.String(), 3*MaxText)
 }
 
-// ExpandTxn returns text with the abbreviated description of transaction r replaced by a full one, of the form "if …
-// then … else …". If r is not a transaction, it returns text unchanged.
+// ExpandTxn rewrites text, a message that mentions transaction r in abbreviated form, to spell r out as "if … then …
+// else …". If r is not a transaction, it returns text unchanged.
 func ExpandTxn(text string, r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); !ok {
 		return text
@@ -78,7 +78,8 @@ func ExpandTxn(text string, r kv.Request) string {
 	return strings.Replace(text, fmt.Sprint(r), strings.ReplaceAll(out, "\n", " "), 1)
 }
 
-// TxnCommand returns the console command for a transaction. It returns "" for other requests and very long commands.
+// TxnCommand formats r as an etcdctl txn command line. It returns "" if r is not a transaction or the line is very
+// long.
 func TxnCommand(r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); ok {
 		if text := kv.Command(r); len(text) <= 4*MaxText {

@@ -25,10 +25,10 @@ type Command struct {
 	View *ViewOptions `json:"view,omitempty"`
 	// Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on.
 	Branch int `json:"branch,omitempty"`
-	// Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from the mirrored cluster. It
+	// Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from an external cluster. It
 	// is that cluster's event hash at the end of the scenario in Text, or "" to skip the check.
 	Hash string `json:"hash,omitempty"`
-	// SeekToEnd makes CmdFollow and CmdExtend move the playhead to the mirrored cluster's current time.
+	// SeekToEnd makes CmdFollow and CmdExtend move the playhead to an external cluster's current time.
 	SeekToEnd bool `json:"seekToEnd,omitempty"`
 }
 

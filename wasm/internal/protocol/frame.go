@@ -60,7 +60,7 @@ type Frame struct {
 	Inspection *Inspection `json:"inspection,omitempty"`
 	// SpaceTime is the message sequence diagram for the last ViewOptions.Window nanoseconds, or nil if it is hidden.
 	SpaceTime *SpaceTime `json:"spaceTime,omitempty"`
-	// Comparison is the state of a second timeline branch, shown side by side, or nil.
+	// Comparison is the state of a second timeline branch, shown side by side, or nil if there is none.
 	Comparison *Comparison `json:"comparison,omitempty"`
 	// Completions lists the console's autocomplete suggestions, in response to CmdComplete.
 	Completions []Completion `json:"completions,omitempty"`
@@ -109,9 +109,9 @@ type Member struct {
 	Name string `json:"name"`
 	Role Role   `json:"role"`
 	Term uint64 `json:"term"`
-	// Vote is the candidate that the member voted for in this term, or 0.
+	// Vote is the candidate that the member voted for in this term, or 0 if there is none.
 	Vote int `json:"vote"`
-	// Leader is the leader as far as this member knows, or 0.
+	// Leader is the leader as far as this member knows, or 0 if there is none.
 	Leader int `json:"leader"`
 	// Isolated means that the member can't reach a majority.
 	Isolated bool `json:"isolated"`
@@ -150,7 +150,7 @@ type Member struct {
 	// LostLog describes how far the log reached before a disk fault destroyed part of it. It is "" if nothing was
 	// lost.
 	LostLog string `json:"lostLog,omitempty"`
-	// Value is the value of ViewOptions.Key in the member's store, or "".
+	// Value is the value of ViewOptions.Key in the member's store, or "" if there is none.
 	Value string `json:"value,omitempty"`
 }
 
@@ -191,8 +191,8 @@ type Entry struct {
 	Detail string `json:"detail"`
 }
 
-// LogPatch turns the previous frame's log into this one's: delete the entries at the positions in Removed, then
-// append Entries.
+// LogPatch is an incremental update of a member's displayed Raft log. The UI deletes the entries at the positions in
+// Removed from its previous copy, and then appends Entries.
 type LogPatch struct {
 	Removed []int   `json:"removed"`
 	Entries []Entry `json:"entries"`
@@ -204,7 +204,7 @@ type BlockedLink struct {
 	To   int `json:"to"`
 }
 
-// LinkState describes how a network link differs from the default.
+// LinkState describes a network link whose latency, loss or other settings a fault has changed.
 type LinkState struct {
 	From int `json:"from"`
 	To   int `json:"to"`
@@ -317,7 +317,7 @@ type Store struct {
 	Keys []Key `json:"keys"`
 	// Count is the total number of keys at the revision shown, including those omitted from Keys.
 	Count int64 `json:"count"`
-	// At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0.
+	// At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0 if none.
 	At        int64 `json:"at"`
 	Compacted int64 `json:"compacted"`
 	// Leases and Watchers are always current, whatever revision is shown.
@@ -363,14 +363,15 @@ type Key struct {
 	Lease string `json:"lease,omitempty"`
 }
 
-// TraceLine describes one event of the trace.
+// TraceLine is one simulation event, such as a crash or an election, formatted for the UI's event log.
 type TraceLine struct {
 	Time int64    `json:"time"`
 	Kind LineKind `json:"kind"`
 	Text string   `json:"text"`
 }
 
-// TracePatch updates the previous frame's Trace: delete the lines at the indexes in Removed, then append Lines.
+// TracePatch is an incremental update of the displayed event trace. The UI deletes the lines at the indexes in Removed
+// from its previous copy, and then appends Lines.
 type TracePatch struct {
 	Removed []int       `json:"removed"`
 	Lines   []TraceLine `json:"lines"`
@@ -493,7 +494,8 @@ const (
 	ResultUndecided    VerdictResult = "undecided"
 )
 
-// Verdict is the checker's result for the history up to the playhead.
+// Verdict says whether the run, up to the playback position, is linearizable and satisfies the other checked
+// properties.
 type Verdict struct {
 	Result     VerdictResult `json:"result"`
 	Operations int           `json:"operations"`
@@ -518,7 +520,7 @@ type CrossCheck struct {
 	Disagreed bool `json:"disagreed"`
 }
 
-// Check is the result for one property of the run.
+// Check says whether a run satisfies one property, such as election safety or linearizability.
 type Check struct {
 	Name   string        `json:"name"`
 	Result VerdictResult `json:"result"`
@@ -537,7 +539,7 @@ type Cause struct {
 	Members []int `json:"members"`
 }
 
-// Problem explains why a command failed.
+// Problem is the error that the UI shows when the engine rejects a Command.
 type Problem struct {
 	// Line and Column are the 1-based position in the scenario, or 0 if the problem is not in the scenario.
 	Line   int    `json:"line"`
@@ -648,7 +650,7 @@ type Arrow struct {
 	Read     ReadKind `json:"read,omitempty"`
 }
 
-// Point marks an event on a member's track in the space-time diagram.
+// Point is an event at one member, such as a crash, drawn as a dot in the space-time (message sequence) diagram.
 type Point struct {
 	Time   int64    `json:"time"`
 	Member int      `json:"member"`
@@ -686,7 +688,7 @@ type SearchState struct {
 // Lesson is the interactive part of a scenario: its quiz question and goals.
 type Lesson struct {
 	Goals []Goal `json:"goals"`
-	// Question is the scenario's first quiz question, or nil.
+	// Question is the scenario's first quiz question, or nil if there is none.
 	Question *Question `json:"question,omitempty"`
 }
 
@@ -706,7 +708,7 @@ type QuestionChoice struct {
 // Goal is a task for the reader of a lesson. Goals can be reached in any order.
 type Goal struct {
 	Text string `json:"text"`
-	// Reached reports whether the goal has been reached at the playhead. At is when, or 0.
+	// Reached reports whether the goal has been reached at the playhead. If so, At is the time of reaching it.
 	Reached bool  `json:"reached"`
 	At      int64 `json:"at"`
 	// Hints help the reader to reach the goal. The UI reveals them one at a time.

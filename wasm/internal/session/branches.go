@@ -89,7 +89,8 @@ func (s *Session) atHead() bool {
 	return w.Now() == s.timeline.Head() && w.Steps() == s.timeline.NumEvents()
 }
 
-// fork forks the timeline at the playhead, and switches to the new branch, which runs br's scenario.
+// fork starts an alternative version of the run (a branch) at the playback position, and switches to it. The new
+// branch continues with br's scenario.
 func (s *Session) fork(br *branch) error {
 	id, err := s.timeline.Fork(br.scenario.Config().Schedule)
 	if errors.Is(err, timeline.ErrTooManyBranches) {
@@ -148,6 +149,7 @@ func (s *Session) redo() error {
 	return nil
 }
 
+// canUndo reports whether the user has added an action to br itself. Actions inherited from its parent don't count.
 func (br *branch) canUndo() bool { return len(br.actions) > br.numInherited }
 
 // switchBranch moves the playhead to the same simulated time in branch id.

@@ -79,7 +79,8 @@ var flagSuggestions = map[string][]suggestion{
 	"lease grant":      {{"--id=", "choose its ID"}},
 }
 
-// previewTxn formats text if it is a valid transaction, and otherwise returns "".
+// previewTxn returns an if/then/else rendering of text, an etcdctl txn command that the user is typing. It returns ""
+// if text is too long or not a valid transaction.
 func previewTxn(text string) string {
 	if len(text) > 4*describe.MaxText {
 		return ""

@@ -96,7 +96,8 @@ func (s *Session) stepToCaption(forward bool, eventBudget int64) findResult {
 	return noMoreMarks
 }
 
-// showViolation moves the playhead to the first violation in the part of the current branch simulated so far.
+// showViolation moves playback to the earliest property violation, such as a stale read, simulated in this branch so
+// far.
 func (s *Session) showViolation() error {
 	at, ok := s.builder.FirstViolation()
 	if !ok { // events after the playhead may not have been checked yet

@@ -13,14 +13,14 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
-// liveRun is the state of mirroring a cluster that runs outside the browser (castaway cluster). Runs are
-// deterministic, so the session only replays that cluster's inputs, which arrive in batches of scenario text.
+// liveRun is the state of a session that displays an external `castaway cluster` process. That process streams its
+// requests and faults as scenario text, and the session reproduces its run by replaying them deterministically.
 type liveRun struct {
-	// until is the time up to which the mirrored cluster's inputs have been received. hash is that cluster's hash of
+	// until is the time up to which the external cluster's inputs have been received. hash is that cluster's hash of
 	// all events up to then.
 	until unit.Time
 	hash  string
-	// bug is the name of the bug injected into the mirrored cluster, or "".
+	// bug is the name of the bug injected into the external cluster, or "" if there is none.
 	bug string
 }
 
@@ -29,7 +29,8 @@ var (
 	errLiveReadOnly = errors.New("this run is live: open it as a scenario to change it")
 )
 
-// follow starts mirroring a cluster that runs outside the browser. c.Text is a scenario with its inputs so far.
+// follow starts replaying the run of an external `castaway cluster` process in the browser. c.Text is a scenario with
+// the requests and faults that the process has executed so far.
 func (s *Session) follow(c *protocol.Command) error {
 	part, err := scenario.Parse(c.Text)
 	if err != nil {
@@ -50,8 +51,8 @@ func (s *Session) follow(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// extend adds the mirrored cluster's latest inputs, the scenario in c.Text (if any), and continues simulating. It does
-// nothing if the session is no longer mirroring a cluster.
+// extend continues replaying the run of an external `castaway cluster` process. c.Text, if set, is a scenario with
+// that process's latest requests and faults. It does nothing if the session follows no such process.
 func (s *Session) extend(c *protocol.Command) error {
 	if s.live == nil {
 		return nil
@@ -69,8 +70,8 @@ func (s *Session) extend(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// appendInputs adds the clients and actions in newInputs to the timeline. They come from the external cluster that the
-// session mirrors.
+// appendInputs schedules the clients and actions of newInputs that the local simulation doesn't have yet. newInputs
+// comes from an external `castaway cluster` process, whose run the session replays.
 func (s *Session) appendInputs(newInputs *scenario.Scenario) error {
 	config, known := newInputs.Config(), s.timeline.World().Config()
 	if config.Members != known.Members || config.Seed != known.Seed || newInputs.Length() < s.live.until {
@@ -83,8 +84,9 @@ func (s *Session) appendInputs(newInputs *scenario.Scenario) error {
 	return s.timeline.Extend(clients, actions)
 }
 
-// catchUp simulates the inputs received from the mirrored cluster, and moves the playhead along if seekToEnd is set.
-// It returns an error if the simulation's hash differs from the cluster's.
+// catchUp advances the browser's replay of an external `castaway cluster` process towards the last time that the
+// process reported. If seekToEnd is set, the playback position moves there too. It returns an error if the replay has
+// diverged, that is, if the two runs' event hashes differ.
 func (s *Session) catchUp(seekToEnd bool) error {
 	until := s.live.until
 	if seekToEnd {
@@ -104,7 +106,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 	return nil
 }
 
-// detach stops mirroring an external cluster, and turns its run so far into an ordinary, editable scenario.
+// detach stops following an external `castaway cluster` process, and turns its run so far into an editable scenario.
 func (s *Session) detach() error {
 	if s.live == nil {
 		return errNotLive
@@ -133,8 +135,8 @@ func (s *Session) regenerateScenario(config *raftsim.Config, length unit.Time) e
 	return nil
 }
 
-// timeLimit returns how far the run may be simulated. When mirroring an external cluster, that is the time up to which
-// its inputs have arrived. Otherwise it is unit.MaxDuration.
+// timeLimit returns the latest time that may be simulated, normally unit.MaxDuration. While the session replays an
+// external `castaway cluster` process, it is the last time that the process reported.
 func (s *Session) timeLimit() unit.Time {
 	if s.live != nil {
 		return s.live.until

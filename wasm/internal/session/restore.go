@@ -40,9 +40,11 @@ func newPosition(time, events int64) position {
 	return position{max(0, min(unit.Time(time), unit.MaxDuration)), events}
 }
 
+// errCorruptSave is returned when a saved session is malformed or inconsistent.
 var errCorruptSave = errors.New("the saved run can't be read")
 
-// restore starts or continues to replay a saved run. When the replay is complete, it replaces the current run.
+// restore does one slice of the work of rebuilding a saved session. A nonempty c.Text holds a saved session to start
+// on; an empty one continues the restore in progress. The last slice replaces s by the rebuilt session.
 func (s *Session) restore(c *protocol.Command) error {
 	if c.Text != "" {
 		r, err := newRestoreJob(c)
@@ -100,7 +102,7 @@ func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
 	return r, nil
 }
 
-// errStopped aborts a replay whose result is no longer needed.
+// errStopped is returned when the restore of a saved session is canceled.
 var errStopped = errors.New("stopped")
 
 // replay re-creates each saved branch and then restores the playhead. After each slice of work it calls pause, which
@@ -181,7 +183,8 @@ func savedHead(c *protocol.Command, i, numBranches int, defaultPos position) pos
 	return newPosition(c.Heads[i], c.Counts[i])
 }
 
-// createBranch starts the run if i is 0, and otherwise forks branch i from its parent.
+// createBranch re-creates timeline branch i of a saved session. Branch 0 starts a new run; any other is forked from
+// its parent.
 func (r *restoreJob) createBranch(i int) error {
 	b := &r.branches[i]
 	if i == 0 {
@@ -199,8 +202,8 @@ func (r *restoreJob) createBranch(i int) error {
 	return r.session.fork(&b.branch)
 }
 
-// switchTo moves the playhead to time 0 of branch i. It rewinds first, because switching at a later time could
-// simulate that branch beyond its saved end.
+// switchTo makes timeline branch i current in the session being restored, at time 0. Switching at a later time could
+// simulate more of that branch than had been simulated when it was saved.
 func (r *restoreJob) switchTo(i int) error {
 	t := r.session.timeline
 	t.SeekEvent(0, 0)

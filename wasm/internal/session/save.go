@@ -53,8 +53,8 @@ func (w *saveWriter) writeString(s string) {
 	*w = append(*w, s...)
 }
 
-// writeHeader appends the format version, the number of branches, and the indexes of the current branch and of the
-// branch compared with it (-1 for none).
+// writeHeader appends the format version and the number of timeline branches. Two branch indexes follow: current is
+// the branch being shown, and compared is the branch shown beside it, or -1 if there is none.
 func (w *saveWriter) writeHeader(branches, current, compared int) {
 	w.writeString(savedFormat)
 	w.writeInt(branches)
@@ -62,7 +62,7 @@ func (w *saveWriter) writeHeader(branches, current, compared int) {
 	w.writeInt(compared)
 }
 
-// baseScenario returns the scenario text without the user's actions.
+// baseScenario returns br's scenario text as it was before the user added faults or requests interactively.
 func (br *branch) baseScenario() string {
 	if len(br.actions) > 0 {
 		return br.actions[0].before.String()
@@ -129,8 +129,10 @@ func (r *saveReader) readString() string {
 	return s
 }
 
+// readTime decodes a simulated time in nanoseconds.
 func (r *saveReader) readTime() unit.Time { return unit.Time(r.readInt(0, int(unit.MaxDuration))) }
 
+// readActions decodes a count, followed by the time and text of that many user actions.
 func (r *saveReader) readActions() []userAction {
 	var list []userAction
 	for range r.readInt(0, maxActions) {
@@ -139,7 +141,7 @@ func (r *saveReader) readActions() []userAction {
 	return list
 }
 
-// savedBranch is a decoded branch whose scenario has not been parsed yet.
+// savedBranch is a timeline branch decoded from a saved session. Its scenario is still text; buildScenario parses it.
 type savedBranch struct {
 	branch
 	parent int

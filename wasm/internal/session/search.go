@@ -52,6 +52,7 @@ func (s *Session) continueSearch(c protocol.Command) error {
 	return nil
 }
 
+// newBugSearch prepares to fuzz a cluster into which the named bug is injected. It fails if the name is unknown.
 func newBugSearch(bug string) (*bugSearch, error) {
 	b, ok := bugs.Find(bug)
 	if !ok {
@@ -67,7 +68,8 @@ func newBugSearch(bug string) (*bugSearch, error) {
 	}, nil
 }
 
-// fuzzOnce executes one run, and starts the shrinker if the run exposes the bug.
+// fuzzOnce simulates one randomly generated scenario. If it fails because of the injected bug s.bug, or a bug in
+// Castaway itself, fuzzOnce prepares s.shrinker to minimize it.
 func (s *bugSearch) fuzzOnce() error {
 	found, err := s.campaign.Step()
 	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&s.bug) {
@@ -86,7 +88,8 @@ func (s *bugSearch) fuzzOnce() error {
 	return nil
 }
 
-// shrink makes up to maxTries attempts to minimize the failing run. When done, it stores the result in s.scenario.
+// shrink makes up to maxTries attempts to minimize the failing scenario that fuzzing has found, if any. When
+// minimization is complete, it stores the result in s.scenario.
 func (s *bugSearch) shrink(maxTries int) {
 	if s.shrinker == nil || s.done {
 		return
@@ -99,7 +102,7 @@ func (s *bugSearch) shrink(maxTries int) {
 	}
 }
 
-// cancel abandons the search.
+// cancel stops the coroutine that minimizes a failing scenario, if one was started.
 func (s *bugSearch) cancel() {
 	if s.stop != nil {
 		s.stop()

@@ -145,7 +145,7 @@ func toProblem(err error) *protocol.Problem {
 // maxProblemLength is the maximum length of an error message sent to the UI, in characters.
 const maxProblemLength = 400
 
-// dispatch executes c. It handles the commands that need no open run, and passes the rest to dispatchPlayback.
+// dispatch executes the UI command c. It passes commands that require a loaded scenario on to dispatchPlayback.
 func (s *Session) dispatch(c protocol.Command) error {
 	switch c.Kind {
 	case protocol.CmdOpen:
@@ -207,13 +207,14 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 // recorded events (maxLandmarks).
 func (s *Session) isFull() bool { return s.timeline.NumLandmarks() >= maxLandmarks && s.atHead() }
 
-// opensRun reports whether a command replaces the current run.
+// opensRun reports whether c loads a new simulation: from scenario text, a link, a saved session or an external
+// cluster.
 func opensRun(c *protocol.Command) bool {
 	return c.Kind == protocol.CmdOpen || c.Kind == protocol.CmdOpenLink ||
 		c.Kind == protocol.CmdRestore || c.Kind == protocol.CmdFollow
 }
 
-// movesForward reports whether a command moves the playhead forward.
+// movesForward reports whether c advances playback, whose current simulated time is given by now.
 func movesForward(c *protocol.Command, now unit.Time) bool {
 	switch c.Kind {
 	case protocol.CmdAdvance:

@@ -110,6 +110,7 @@ func (s *Session) export() error {
 // exportBuffer is a writer that fails beyond maxExportBytes bytes.
 type exportBuffer struct{ text strings.Builder }
 
+// Write implements io.Writer. It fails if the buffer would exceed maxExportBytes.
 func (b *exportBuffer) Write(p []byte) (int, error) {
 	if b.text.Len()+len(p) > maxExportBytes {
 		return 0, fmt.Errorf("the history exceeds %d MiB: export it with `castaway run --json`", maxExportBytes>>20)

@@ -33,7 +33,7 @@ type Checker struct {
 	// last is the most recently returned verdict. It is reused while lastKey stays the same.
 	last    protocol.Verdict
 	lastKey verdictKey
-	// crossCheck is the latest cross-check by porcupine, or nil.
+	// crossCheck is the latest cross-check by porcupine, or nil if there is none.
 	crossCheck *cachedCrossCheck
 }
 
@@ -54,7 +54,8 @@ func (c *Checker) SetEnd(end unit.Time) {
 	}
 }
 
-// verdictKey is the cache key for the last verdict: if the key is unchanged, so is the verdict.
+// verdictKey holds everything that the result of Checker.Verdict depends on. While it is unchanged, that result is
+// reused.
 type verdictKey struct {
 	valid           bool
 	logicalTime     int64
@@ -64,8 +65,8 @@ type verdictKey struct {
 	excuse          string
 }
 
-// Verdict returns the verdict on the history of w. With allowStale, it returns the previous verdict instead of doing
-// expensive work.
+// Verdict reports whether w's run so far is linearizable and satisfies the other checked properties. If allowStale is
+// set and checking would be slow, it returns the result of the previous call instead.
 func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	now := w.Record().LogicalTime()
 	if allowStale && c.lastKey.valid && !c.isCheap(w) {
@@ -198,8 +199,8 @@ func (c *Checker) checkInvariants(w *raftsim.World) {
 	}
 }
 
-// checkAfterDataLoss checks the history up to the moment when disaster recovery first discarded data, if it has. This
-// makes the first reported violation independent of how the user moved the playhead.
+// checkAfterDataLoss handles runs in which disaster recovery has discarded data: it checks w's history up to the first
+// such loss. This makes the first reported violation independent of how the user moved through the run.
 func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
 	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil {
 		c.fullCheck(w, lost+1)
@@ -227,7 +228,8 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	}
 }
 
-// estimateSteps estimates how many calls of pendingCheck.advance it takes to check the history up to logicalTime.
+// estimateSteps estimates how many slices of work, of about a millisecond each, it takes to check the client history
+// up to logicalTime from scratch.
 func (c *Checker) estimateSteps(logicalTime int64) int64 {
 	return 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
 }
@@ -251,7 +253,8 @@ const (
 	maxCatchUp      = 1 << 13
 )
 
-// isCheap reports whether the verdict for w is cached or takes little work.
+// isCheap reports whether w's client history can be checked quickly: the incremental checker has nearly caught up, and
+// any check from scratch that it requires is already cached.
 func (c *Checker) isCheap(w *raftsim.World) bool {
 	if w.Record().LogicalTime() > c.incremental.LogicalTime()+maxCatchUp {
 		return false
@@ -262,7 +265,8 @@ func (c *Checker) isCheap(w *raftsim.World) bool {
 	return ok || logicalTime <= c.passedUntil || c.violation != nil && c.violation.logicalTime <= logicalTime
 }
 
-// Prepare does a bounded amount of work towards the verdict for w, and reports whether Verdict would now be fast.
+// Prepare does a bounded part of checking w's client history, so that the UI stays responsive. It returns true once
+// enough is done for Checker.Verdict to return quickly.
 func (c *Checker) Prepare(w *raftsim.World) bool {
 	if c.isCheap(w) {
 		return true
@@ -278,7 +282,7 @@ func (c *Checker) Prepare(w *raftsim.World) bool {
 	return c.pending.done
 }
 
-// Stop abandons the full check in progress and releases its coroutine. The Checker remains usable.
+// Stop cancels any unfinished history check and releases its coroutine. The Checker remains usable.
 func (c *Checker) Stop() {
 	if c.pending != nil {
 		c.pending.stop()

@@ -20,8 +20,8 @@ type cachedCrossCheck struct {
 	final bool
 }
 
-// AddCrossCheck adds porcupine's result to the verdict for w, if the run has reached the end of its scenario or was
-// stopped by a safety violation.
+// AddCrossCheck returns v with a second opinion on w's history from the porcupine linearizability checker. It returns
+// v unchanged until w has reached the end of its scenario or was stopped by a safety violation.
 func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.Verdict {
 	if w.Now() < c.end && w.Violation() == nil {
 		return v

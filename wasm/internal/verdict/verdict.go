@@ -68,11 +68,10 @@ func violationReason(w *raftsim.World, v *check.Verdict) string {
 	return v.Reason()
 }
 
-// unrecordedGuarantees are the guarantees for which a simulated run records no data.
+// unrecordedGuarantees lists the etcd API guarantees that can't be checked, because simulations don't record the data.
 var unrecordedGuarantees = []linearize.PropertyName{guarantee.Compaction}
 
-// listedGuarantees are the guarantees that a verdict lists after linearizability and before the workloads'
-// invariants.
+// listedGuarantees names the client-visible guarantees, other than linearizability, for which the UI shows a result.
 var listedGuarantees = func() (names []linearize.PropertyName) {
 	for _, name := range guarantee.Names() {
 		if !slices.Contains(unrecordedGuarantees, name) {

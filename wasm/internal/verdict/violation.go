@@ -37,7 +37,7 @@ func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violat
 	return b
 }
 
-// conflictingOps returns the history indexes of the operations that demonstrate the violation in v, or nil.
+// conflictingOps returns the history indexes of the operations that prove v's violation, or nil if there are none.
 func conflictingOps(v *check.Verdict) []int {
 	switch p := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
@@ -72,7 +72,7 @@ func clientChecksPassed(v *check.Verdict) bool {
 		linearize.FirstViolated(v.Guarantees) == nil
 }
 
-// clientChecksFailed reports whether clients observed a violation.
+// clientChecksFailed reports whether v contains a violation of linearizability or of another client-visible guarantee.
 func clientChecksFailed(v *check.Verdict) bool {
 	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation ||
 		linearize.FirstViolated(v.Guarantees) != nil

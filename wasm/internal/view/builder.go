@@ -151,7 +151,8 @@ func (b *Builder) verdictAt(pos playhead) protocol.Verdict {
 	return checker.AddCrossCheck(pos.world, v)
 }
 
-// PrepareVerdict does a bounded amount of checking, and reports whether the verdict at the playhead is ready.
+// PrepareVerdict does a bounded part of checking the client history up to the playback position, and reports whether
+// that check is complete.
 func (b *Builder) PrepareVerdict() bool {
 	return b.cache(b.timeline.Branch()).checker.Prepare(b.timeline.World())
 }
@@ -165,15 +166,16 @@ func (b *Builder) IndexRun() { b.updateIndex(b.playhead()) }
 func (b *Builder) FirstViolation() (at unit.Time, ok bool) {
 	b.IndexRun()
 	c := b.cache(b.timeline.Branch())
-	if c.firstViolation() < 0 {
+	if c.firstViolationTime() < 0 {
 		c.checker.Verdict(b.timeline.World(), false)
 	}
-	at = c.firstViolation()
+	at = c.firstViolationTime()
 	return at, at >= 0
 }
 
-// firstViolation returns the time of the first known violation of any property, or −1.
-func (c *branchCache) firstViolation() unit.Time {
+// firstViolationTime returns the simulated time of the earliest Raft safety or client-visible violation found in this
+// timeline branch. It returns -1 if none has been found.
+func (c *branchCache) firstViolationTime() unit.Time {
 	first := c.index.safetyViolationAt
 	if at, ok := c.checker.FirstViolation(); ok && (first < 0 || at < first) {
 		return at
@@ -181,5 +183,5 @@ func (c *branchCache) firstViolation() unit.Time {
 	return first
 }
 
-// Hash returns the hash of all events so far, in the format of Frame.Hash.
+// Hash returns a fingerprint of all events that w has simulated, as 16 hexadecimal digits.
 func Hash(w *raftsim.World) string { return fmt.Sprintf("%016x", w.Hash()) }

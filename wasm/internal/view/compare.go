@@ -21,7 +21,8 @@ type divergence struct {
 	final bool
 }
 
-// comparison returns the side-by-side view of branch Options.Compared at the playhead's time, or nil if there is none.
+// comparison describes the timeline branch that the user has chosen to see beside the current one, at the same
+// simulated time. It returns nil if there is none.
 func (b *Builder) comparison() *protocol.Comparison {
 	other, ok := b.comparedPlayhead()
 	if !ok {
@@ -43,7 +44,8 @@ func (b *Builder) comparison() *protocol.Comparison {
 	return out
 }
 
-// comparedPlayhead returns the state of branch Options.Compared at the playhead's time, or false if there is none.
+// comparedPlayhead simulates the timeline branch that is shown beside the current one (Options.Compared) towards the
+// current playback time, and returns its state. It returns false if there is no such branch.
 func (b *Builder) comparedPlayhead() (playhead, bool) {
 	id := b.options.Compared
 	if id == timeline.NoBranch {

@@ -55,7 +55,7 @@ type runIndex struct {
 	numEffects int
 	// cachedOps maps history indexes to formatted operations, in their latest simulated state.
 	cachedOps map[int]protocol.Op
-	// safetyViolationAt is the time at which a safety property of the cluster was violated, or −1.
+	// safetyViolationAt is the time at which a safety property of the cluster was violated, or −1 if none was.
 	safetyViolationAt unit.Time
 }
 
@@ -106,6 +106,7 @@ func (b *Builder) updateIndex(pos playhead) *runIndex {
 	return idx
 }
 
+// newRunIndex returns an empty index of a run's role changes, faults and client operations.
 func newRunIndex() *runIndex {
 	return &runIndex{
 		flapSpans:         map[string]int{},
@@ -119,7 +120,7 @@ func newRunIndex() *runIndex {
 	}
 }
 
-// addClients adds the clients that have joined since the last call.
+// addClients appends to idx.clients the names of the clients that w has gained since the last call.
 func (idx *runIndex) addClients(w *raftsim.World) {
 	config := w.Config()
 	for _, c := range config.Clients[len(idx.clients):] {
@@ -185,8 +186,8 @@ func (b *Builder) opAt(id timeline.BranchID, idx *runIndex, i int, numEvents int
 	return o
 }
 
-// evictCachedOps bounds the size of idx.cachedOps. It first evicts operations much older than the one at
-// newestOpIndex.
+// evictCachedOps bounds the cache of formatted client operations. If the cache is too large, it drops operations far
+// before history index newestOpIndex, and then everything if that was not enough.
 func (idx *runIndex) evictCachedOps(newestOpIndex int) {
 	if len(idx.cachedOps) <= 4*maxTrackOps {
 		return
@@ -201,8 +202,8 @@ func (idx *runIndex) evictCachedOps(newestOpIndex int) {
 	}
 }
 
-// addLandmark adds m, the branch's next recorded event, to the trace panel's lines. It also records any Raft role,
-// fault or client operation that m starts or ends.
+// addLandmark indexes m, a landmark: a notable simulation event, such as a crash or a client's response. It lists m
+// for the UI's event log, and records any Raft role, fault or client operation that m starts or ends.
 func (idx *runIndex) addLandmark(m *timeline.Landmark) {
 	switch m.Kind {
 	case trace.OpInvoked:

@@ -168,7 +168,7 @@ func peersOf(v *raftsim.MemberView) []protocol.Peer {
 	return list
 }
 
-// diskFiles returns the newest files on a member's disk.
+// diskFiles describes the last maxFiles files on member id's simulated disk, including the newest WAL records.
 func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 	var list []protocol.File
 	views := w.Files(id)

@@ -114,6 +114,7 @@ func formatDiskFaults(d *raftsim.DiskView) string {
 	return strings.Join(parts, ", ")
 }
 
+// plural returns the singular form, one, if n is 1, and otherwise the plural form, many.
 func plural(n int, one, many string) string {
 	if n == 1 {
 		return one
@@ -121,7 +122,8 @@ func plural(n int, one, many string) string {
 	return many
 }
 
-// formatLostLog says that a disk fault destroyed part of a log that had reached p. It returns "" if p is zero.
+// formatLostLog returns a notice that a member has lost Raft log entries. p is where its log ended before the loss. If
+// p is zero, nothing was lost and the result is "".
 func formatLostLog(p raft.Position) string {
 	if p == (raft.Position{}) {
 		return ""
@@ -129,8 +131,8 @@ func formatLostLog(p raft.Position) string {
 	return fmt.Sprintf("it has lost a part of its log, which had reached index %d of term %d", p.Index, p.Term)
 }
 
-// memberWithNewestConfig returns the member whose configuration is shown as the newest one: the leader,
-// or without a leader the member with the most up-to-date log.
+// memberWithNewestConfig returns the member whose Raft configuration the UI displays. That is the leader or, if there
+// is none, the member with the most up-to-date log.
 func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
 	if leader := w.Leader(); leader != 0 {
 		return w.Member(leader)

@@ -16,6 +16,7 @@ import (
 // maxMessages is the maximum number of in-flight messages that the UI draws. The oldest ones are omitted.
 const maxMessages = 400
 
+// messagesInFlight returns the newest maxMessages messages that are traveling on w's network, for display.
 func messagesInFlight(w *raftsim.World) []protocol.Message {
 	flights := w.InFlight()
 	list := make([]protocol.Message, 0, len(flights))
@@ -69,7 +70,7 @@ func newestMessages(list []protocol.Message) []protocol.Message {
 	return kept
 }
 
-// describeRaftMessage sets the kind and the description of a message between members.
+// describeRaftMessage fills in m's kind, term and label from the Raft message x.
 func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	m.Term = uint64(x.MessageTerm())
 	switch x := x.(type) {
@@ -137,6 +138,7 @@ func formatVote(granted bool, subject string) string {
 // fieldList accumulates the name-value rows that the UI shows for a message or a member.
 type fieldList []protocol.Field
 
+// add appends a row with the given name and value, which it formats with fmt.Sprint.
 func (f *fieldList) add(name string, value any) {
 	*f = append(*f, protocol.Field{Name: name, Value: fmt.Sprint(value)})
 }
@@ -198,6 +200,7 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 	return f
 }
 
+// addAppendReply appends display rows for m: whether it succeeded, and its match index or conflict hint.
 func (f *fieldList) addAppendReply(m *raft.AppendEntriesReply) {
 	f.add("success", m.Success)
 	f.add("prevLogIndex", m.Prev)
@@ -219,6 +222,7 @@ func (f *fieldList) addReplyHeader(e raft.ReplyHeader) {
 	}
 }
 
+// formatRequestID formats id as, for example, "number 7 of S1".
 func formatRequestID(id raft.RequestID) string {
 	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
@@ -288,6 +292,7 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	m.Fields = f
 }
 
+// formatWatchEvents lists the first few events as "key=value", or "−key" for a deletion, and counts the rest.
 func formatWatchEvents(events []kv.Event) string {
 	const limit = 6
 	if len(events) == 0 {

@@ -35,7 +35,7 @@ func linkStates(w *raftsim.World) []protocol.LinkState {
 	return list
 }
 
-// formatLink describes how a link differs from the rest of the network.
+// formatLink lists the settings of network link v that differ from defaults, such as "drops 5%, flaps every 1s".
 func formatLink(defaults *action.Link, v *raftsim.LinkView) string {
 	var parts []string
 	note := func(is bool, text string) {

@@ -31,8 +31,8 @@ const (
 	outOfSync = -1
 )
 
-// syncRecorder attaches an eventRecorder to the timeline and brings it up to the playhead, or detaches it if the view
-// options don't need one.
+// syncRecorder starts or updates the recording of recent simulation events, which the member inspector and the
+// space-time diagram display. It stops recording if both panels are closed.
 func (b *Builder) syncRecorder() {
 	w := b.timeline.World()
 	member, window := existingMember(w, b.options.Inspect), unit.Time(b.options.Window)
@@ -49,7 +49,8 @@ func (b *Builder) syncRecorder() {
 	b.recorder.catchUp(b.timeline, w)
 }
 
-// Before is called before each simulation step. It saves the inspected member's state, to highlight changes later.
+// Before is called before each simulation step. It saves the state of the member selected in the UI, so that the
+// step's changes can be highlighted.
 func (x *eventRecorder) Before(w *raftsim.World) {
 	x.beforeStep = nil // the member may not exist yet
 	if id := existingMember(w, int(x.member)); id != 0 {
@@ -58,7 +59,8 @@ func (x *eventRecorder) Before(w *raftsim.World) {
 	}
 }
 
-// After is called after each simulation step. It records the step's events, unless earlier steps were missed.
+// After is called after each simulation step, and records that step's events. After a seek has skipped steps, it
+// records nothing until catchUp has replayed them.
 func (x *eventRecorder) After(w *raftsim.World) {
 	count := w.Steps()
 	if x.count != count-1 {
@@ -113,7 +115,8 @@ func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	}
 }
 
-// previousState returns the member's state before the last event that affected it, or nil if that was too long ago.
+// previousState returns the state that x.member, the member selected in the UI, had before the last event that
+// affected it. It returns nil if none of w's last maxRecentEvents events did.
 func (x *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
 	if x.beforeChange == nil || x.changedAt <= w.Steps()-maxRecentEvents {
 		return nil

@@ -47,8 +47,8 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	return l
 }
 
-// targetMember returns the ID of the first member that the action names, or 0. It resolves `leader` to w's current
-// leader.
+// targetMember returns the ID of the first member that action a applies to, or 0 if there is none. It resolves the
+// target `leader` to w's current leader.
 func targetMember(w *raftsim.World, a action.Action) int {
 	first := action.Target(0)
 	action.Retarget(action.Innermost(a), func(t action.Target) action.Target {
@@ -63,7 +63,7 @@ func targetMember(w *raftsim.World, a action.Action) int {
 	return int(first)
 }
 
-// targetClient returns the client that an action names, or "".
+// targetClient returns the name of the client that action a applies to, or "" if there is none.
 func targetClient(a action.Action) string {
 	switch a := action.Innermost(a).(type) {
 	case action.Invoke:

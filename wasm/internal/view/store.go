@@ -74,6 +74,7 @@ func toProtocolKeys(all iter.Seq[kv.KeyValue]) []protocol.Key {
 	return keys
 }
 
+// toProtocolKey converts p to the UI's representation, truncating a long key or value.
 func toProtocolKey(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{
 		Key: describe.Clip(p.Key), Value: describe.Clip(p.Value),

@@ -72,7 +72,8 @@ func lineKind(k trace.Kind) protocol.LineKind {
 	}
 }
 
-// consoleOps returns the latest operations of the console's client, as they stood at the playhead.
+// consoleOps returns the latest requests typed into the playground's console, with their state at the playback
+// position.
 func (b *Builder) consoleOps() []protocol.Op {
 	var list []protocol.Op
 	count := b.timeline.World().Steps()

@@ -54,7 +54,7 @@ func (x *sentList[T]) diff(n, maxLen int, elementAt func(i int) T) (removed int,
 // updates lastSent. Both results are nil if nothing has changed.
 func (b *Builder) tracksUpdate(lastSent *sentTracks, pos playhead) (*protocol.Tracks, *protocol.TracksPatch) {
 	id, idx, c := pos.branch, b.updateIndex(pos), b.cache(pos.branch)
-	text, violation := c.scenario.String(), int64(c.firstViolation())
+	text, violation := c.scenario.String(), int64(c.firstViolationTime())
 	resend := lastSent.index != idx || lastSent.branch != id || lastSent.scenario != text ||
 		lastSent.until != b.options.Until ||
 		lastSent.numClients != len(idx.clients)
@@ -119,7 +119,7 @@ func (b *Builder) Tracks(id timeline.BranchID) *protocol.Tracks {
 		Faults:    cloneTail(idx.faults[:faults], maxFaultSpans),
 		Clients:   idx.clients,
 		Marks:     Marks(c.scenario),
-		Violation: int64(c.firstViolation()),
+		Violation: int64(c.firstViolationTime()),
 	}
 	for i := max(0, ops-maxTrackOps); i < ops; i++ {
 		out.Ops = append(out.Ops, b.opAt(id, idx, i, afterAllEvents))
