@@ -53,7 +53,8 @@ type pendingRequest struct {
 	round   int
 }
 
-// maxResponseRounds is the number of responseCheck rounds after which an unanswered request violates Responsiveness.
+// maxResponseRounds is how long a request may stay unanswered in a fault-free run, in rounds. A round lasts until all
+// members have applied the leader's log; see responseCheck.
 const maxResponseRounds = 4
 
 // disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
@@ -74,7 +75,7 @@ func disturbsCluster(a action.Action) bool {
 // and a member that installs a snapshot never learns the results of the proposals in it.
 func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
 
-// remove stops tracking request attempt a, because its member has sent a response.
+// remove stops expecting a response to client request a, because a member has just sent one.
 func (c *responseCheck) remove(a attempt) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a })
 }
@@ -88,8 +89,8 @@ func (w *World) expectResponse(h *host, a attempt) {
 	}
 }
 
-// responseRound returns the minimum length of a responseCheck round: enough for a follower to retry a read, and for
-// several round trips between members with a sync before each message.
+// responseRound returns the minimum time between two checks for unanswered requests: enough for a follower to retry a
+// read, and for several round trips between members with an fsync before each message.
 func (c *Config) responseRound() unit.Time {
 	return c.Timing.Election.Max + 10*(c.Network.Latency.Max+c.Disk.Write.Max+c.Disk.Sync.Max)
 }

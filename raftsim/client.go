@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// ErrConnectionRefused is the error of a request that arrives at a member that is down.
+// ErrConnectionRefused is returned to a client whose request arrives at a member that is down.
 var ErrConnectionRefused = errors.New("connection refused")
 
 // client is the runtime state of a simulated client: its workload, current operation, connections and watch.
@@ -30,7 +30,8 @@ type client struct {
 	nextRequest kv.Request
 	// turnScheduled is set while a doTurn event, which gets the workload's next request, is in the event queue.
 	turnScheduled bool
-	// lockHold is the index in record.Log.LockHolds of the lock that the client believes it holds, or −1.
+	// lockHold is the index in record.Log.LockHolds of the lock that the client believes it holds, or −1 if there is
+	// none.
 	lockHold int
 
 	// op is the history index of the operation in progress, or −1. target selects the member that gets its request.
@@ -41,7 +42,7 @@ type client struct {
 	isManual, arrived bool
 	// timer expires when the request in flight times out.
 	timer timer
-	// lastOpPlusOne is the index of the last finished operation plus one, or 0.
+	// lastOpPlusOne is the index of the last finished operation plus one, or 0 if there is none.
 	lastOpPlusOne int
 	// backingOff is set while the client waits to retry a failed request, so that no request is in flight.
 	backingOff bool
@@ -96,7 +97,7 @@ func (w *World) newClient(i int) client {
 	c.endpoint = raft.ID(1 + w.rng.Choose(c.nextKey(random.Endpoint, i), uint64(w.config.Members)))
 	if config.Watch != nil {
 		c.watcher = watcher{watch: config.Watch, target: config.Endpoint, next: config.Watch.Start}
-		w.watchLater(i, w.rng.Duration(c.nextKey(random.ThinkTime, i), config.Think))
+		w.scheduleWatchOpen(i, w.rng.Duration(c.nextKey(random.ThinkTime, i), config.Think))
 		return c
 	}
 	c.workload = config.Workload.Clone()
@@ -147,7 +148,7 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	w.queue.add(*at, x)
 }
 
-// clientIndex returns the index of the client with that name, or −1.
+// clientIndex returns the index in Config.Clients of the named client, or −1 if there is none.
 func (w *World) clientIndex(name string) int {
 	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
 }
@@ -282,7 +283,7 @@ func (w *World) breakConnections(id raft.ID) {
 	}
 }
 
-// receiveReply delivers a reply to its client, unless the client has stopped waiting.
+// receiveReply delivers the member's reply in event x to x.client, unless that client has given up or retried.
 func (w *World) receiveReply(x scheduledEvent) {
 	if !w.isAwaiting(x.client, attempt(x.number)) {
 		return
@@ -332,9 +333,9 @@ func (w *World) endWithoutResponse(opIndex int, cause trace.Cause) {
 	})
 }
 
-// endAttempt handles the outcome, already set in op, of one attempt of operation opIndex. It either schedules a
-// retry, or records the end of the operation, emits e, and lets the client continue with its next request.
-func (w *World) endAttempt(opIndex int, op record.Op, e trace.Event) {
+// endAttempt finishes one try of client operation op, whose outcome is already set. It either schedules a retry, or
+// records op at opIndex in the history, emits endEvent, and lets the client send its next request.
+func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 	c := &w.clients[op.Client]
 	c.timer.deadline, c.arrived = never, false
 	w.chooseEndpoint(c, op)
@@ -343,7 +344,7 @@ func (w *World) endAttempt(opIndex int, op record.Op, e trace.Event) {
 		return
 	}
 	w.record.EndOp(opIndex, &op, w.now)
-	w.emit(e)
+	w.emit(endEvent)
 	c.op, c.lastOpPlusOne = -1, opIndex+1
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
@@ -430,9 +431,13 @@ func (w *World) failedCompares(request kv.Request, response kv.Response) []trace
 // none.
 type attempt uint64
 
+// newAttempt identifies one try of the client operation at history index op, after the given number of retries.
 func newAttempt(op, retries int) attempt { return attempt(uint64(retries)<<32 | uint64(op)) }
 
+// opIndex returns the history index of the client operation that this attempt belongs to.
 func (a attempt) opIndex() int { return int(uint32(a)) }
+
+// retries returns how many times the client had sent the same request before this attempt.
 func (a attempt) retries() int { return int(a >> 32) }
 
 // ticket returns the nonzero request ID with which a replica tags its reply to this attempt.

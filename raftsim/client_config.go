@@ -59,7 +59,7 @@ func mayRetry(r kv.Request, o linearize.Outcome) bool {
 	return o == linearize.Refused || kv.ReadOnly(r)
 }
 
-// maxRetries is the maximum of Client.Retries.
+// maxRetries is the largest number of retries per request that Client.Retries may specify.
 const maxRetries = 1000
 
 func (c *Config) validateClients() error {
@@ -86,6 +86,7 @@ func (c *Config) validateClients() error {
 	return nil
 }
 
+// validate returns an error that names the first setting of client x that is invalid in a run configured by c.
 func (x *Client) validate(c *Config) error {
 	if err := x.Think.Validate(); err != nil {
 		return fmt.Errorf("think: %w", err)

@@ -18,9 +18,10 @@ type clock struct {
 	latest time.Duration
 }
 
+// million is the denominator of clock drift rates, which are in parts per million.
 const million = 1_000_000
 
-// rawReading returns the clock's value at simulation time now. Unlike read, it decreases after a backward jump.
+// rawReading returns the clock's value at simulation time now. The value decreases after a backward clock jump.
 func (c *clock) rawReading(now unit.Time) unit.Time {
 	d, rate := now-c.since, unit.Time(million+c.rate)
 	return c.reading + d/million*rate + d%million*rate/million

@@ -26,7 +26,7 @@ const (
 	MinHeartbeat = unit.Millisecond
 )
 
-// never is later than any moment of a run.
+// never is the deadline of a timer that is not set. It is later than any moment of a run.
 const never = unit.Time(1<<63 - 1)
 
 // Config describes a simulation run: cluster, network, disks, clients and faults. Equal Configs give identical runs.
@@ -256,4 +256,5 @@ func (c *configScope) IsManual(name string) bool {
 	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name && x.Manual })
 }
 
+// HasEvent reports whether name is a trace event that an action can wait for, such as "becomes-leader".
 func (*configScope) HasEvent(name string) bool { return slices.Contains(trace.EventNames(), name) }

@@ -18,10 +18,11 @@ func (w *World) runAction(a action.Action) {
 	}
 }
 
-// traceAction emits the ActionDone trace event for a.
+// traceAction records in the run's trace that action a was executed.
 func (w *World) traceAction(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
 
-// exec executes and traces a. Like every execX method, it returns why the action had to be skipped, or NoCause.
+// exec executes action a, such as a crash or a partition, and records it in the trace. It returns NoCause on success,
+// and otherwise the reason why the action is impossible now.
 func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	switch a := a.(type) {
 	case action.Crash:
@@ -154,7 +155,7 @@ func (w *World) onMembers(t action.Target, fn func(*host) trace.Cause) (skipReas
 	return cause
 }
 
-// missingTargetCause returns the reason why a target selects no member.
+// missingTargetCause returns why target t could not be resolved: there is no leader, or no member with that ID.
 func missingTargetCause(t action.Target) trace.Cause {
 	if t == action.Leader {
 		return trace.CauseNoLeader

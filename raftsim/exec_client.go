@@ -35,7 +35,7 @@ func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
 	}
 	watch := a.Watch
 	c.watcher = watcher{watch: &watch, target: a.Member, next: watch.Start}
-	w.watchLater(i, 0)
+	w.scheduleWatchOpen(i, 0)
 	return trace.NoCause
 }
 
@@ -92,7 +92,7 @@ type clientPause struct {
 // isPaused reports whether action.PauseClient has suspended c.
 func (w *World) isPaused(c *client) bool { return c.pause.until > 0 }
 
-// postpone keeps an event of a paused client until the client resumes.
+// postpone buffers x, a message or timer for the paused client c, until c resumes.
 func (w *World) postpone(c *client, x scheduledEvent) {
 	if x.kind == doTimeout {
 		c.timer.queuedAt = never // resumeClient checks whether the request has timed out

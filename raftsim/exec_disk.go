@@ -61,7 +61,7 @@ func (w *World) execWipe(a action.Wipe) (skipReason trace.Cause) {
 	})
 }
 
-// onDisk traces disk action a, and calls fn to carry it out on the member that t selects, if there is one.
+// onDisk records disk action a in the trace, and calls fn to apply it to member t. It skips both if t does not exist.
 func (w *World) onDisk(t action.Target, a action.Action, fn func(*host)) (skipReason trace.Cause) {
 	return w.onMember(t, func(h *host) trace.Cause {
 		resolved := action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })
@@ -85,8 +85,9 @@ func (w *World) execUnreadableSector(a action.UnreadableSector) (skipReason trac
 	})
 }
 
-// damageByte executes corruption action a on member t. It calls corruptFn with the newest WAL or snapshot file (part),
-// and the offset fromEnd bytes before the file's last byte, or a random offset if fromEnd is negative.
+// damageByte injects disk corruption into member t's newest WAL or snapshot file, as part selects. It picks the byte
+// fromEnd bytes before the last, or a random byte if fromEnd is negative, and calls corruptFn with the file's name and
+// that offset. Action a is only recorded in the trace.
 func (w *World) damageByte(
 	t action.Target, a action.Action, part action.DiskPart, fromEnd int64,
 	corruptFn func(h *host, name string, at int64),

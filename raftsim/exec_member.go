@@ -109,7 +109,7 @@ func (w *World) execTransfer(a action.Transfer) (skipReason trace.Cause) {
 	})
 }
 
-// transferObstacle returns the reason why leader can't transfer leadership to member h now, or NoCause.
+// transferObstacle returns why leader can't transfer leadership to member h now, or NoCause if it can.
 func (w *World) transferObstacle(leader, h *host) trace.Cause {
 	members := leader.core().Members()
 	switch {

@@ -96,23 +96,24 @@ func (w *World) execSetLink(a action.SetLink) (skipReason trace.Cause) {
 	return trace.NoCause
 }
 
-// resolveLinks returns the network links between member groups a and b. An empty a means all members; an empty b
-// means those not in a, or all if a is empty too. cause is NoCause unless a target selects no member.
-func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkSet, cause trace.Cause) {
+// resolveLinks returns the network links between two groups of members. groupA defaults to all members. groupB
+// defaults to the members outside groupA, or to all members if both groups are empty. If a target can't be resolved,
+// such as Leader during an election, cause says why.
+func (w *World) resolveLinks(groupA, groupB []action.Target, oneWay bool) (s network.LinkSet, cause trace.Cause) {
 	s.OneWay = oneWay
-	if s.A, cause = w.resolveSet(a); cause != trace.NoCause {
+	if s.A, cause = w.resolveSet(groupA); cause != trace.NoCause {
 		return s, cause
 	}
-	if s.B, cause = w.resolveSet(b); cause != trace.NoCause {
+	if s.B, cause = w.resolveSet(groupB); cause != trace.NoCause {
 		return s, cause
 	}
 	switch {
-	case len(a) == 0:
+	case len(groupA) == 0:
 		s.A = network.Everyone
-		if len(b) == 0 {
+		if len(groupB) == 0 {
 			s.B = network.Everyone
 		}
-	case len(b) == 0:
+	case len(groupB) == 0:
 		s.B = ^s.A
 	}
 	return s, trace.NoCause

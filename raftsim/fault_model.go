@@ -43,8 +43,8 @@ func (w *World) configsInUse() (configs []raft.Configuration) {
 	return configs
 }
 
-// isAwareOfLoss reports whether the recovery of member h, which produced r and report, detected the full extent of its
-// data loss. It is also true if only an injected bug prevented the detection.
+// isAwareOfLoss reports whether member h, which lost data on disk, noticed all of that loss when it restarted. r and
+// report are the results of replica.Open. A loss that only an injected bug has hidden counts as noticed.
 func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
 	if report.Loss == nil && report.SnapshotErr == nil {
 		return w.isLossDetectable(h) // if an injected bug overlooks the loss, the loss must not be undone
@@ -52,7 +52,7 @@ func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenR
 	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), report.Lost.Index)
 }
 
-// openUnchecked recovers member h from its disk as it is. Unlike openReplica, it never undoes undetected data loss.
+// openUnchecked recovers member h's replica from its disk, without checking whether acknowledged data was lost.
 func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, error) {
 	found, err := h.storage.Contents()
 	if err != nil {

@@ -260,8 +260,8 @@ func (w *World) stepMember(h *host, input replica.Input) {
 	}
 }
 
-// sendEnvelope sends a replica's message, after filling in snapshot data from disk. It returns false if that data
-// can't be read.
+// sendEnvelope sends Raft message s from member h. For a snapshot chunk, it first reads the chunk from h's disk, and
+// returns false if that read fails.
 func (w *World) sendEnvelope(h *host, s *replica.Envelope) bool {
 	if chunk, ok := s.Message.(*raft.InstallSnapshot); ok {
 		data, ok := h.storage.ReadChunk(chunk)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// sendMessage traces a message between members and schedules its delivery.
+// sendMessage sends Raft message m over the simulated network, which may delay, drop or duplicate it.
 func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist

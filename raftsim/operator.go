@@ -105,7 +105,7 @@ func (w *World) stepOperator() {
 	case w.isChangeComplete(o.changes[0]):
 		w.finishChange()
 		return
-	case w.isChangePending():
+	case w.isChangeBlocked():
 		return
 	}
 	o.requests++
@@ -113,15 +113,15 @@ func (w *World) stepOperator() {
 	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
 }
 
-// isChangePending reports whether the first queued membership change must wait for an earlier one to complete.
-func (w *World) isChangePending() bool {
+// isChangeBlocked reports whether the first queued membership change must wait for an earlier one to complete.
+func (w *World) isChangeBlocked() bool {
 	_, err := toChange(w.operator.changes[0]).Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)
 }
 
-// dropSupersededChange cancels the current membership change if it waits to promote a learner that a later queued
-// change removes. The later change moves to the front; if it adds a replacement member, it also inherits the canceled
-// change's removals.
+// dropSupersededChange keeps the queue of membership changes from getting stuck. If the current change waits to
+// promote a learner that a later change removes, the later change takes its place. If the later change also adds a
+// member, it takes over the canceled change's removals.
 func (w *World) dropSupersededChange() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
@@ -139,7 +139,7 @@ func (w *World) dropSupersededChange() {
 	}
 }
 
-// traceObstacle emits ReconfigureBlocked if the current membership change is overdue, once for each new reason.
+// traceObstacle adds a trace event that explains why the current membership change is overdue, once per reason.
 func (w *World) traceObstacle() {
 	o := &w.operator
 	if w.now < o.startedAt+operatorTimeout || w.isChangeComplete(o.changes[0]) {
@@ -191,11 +191,12 @@ func (w *World) newestConfig() raft.Configuration {
 	return newest.Members
 }
 
-func plural(n int, one, many string) string {
+// plural returns singularForm if n is 1, and otherwise pluralForm.
+func plural(n int, singularForm, pluralForm string) string {
 	if n == 1 {
-		return one
+		return singularForm
 	}
-	return many
+	return pluralForm
 }
 
 // toChange converts a, whose targets must be member IDs, to the membership change request for the leader.
@@ -209,6 +210,7 @@ func toChange(a action.Reconfigure) replica.Change {
 	}
 }
 
+// toIDs converts action targets to member IDs. list must not contain action.Leader.
 func toIDs(list []action.Target) []raft.ID {
 	var out []raft.ID
 	for _, t := range list {
@@ -262,7 +264,7 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 	}
 }
 
-// finishChange dequeues the operator's current membership change, so that work on the next one can begin.
+// finishChange removes the completed or rejected membership change from the queue, so that the next can begin.
 func (w *World) finishChange() {
 	o := &w.operator
 	o.changes = o.changes[1:]

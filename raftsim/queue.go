@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// queue contains the scheduled events, ordered by (time, sequence). It is a binary heap of
-// 16-byte keys. The events themselves are in an arena.
+// queue is the simulator's priority queue of future events, ordered by time. It is a binary heap of 16-byte keys,
+// which point into a separate slice (arena) of events.
 type queue struct {
 	heap  []heapKey
 	arena []scheduledEvent
@@ -43,11 +43,12 @@ const (
 	classTimer
 )
 
+// before reports whether event a runs before event b: the earlier time wins, and then the lower order field.
 func (a heapKey) before(b heapKey) bool {
 	return a.at < b.at || a.at == b.at && a.order < b.order
 }
 
-// slot returns the index of the key's event in queue.arena.
+// slot returns the index in queue.arena, the event storage, of the event that this heap key refers to.
 func (a heapKey) slot() uint32 { return uint32(a.order & (1<<slotBits - 1)) }
 
 // add schedules x for the given time.
@@ -86,6 +87,7 @@ func (q *queue) rank(x *scheduledEvent) uint64 {
 	}
 }
 
+// nextSequence returns an increasing number that keeps simultaneous events in the order of their insertion.
 func (q *queue) nextSequence() uint64 {
 	q.sequence++
 	return q.sequence
@@ -205,8 +207,8 @@ func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	}
 }
 
-// skipIfEarly pops x, timer t's event at the head of the queue, if t was stopped or postponed past queuedTime. It
-// requeues x for the new deadline, if any, and reports whether it popped x.
+// skipIfEarly discards x, the event at the head of the queue, if its timer t has been stopped or reset to later than
+// queuedTime. A reset timer is queued again. The result reports whether x was discarded.
 func (w *World) skipIfEarly(t *timer, queuedTime unit.Time, x scheduledEvent) bool {
 	if t.deadline <= queuedTime {
 		return false
@@ -244,7 +246,7 @@ type scheduledEvent struct {
 	syncEnded bool
 }
 
-// scheduledKind selects the handler of a scheduledEvent; see World.handleEvent.
+// scheduledKind is the type of an event in the simulator's queue, such as a message delivery or an expiring timer.
 type scheduledKind uint8
 
 const (

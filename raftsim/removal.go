@@ -30,7 +30,7 @@ func (w *World) stopRemovedMember(h *host, notifiedBy raft.ID) {
 	w.stopMember(h)
 }
 
-// markRemoved records a's log index as the removal point of each member of oldConfig that configuration entry a drops.
+// markRemoved notes which members of oldConfig the applied membership change a removes, and at which log index.
 func (w *World) markRemoved(oldConfig raft.Configuration, a *replica.AppliedEntry) {
 	for _, id := range oldConfig.Members() {
 		if h := w.host(id); !a.Members.IsMember(id) {
@@ -58,8 +58,8 @@ func (w *World) markFormerPeersRemoved(oldCluster int, index raft.Index) {
 	}
 }
 
-// connectsTo reports whether the removed member h would dial peer. That requires peer to be in the current cluster
-// and, if disaster recovery left h in an old cluster, also in h's own configuration.
+// connectsTo reports whether h, a removed member, would dial peer and so could learn of its removal. peer must be in
+// the current cluster. If disaster recovery left h in an old cluster, h must also know peer as a member.
 func (w *World) connectsTo(h, peer *host) bool {
 	return !w.isAbandoned(peer) && (!w.isAbandoned(h) || h.replica.Node().Members().IsMember(peer.id))
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// ErrUnknownOutcome reports that a request got no response. It may have taken effect, or may still do so.
+// ErrUnknownOutcome is returned when a request got no response. It may have taken effect, or may still do so.
 var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 
-// ErrRunEnded reports that a violation has ended the run; see World.Violation.
+// ErrRunEnded is returned when the simulation has stopped because a property was violated; see World.Violation.
 var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
 // Do executes action a now: it advances virtual time by one nanosecond, and runs a before all other events of that
@@ -146,7 +146,8 @@ func (w *World) Schedule(s action.Scheduled) error {
 	return nil
 }
 
-// validateNewAction returns an error if a can't be added to the schedule. Members that a itself adds count as known.
+// validateNewAction returns an error if action a is malformed, or names an unknown member or client. A membership
+// change may name the members that it adds.
 func (w *World) validateNewAction(a action.Action) error {
 	c := w.config
 	if _, ok := action.Innermost(a).(action.Reconfigure); ok {
@@ -164,7 +165,8 @@ func (w *World) armActionTimer() {
 	w.setTimer(&w.actionTimer, w.config.Schedule[w.actionsDone].At, scheduledEvent{kind: doAction})
 }
 
-// runNextAction executes the next action of the schedule.
+// runNextAction executes the next timed action in Config.Schedule, such as a crash, and sets the timer for its
+// successor.
 func (w *World) runNextAction() {
 	a := w.config.Schedule[w.actionsDone].Action
 	w.actionsDone++
@@ -173,5 +175,5 @@ func (w *World) runNextAction() {
 	w.runAction(a)
 }
 
-// ActionsDone returns how many actions of the schedule have been executed or skipped.
+// ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
 func (w *World) ActionsDone() int { return w.actionsDone }

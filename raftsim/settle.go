@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// execSettle ends all faults and starts checking whether the cluster has recovered.
+// execSettle ends all injected faults, and starts checking that the cluster recovers within a.Within.
 func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.settleDeadline, w.draining = w.now+a.Within, true
@@ -54,8 +54,8 @@ const settleCheckInterval = 50 * unit.Millisecond
 // data. Such a cluster may rightly stay leaderless, so waiting longer would prove nothing.
 const quorumTimeout = 5 * unit.Second
 
-// endMemberFaults repairs h's disk and clock rate. It resumes h if paused, restarts it if down, or replaces it if
-// dead.
+// endMemberFaults repairs member h's disk and clock rate, and resumes or restarts h. If h can never start again, a new
+// member replaces it.
 func (w *World) endMemberFaults(h *host) {
 	w.repairDisk(h)
 	h.clock.setRate(w.now, 0)
@@ -131,14 +131,13 @@ func (w *World) hasIntactQuorum() bool {
 	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
-// canWinElection reports whether the members in intact (up, with no lost data) can elect member id, given their logs.
-// During a membership change, nobody may be electable although each configuration has a majority: only a learner has
-// the newest entries, and their leader is gone. A learner does not campaign, because it can't know that another
-// member counts on its vote (etcd#10998). A member that may be unaware of its removal does campaign (thesis §4.2.2).
-func (w *World) canWinElection(id raft.ID, intact []raft.ID) bool {
+// canWinElection reports whether member id can be elected by intactMembers, which are up and have lost no data. A
+// majority of them is not always enough: during a membership change, only a learner may have the newest entries, and
+// learners never campaign (etcd#10998). Removed members do campaign (thesis §4.2.2).
+func (w *World) canWinElection(id raft.ID, intactMembers []raft.ID) bool {
 	n := w.host(id).replica.Node()
 	var votes []raft.ID
-	for _, other := range intact {
+	for _, other := range intactMembers {
 		if raft.UpToDate(n.Last(), w.host(other).replica.Node().Last()) {
 			votes = append(votes, other)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// persist performs the disk writes of a replica's step, and starts the syncs.
+// persist writes the WAL records and snapshots in e, the output of h's replica, to h's disk, and starts the fsyncs.
 func (w *World) persist(h *host, e *replica.Effects) {
 	s := &h.storage
 	if len(e.Write) > 0 {
@@ -42,10 +42,10 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	}
 }
 
-// scheduleSyncEnd schedules completion event x after a random write and sync latency of h's disk, and returns that
-// latency. ordinal distinguishes the random choice from those of h's other syncs.
-func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.Time {
-	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
+// scheduleSyncEnd schedules x, the completion of an fsync on h's disk, after a random latency, which it returns.
+// syncID must differ for each of h's fsyncs, because it seeds that latency.
+func (w *World) scheduleSyncEnd(h *host, syncID uint64, x scheduledEvent) unit.Time {
+	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: syncID}
 	duration := w.rng.Duration(k, w.config.Disk.Write)
 	k.Purpose = random.DiskSync
 	duration += w.rng.Duration(k, w.config.Disk.Sync)
@@ -55,7 +55,8 @@ func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.
 	return duration
 }
 
-// snapshotOrdinalBase offsets the random.Key ordinals of snapshot syncs, so that they never collide with WAL syncs'.
+// snapshotOrdinalBase is added to the numbers that seed the random latencies of snapshot fsyncs, to keep them distinct
+// from the numbers of WAL fsyncs.
 const snapshotOrdinalBase = 1 << 40
 
 // saveSnapshot writes a snapshot of member h's own state machine to its disk, and starts syncing the file.
@@ -188,7 +189,7 @@ func (w *World) sectorLoss(h *host) func(i int) bool {
 	}
 }
 
-// errSync is the error of a failed fsync.
+// errSync is reported when an injected disk fault makes an fsync fail.
 var errSync = errors.New("fsync: input/output error")
 
 // In etcd, the goroutine that drives the Raft core also saves the log. While an fsync hangs, that goroutine sends no
@@ -198,8 +199,8 @@ var errSync = errors.New("fsync: input/output error")
 // A sync that is shorter than a heartbeat interval delays no message for longer than that, which
 // the others don't notice. Members don't stall for it, so that runs with healthy disks stay fast.
 
-// stall suspends member h during a WAL sync of the given duration, if Options.BlockingSync is set and the sync takes
-// longer than a heartbeat interval.
+// stall blocks member h's process during a WAL fsync of the given duration, as happens in etcd. It does so only if
+// Options.BlockingSync is set and the fsync outlasts a heartbeat interval.
 func (w *World) stall(h *host, duration unit.Time) {
 	if h.stalled || !w.config.Options.BlockingSync || duration <= w.config.Timing.Heartbeat {
 		return
@@ -223,8 +224,7 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 	return true
 }
 
-// setDiskSlowdown sets the factor by which a member's disk is slower. It also applies to what is left
-// of the operations in progress.
+// setDiskSlowdown makes h's disk factor times slower than normal. Fsyncs in progress are rescheduled to match.
 func (w *World) setDiskSlowdown(h *host, factor int64) {
 	before := h.diskSlowdown
 	h.diskSlowdown = factor

@@ -86,7 +86,7 @@ func (w *World) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
 	return raft.Entry{}, false
 }
 
-// core returns the member's Raft node. For a stopped member, that is the node recovered from disk, or nil.
+// core returns the member's Raft node. A stopped member's node is recovered from its disk, and is nil if that fails.
 func (h *host) core() replica.Core {
 	if h.replica != nil {
 		return h.replica.Node()
@@ -107,7 +107,7 @@ func (w *World) readOfflineCore(h *host) replica.Core {
 // IsBlocked reports whether a partition blocks the link from one member to another.
 func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(from, to) }
 
-// LinkView describes a link that differs from the network's defaults.
+// LinkView describes a network link between two members that flaps, or has its own latency or loss settings.
 type LinkView struct {
 	From, To raft.ID
 	// Link is nil if the link has the default settings.
@@ -159,7 +159,7 @@ type MessageView struct {
 	Lost bool
 }
 
-// StreamMessageKind is the kind of a message of a watch stream.
+// StreamMessageKind says what a message on a watch stream does, such as opening the stream or carrying a response.
 type StreamMessageKind uint8
 
 // The kinds of messages on a watch stream.
@@ -178,7 +178,8 @@ const (
 	StreamResponse
 )
 
-// streamMessageIDBase separates the IDs of watch messages from those of other messages.
+// streamMessageIDBase offsets the MessageView.ID of watch messages, so that they never collide with other messages'
+// IDs.
 const streamMessageIDBase = 1 << 50
 
 // InFlight returns the messages in flight, ordered by ID.
@@ -217,7 +218,7 @@ func (w *World) MessageName(messageID uint64) (action.MessageName, bool) {
 	return action.MessageName{}, false
 }
 
-// fillClientMessage completes view from x, a client request or reply in flight.
+// fillClientMessage sets view's ID, client, operation and result from x, a client request or reply in flight.
 func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 	a := attempt(x.number)
 	view.Op, view.Retry = a.opIndex(), a.retries()
@@ -230,7 +231,7 @@ func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 	view.Response, view.Err = x.reply.response, x.reply.err
 }
 
-// fillStreamMessage completes view from x, a message in flight on a watch stream.
+// fillStreamMessage sets view's client and watch fields from x, a message in flight on a watch stream.
 func (w *World) fillStreamMessage(view *MessageView, x *scheduledEvent) {
 	view.Stream, view.Client, view.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
 	view.StreamKind = map[scheduledKind]StreamMessageKind{

@@ -21,9 +21,9 @@ type ClientView struct {
 	Member raft.ID
 	// Op is the history index of the pending operation, or −1. Queued counts the Invoke actions that wait behind it.
 	Op, Queued int
-	// LastOp is the history index of the client's last finished operation, or −1.
+	// LastOp is the history index of the client's last finished operation, or −1 if there is none.
 	LastOp int
-	// PausedUntil is the time at which a paused client resumes, or 0.
+	// PausedUntil is the time at which a paused client resumes, or 0 if there is none.
 	PausedUntil unit.Time
 	// Claim is the lock that the client believes it holds.
 	Claim trace.Claim

@@ -45,8 +45,8 @@ type watcher struct {
 	busyUntil unit.Time
 }
 
-// watchLater schedules client i to open its next watch stream after the given delay.
-func (w *World) watchLater(i int, delay unit.Time) {
+// scheduleWatchOpen schedules client i to open its next watch stream after the given delay.
+func (w *World) scheduleWatchOpen(i int, delay unit.Time) {
 	w.queue.add(w.now+delay, scheduledEvent{kind: doOpenStream, client: i})
 }
 
@@ -67,7 +67,7 @@ func (w *World) resumeWatch(i int) {
 func (w *World) startResync(i int) {
 	c := &w.clients[i]
 	if c.op >= 0 {
-		w.watchLater(i, minBackoff)
+		w.scheduleWatchOpen(i, minBackoff)
 		return
 	}
 	c.watcher.resyncOpPlusOne = w.record.NumOps() + 1
@@ -84,7 +84,7 @@ func (w *World) finishResync(op *record.Op) {
 		return
 	}
 	x.next, x.compactRevision = max(x.next, op.Response.At()+1), 0
-	w.watchLater(op.Client, 0)
+	w.scheduleWatchOpen(op.Client, 0)
 }
 
 // openStream makes client i open a watch stream that begins at startRev.
@@ -222,7 +222,7 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 		w.cancelStream(event.client, trace.CauseCompacted)
 		if !x.watch.Once {
 			x.compactRevision = r.CompactRevision
-			w.watchLater(event.client, minBackoff)
+			w.scheduleWatchOpen(event.client, minBackoff)
 		}
 		return
 	case r.Canceled:
@@ -307,6 +307,6 @@ func (w *World) openAtNextMember(i int) {
 // retryWatchLater resumes client i's watch after a failure, with exponential backoff.
 func (w *World) retryWatchLater(i int) {
 	x := &w.clients[i].watcher
-	w.watchLater(i, backoff(x.failures))
+	w.scheduleWatchOpen(i, backoff(x.failures))
 	x.failures++
 }

@@ -61,7 +61,7 @@ type LastResult struct {
 // Unknown reports whether the outcome is unknown: the request may have taken effect, or may still do so.
 func (e *LastResult) Unknown() bool { return e.Response == nil && e.Err == nil }
 
-// turnSource is the state behind Turn.Choose and Turn.ID, which a client keeps between calls of Workload.Next.
+// turnSource generates the random numbers and unique IDs for one client's workload.
 type turnSource struct {
 	rng     *random.Source
 	choices uint64
@@ -128,8 +128,8 @@ func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: i})
 }
 
-// runTurn sends the next request of client i's workload. It does nothing while the client is busy with an Invoke
-// action, because the end of that operation schedules runTurn again.
+// runTurn sends the next request of client i's workload. It does nothing if the client already has a request in
+// flight, because that request's completion schedules runTurn again.
 func (w *World) runTurn(i int) {
 	c := &w.clients[i]
 	c.turnScheduled = false
@@ -182,7 +182,7 @@ func (w *World) finishWorkload(c *client, i int) {
 	w.setClaim(c, i, trace.Claim{})
 }
 
-// claimOf returns the lock that a client believes it holds.
+// claimOf returns the distributed lock that client c believes it holds, or the zero Claim if there is none.
 func (w *World) claimOf(c *client) trace.Claim {
 	if c.lockHold < 0 {
 		return trace.Claim{}

@@ -107,7 +107,7 @@ func (w *World) Now() unit.Time { return w.now }
 // Steps returns the number of steps so far. Each step runs one scheduled event.
 func (w *World) Steps() int64 { return w.steps }
 
-// Hash returns a hash of all events so far. Runs with equal hashes are equal.
+// Hash returns a hash of all trace events so far, for checking that two runs are identical.
 func (w *World) Hash() uint64 { return w.hash.Sum() }
 
 // Config returns the configuration that reproduces this run, including actions added by World.Do or World.Schedule.
@@ -173,7 +173,7 @@ func (w *World) Step() {
 // step, the value (initially nil) becomes update(w, value). update must not modify the old value, which clones share.
 func (w *World) Derive(update func(w *World, before any) any) { w.derive = update }
 
-// Derived returns the latest result of the function passed to Derive.
+// Derived returns the caller-defined value that is recomputed after each step (see Derive), or nil if there is none.
 func (w *World) Derived() any { return w.derived }
 
 // handleEvent dispatches x, which was just popped from the event queue, to the handler for x.kind.
@@ -252,8 +252,8 @@ func (w *World) Clone() *World {
 // host returns the simulated machine of member id.
 func (w *World) host(id raft.ID) *host { return &w.hosts[id-1] }
 
-// Leader returns the leader with the highest term, or 0. That can be an isolated member that still considers itself
-// the leader.
+// Leader returns the running leader with the highest term, or 0 if there is none. The result can be an isolated member
+// that still considers itself the leader.
 func (w *World) Leader() raft.ID {
 	var leader raft.ID
 	var term raft.Term
@@ -293,7 +293,7 @@ func (w *World) CommittedStore() *mvcc.Store {
 	return best
 }
 
-// History returns what the clients have observed so far. Operations without a response are unknown.
+// History returns all client operations so far. An operation that has no response yet has the outcome Unknown.
 func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
 
 // StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
@@ -306,8 +306,8 @@ func (w *World) StepCost() int64 {
 // Record returns the record of what clients have observed and members have applied. The caller must not change it.
 func (w *World) Record() *record.Log { return &w.record }
 
-// Op returns operation i of the history.
+// Op returns the i-th client operation of the run, counting from 0 in the order of their calls.
 func (w *World) Op(i int) record.Op { return w.record.Op(i) }
 
-// NumOps returns the number of operations in the history.
+// NumOps returns the number of operations that clients have started so far.
 func (w *World) NumOps() int { return w.record.NumOps() }

@@ -26,7 +26,8 @@ type Invoke struct {
 	JSON bool
 }
 
-// disarmAll is the value of Invoke.Then that disarms every alarm in the response to an alarm list request.
+// disarmAll is the follow-up request (Invoke.Then) that implements `etcdctl alarm disarm`: after listing the alarms,
+// the client disarms each one.
 var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
@@ -42,7 +43,7 @@ func (a Invoke) String() string {
 	return text
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
@@ -66,8 +67,8 @@ func (a Invoke) disarmsAllAlarms() bool {
 	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
 }
 
-// FollowUps returns the requests that a.Then calls for, given the response to a.Request: a compaction after a
-// successful transaction, or one disarm request for each listed alarm.
+// FollowUps returns the requests that the client sends next, after a.Request got response. Depending on a.Then, that
+// is a compaction after a successful transaction, one disarm request per listed alarm, or nothing.
 func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	switch response := response.(type) {
 	case kv.TxnResponse:
@@ -130,7 +131,7 @@ type PauseClient struct {
 
 func (a PauseClient) String() string { return "pause client " + a.Client + " " + a.For.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a PauseClient) validate(s Scope) error {
 	if err := validateClient(s, a.Client); err != nil {
 		return err
@@ -172,7 +173,7 @@ func (a RequestFault) String() string {
 	return text
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RequestFault) validate(s Scope) error {
 	if a.Fault != Drop && a.Fault != Delay {
 		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
@@ -195,7 +196,7 @@ type Disconnect struct{ Client string }
 
 func (a Disconnect) String() string { return "disconnect " + a.Client }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.

@@ -51,7 +51,7 @@ func (a Reconfigure) String() string {
 	return "members " + strings.Join(words, " ")
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Reconfigure) validate(s Scope) error {
 	if len(a.NewMembers())+len(a.Promote)+len(a.Remove) == 0 {
 		return fmt.Errorf("members: the change is empty")
@@ -92,7 +92,7 @@ func (a SaveSnapshot) String() string {
 	return fmt.Sprintf("snapshot save %s %v", kv.Quote(a.Name), a.Member)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SaveSnapshot) validate(s Scope) error {
 	if a.Name == "" {
 		return errors.New("snapshot: the name is missing")
@@ -123,7 +123,7 @@ func (a RestoreSnapshot) String() string {
 	return text
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RestoreSnapshot) validate(s Scope) error {
 	switch {
 	case a.Name == "":
@@ -154,7 +154,7 @@ type ForceNewCluster struct{ Member Target }
 
 func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).

@@ -28,10 +28,11 @@ func (a When) String() string {
 	return text + " " + a.Action.String()
 }
 
-// MaxWhenDepth limits the nesting of When actions.
+// MaxWhenDepth is how deeply conditional (When) actions may nest, and so the longest sequence of events that one can
+// wait for.
 const MaxWhenDepth = 10
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a When) validate(s Scope) error {
 	if !s.HasEvent(a.Event) {
 		return fmt.Errorf("when: there is no event %q", a.Event)
@@ -120,7 +121,7 @@ func (a Each) String() string {
 	return strings.Replace(a.Action.String(), a.Members[0].String(), FormatTargets(a.Members), 1)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Each) validate(s Scope) error {
 	if a.Action == nil || len(a.Members) == 0 {
 		return errors.New("each: the action or its members are missing")
@@ -154,7 +155,7 @@ type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }
 
-// validate implements Action.
+// validate implements Action. It returns an error unless the recovery deadline a.Within is between 1 ns and 1 h.
 func (a Settle) validate(Scope) error {
 	if a.Within <= 0 || a.Within > unit.MaxDuration {
 		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
@@ -165,12 +166,13 @@ func (a Settle) validate(Scope) error {
 // retarget implements Action. The action names no member, so it is returned unchanged.
 func (a Settle) retarget(func(Target) Target) Action { return a }
 
-// EndFaults ends all faults as Settle does, but sets no deadline for recovery, and workloads continue.
+// EndFaults ends all injected faults: it heals the network, repairs disks and restarts members. Unlike Settle, it sets
+// no deadline for recovery, and workloads continue.
 type EndFaults struct{}
 
 func (EndFaults) String() string { return "end-faults" }
 
-// validate implements Action.
+// validate implements Action. EndFaults has no parameters, so it is always valid.
 func (EndFaults) validate(Scope) error { return nil }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.

@@ -17,7 +17,7 @@ type SlowDisk struct {
 
 func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SlowDisk) validate(s Scope) error {
 	const maxFactor = 1_000_000
 	if a.Factor < 1 || a.Factor > maxFactor {
@@ -46,7 +46,7 @@ func (a FillDisk) String() string {
 	return fmt.Sprintf("disk %v full %s", a.Member, unit.FormatSize(a.Bytes))
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -61,7 +61,7 @@ type FailSync struct{ Member Target }
 
 func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -76,7 +76,7 @@ type LoseSync struct{ Member Target }
 
 func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -91,7 +91,7 @@ type RepairDisk struct{ Member Target }
 
 func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -106,7 +106,7 @@ type Wipe struct{ Member Target }
 
 func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -128,7 +128,7 @@ const (
 
 func (d DiskPart) String() string { return [...]string{"log", "snapshot"}[d] }
 
-// FlipBit flips a bit of durable data. The member detects it at its next start.
+// FlipBit flips one bit in Member's persisted WAL or snapshot. The member detects the corruption at its next start.
 type FlipBit struct {
 	Member Target
 	Part   DiskPart
@@ -139,7 +139,7 @@ type FlipBit struct {
 
 func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part, a.FromEnd) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -148,7 +148,8 @@ func (a FlipBit) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// UnreadableSector makes a sector unreadable. The member detects it at its next start.
+// UnreadableSector makes reads of one sector of Member's WAL or snapshot fail. The member detects that at its next
+// start.
 type UnreadableSector struct {
 	Member Target
 	Part   DiskPart
@@ -161,7 +162,7 @@ func (a UnreadableSector) String() string {
 	return formatDamage("unreadable", a.Member, a.Part, a.FromEnd)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -194,7 +195,7 @@ type CopyDisk struct{ Member Target }
 
 func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy" }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -209,7 +210,7 @@ type RevertDisk struct{ Member Target }
 
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -230,7 +231,7 @@ func (a CorruptValue) String() string {
 	return "disk " + a.Member.String() + " corrupt-value " + kv.Quote(a.Key)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a CorruptValue) validate(s Scope) error {
 	if a.Key == "" {
 		return errors.New("disk: corrupt-value needs a key")

@@ -20,7 +20,7 @@ func (a Crash) String() string {
 	return "crash " + a.Member.String()
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -35,7 +35,7 @@ type Kill struct{ Member Target }
 
 func (a Kill) String() string { return "kill " + a.Member.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -49,7 +49,7 @@ type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -63,7 +63,7 @@ type Pause struct{ Member Target }
 
 func (a Pause) String() string { return "pause " + a.Member.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -77,7 +77,7 @@ type Resume struct{ Member Target }
 
 func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -92,7 +92,7 @@ type Timeout struct{ Member Target }
 
 func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -106,7 +106,7 @@ type Transfer struct{ To Target }
 
 func (a Transfer) String() string { return "transfer " + a.To.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
 
 // retarget implements Action. It returns a copy with the member a.To mapped through rename.
@@ -125,7 +125,7 @@ func (a ClockRate) String() string {
 	return fmt.Sprintf("clock %v rate %s", a.Member, unit.FormatRate(a.Rate))
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ClockRate) validate(s Scope) error {
 	if a.Rate < -unit.MaxDrift || a.Rate > unit.MaxDrift {
 		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d",
@@ -152,7 +152,7 @@ func (a ClockJump) String() string {
 	return fmt.Sprintf("clock %v jump %s", a.Member, formatSigned(a.By))
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a ClockJump) validate(s Scope) error {
 	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
 		return fmt.Errorf("clock: %d ns are more than 1 h", a.By)
@@ -177,7 +177,7 @@ func (a SetWallClock) String() string {
 	return fmt.Sprintf("clock %v wall %s", a.Member, formatSigned(a.By))
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).

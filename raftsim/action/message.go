@@ -58,7 +58,7 @@ func (a MessageFault) String() string {
 	return text
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a MessageFault) validate(s Scope) error {
 	if a.Fault > Deliver {
 		return fmt.Errorf("delivery fault %d does not exist", a.Fault)

@@ -24,7 +24,7 @@ func (a Partition) String() string {
 	return formatGroups("partition", a.A, a.B, a.OneWay)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Partition) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("partition: no member is named")
@@ -50,7 +50,7 @@ func (a MultiPartition) String() string {
 	return "partition " + strings.Join(parts, " | ")
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
 		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
@@ -75,7 +75,8 @@ func (a MultiPartition) retarget(rename func(Target) Target) Action {
 	return MultiPartition{parts}
 }
 
-// Heal ends the partitions between A and B, including flapping ones. If both are empty, it ends all partitions.
+// Heal ends the network partitions between the member groups A and B, including flapping ones. If both groups are
+// empty, it ends all partitions.
 type Heal struct {
 	A, B   []Target
 	OneWay bool
@@ -83,7 +84,7 @@ type Heal struct {
 
 func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
 
 // retarget implements Action. It returns a copy with the members in a.A and a.B mapped through rename.
@@ -97,7 +98,7 @@ type Bridge struct{ Member Target }
 
 func (a Bridge) String() string { return "bridge " + a.Member.String() }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).
@@ -112,7 +113,7 @@ type Ring struct{}
 
 func (Ring) String() string { return "ring" }
 
-// validate implements Action.
+// validate implements Action. Ring has no parameters, so it is always valid.
 func (Ring) validate(Scope) error { return nil }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
@@ -129,7 +130,7 @@ func (a Flap) String() string {
 	return formatGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Flap) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("flap: no member is named")
@@ -163,7 +164,7 @@ func (a SetLink) String() string {
 	return text + " " + a.Link.String()
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a SetLink) validate(s Scope) error {
 	if a.Link != nil {
 		if err := a.Link.Validate(); err != nil {
@@ -206,7 +207,7 @@ func (l *Link) String() string {
 	return text + " bandwidth " + Unlimited
 }
 
-// Unlimited is the word for an unlimited bandwidth or disk size in scenarios.
+// Unlimited is the keyword in scenario files for a link's bandwidth or a disk's size that has no limit.
 const Unlimited = "unlimited"
 
 func (l Latency) String() string {

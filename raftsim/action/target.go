@@ -27,7 +27,7 @@ func (t Target) String() string {
 	return "S" + strconv.Itoa(int(t))
 }
 
-// FormatTargets returns the targets separated by spaces, as in a scenario.
+// FormatTargets returns the members in ts separated by spaces, such as "S1 S2 leader".
 func FormatTargets(ts []Target) string {
 	var names []string
 	for _, t := range ts {
@@ -57,7 +57,8 @@ func formatOptionalTarget(keyword string, t Target) string {
 	return keyword + " " + t.String()
 }
 
-// Validate returns an error unless t is Leader or a member in the scope.
+// Validate returns an error unless t is Leader, an initial member, or a member that joins during the run that s
+// describes.
 func (t Target) Validate(s Scope) error {
 	if t == Leader || t >= 1 && int(t) <= s.InitialMembers() || s.Joins(t) {
 		return nil
@@ -93,12 +94,12 @@ func validateGroups(s Scope, a, b []Target) error {
 	return nil
 }
 
-// rename returns rename(t), or t itself if t is the wildcard AllMembers or AnyMember.
-func (t Target) rename(rename func(Target) Target) Target {
+// rename returns the member that mapping substitutes for t. The wildcards AllMembers and AnyMember stay unchanged.
+func (t Target) rename(mapping func(Target) Target) Target {
 	if t == AllMembers || t == AnyMember {
 		return t
 	}
-	return rename(t)
+	return mapping(t)
 }
 
 // renameAll returns a new slice with rename applied to each member in list.

@@ -18,7 +18,7 @@ func (a StartWatch) String() string {
 	return fmt.Sprintf("client %s@%v watch %v", a.Client, a.Member, &a.Watch)
 }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a StartWatch) validate(s Scope) error {
 	if err := validateManualClient(s, a.Client); err != nil {
 		return err
@@ -40,7 +40,7 @@ type StopWatch struct{ Client string }
 
 func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
@@ -52,7 +52,7 @@ type RequestProgress struct{ Client string }
 
 func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
 
-// validate implements Action. It returns an error if a is malformed, or names a member or client that s lacks.
+// validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
@@ -112,7 +112,7 @@ func (x *Watch) Validate() error {
 	return nil
 }
 
-// String returns the watch with the flags of etcdctl.
+// String formats the watch as arguments of `etcdctl watch`, such as "k --rev=5 --prev-kv".
 func (x *Watch) String() string {
 	text := x.Span.String()
 	if x.Start != 0 {

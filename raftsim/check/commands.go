@@ -48,8 +48,8 @@ func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 	return c.verdict
 }
 
-// collect fills c.commands and c.queries from the history. It reports a violation if an acknowledged command is not
-// in the log.
+// collect sorts the requests to w's custom state machine into writes (c.commands, in Raft log order) and reads
+// (c.queries). It reports a violation if an acknowledged write is missing from the log.
 func (c *commandChecker) collect(w *raftsim.World) {
 	for i := range c.history {
 		r, ok := c.history[i].Request.(kv.CommandRequest)
@@ -117,8 +117,8 @@ type timedPosition struct {
 	position    int
 }
 
-// replay applies the commands in log order to a fresh state machine, and records a violation in c.verdict if a
-// client's response or the real-time order contradicts the replay.
+// replay applies the committed commands, in log order, to a fresh copy of the custom state machine. It records a
+// violation if a client saw a different result, or if log order contradicts real-time order.
 func (c *commandChecker) replay() {
 	defer func() { // a panic in the user's state machine makes the verdict undecided
 		if x := recover(); x != nil {
@@ -149,9 +149,9 @@ func (c *commandChecker) replay() {
 	}
 }
 
-// linearizeQueries is called after numApplied commands have been replayed. It linearizes at this point each pending
-// query for which runQuery gives the response that the client saw. It reports a violation and returns false if a query
-// fits neither here nor later.
+// linearizeQueries tries to linearize each pending read-only query right after the first numApplied commands. That
+// succeeds if runQuery, which reads the state at that point, returns what the client saw. It records a violation and
+// returns false if a query has no later point left to try.
 func (c *commandChecker) linearizeQueries(runQuery func(string) string, numApplied int) bool {
 	for len(c.queries) > 0 && c.queries[0].minPosition <= numApplied {
 		c.waiting, c.queries = append(c.waiting, c.queries[0]), c.queries[1:]
@@ -177,7 +177,7 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, numAppli
 	return true
 }
 
-// command returns the text of the command or query at history index i.
+// command returns the text that the operation at history index i sent to the custom state machine.
 func (c *commandChecker) command(i int) string {
 	return c.history[i].Request.(kv.CommandRequest).Command
 }

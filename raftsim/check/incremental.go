@@ -41,7 +41,7 @@ func (c *Incremental) SuspectedViolation() (logicalTime int64, description strin
 	return c.suspectedAt, c.suspicion
 }
 
-// Invariants returns the results so far for LockOwnership, LeaseIsKept and the workloads' own invariants.
+// Invariants returns the results so far of the lock and lease checks, and of each invariant that a workload declares.
 func (c *Incremental) Invariants() []InvariantResult {
 	if c.invariants == nil {
 		return nil
@@ -64,7 +64,7 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	}
 }
 
-// processApplied feeds the checkers all new log entries that were applied before the next client event.
+// processApplied checks the log entries that w's cluster applied up to c.logicalTime and that c has not seen yet.
 func (c *Incremental) processApplied(w *raftsim.World) {
 	for ; c.applied < w.Record().NumApplied() && w.Record().AppliedTime(c.applied) <= c.logicalTime; c.applied++ {
 		a := w.Record().Applied(c.applied)
@@ -109,8 +109,8 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 	}
 }
 
-// processReturn passes the finished operation op, at history index opIndex, to the history checker, the invariant
-// checker and OnOpEnd.
+// processReturn checks the outcome of op, the finished client operation at history index opIndex, and then calls
+// c.OnOpEnd.
 func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op) {
 	if c.history != nil && !isAlarm(op.Request) {
 		process := guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation}
@@ -122,8 +122,8 @@ func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op
 	}
 }
 
-// processWatchEvent feeds c.history the opening, response or closing of a watch stream at the current logical time,
-// if there is one.
+// processWatchEvent checks the watch event that w recorded at c.logicalTime, if any: a stream opening, delivering a
+// response, or closing.
 func (c *Incremental) processWatchEvent(w *raftsim.World) {
 	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
 		s := w.Record().Streams().At(c.streams)

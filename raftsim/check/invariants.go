@@ -39,8 +39,8 @@ func (f *InvariantResult) setViolated(logicalTime int64, reason string, operatio
 	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Violated, reason, operations, logicalTime
 }
 
-// invariantChecker checks the properties of locks and leases, and the workloads' own invariants,
-// while a run continues.
+// invariantChecker incrementally checks three things during a run: no two clients hold a lock with the same fencing
+// token, no lease expires early, and each invariant that a workload declares (such as a constant bank total) holds.
 type invariantChecker struct {
 	locks, leases InvariantResult
 	declared      []workloadInvariant
@@ -68,6 +68,7 @@ type keepAlive struct {
 	from, until unit.Time
 }
 
+// newInvariantChecker returns a checker for w's locks and leases, and for the invariants that w's workloads declare.
 func newInvariantChecker(w *raftsim.World) *invariantChecker {
 	v := &invariantChecker{
 		owners:      map[trace.Claim]int{},
@@ -95,7 +96,8 @@ func unchecked(name linearize.PropertyName) linearize.Property {
 	return linearize.Property{Name: name, Reason: "there was nothing to check"}
 }
 
-// declare registers workload invariant x. Invariants with the same name share one result.
+// declare adds x, an invariant that a client's workload guarantees, to those being checked. Invariants with the same
+// name share one result.
 func (v *invariantChecker) declare(x raftsim.Invariant) {
 	i := slices.IndexFunc(v.declared, func(s workloadInvariant) bool { return s.Name == x.Name })
 	if i < 0 {
@@ -115,7 +117,8 @@ func (v *invariantChecker) results() []InvariantResult {
 	return list
 }
 
-// observe checks the workloads' invariants against op, at history index opIndex, which took effect with response.
+// observe passes op's request and its response to every invariant that a workload declares, and records any violation.
+// opIndex is op's index in the history.
 func (v *invariantChecker) observe(logicalTime int64, opIndex int, op *record.Op, response kv.Response) {
 	for i := range v.declared {
 		s := &v.declared[i]
@@ -238,8 +241,8 @@ func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 	return t - t/1_000_000*unit.Time(w.Config().Clocks.Drift)
 }
 
-// Invariants checks LockOwnership, LeaseIsKept and the workloads' own invariants for the run so
-// far.
+// Invariants checks w's run so far for locks held twice (LockOwnership), leases that expired early (LeaseIsKept), and
+// each invariant that a workload declares. It returns one result per property.
 func Invariants(w *raftsim.World) []linearize.Property {
 	v := newInvariantChecker(w)
 	if len(v.declared) > 0 || w.Record().LockHolds().Len() > 0 || w.Record().LeaseExpiries().Len() > 0 {

@@ -35,7 +35,8 @@ var clusterProperties = [...]property{
 	{"LostNeverLeads", "A member that knows that it has lost entries never leads."},
 }
 
-// historyProperties are the guarantees to clients, the invariants of workloads, and the checks of the fuzzer.
+// historyProperties names and explains the properties that are checked on a recorded run: guarantees to clients,
+// workload invariants, and the fuzzer's own checks.
 var historyProperties = [...]property{
 	{"Linearizability", "All responses fit one order, in which each request takes effect between its call and return."},
 	{"AppliedLog", "Each entry changes the data as the rules of the store say."},
@@ -78,7 +79,7 @@ func Meanings() iter.Seq2[string, string] {
 	}
 }
 
-// Meaning returns a sentence that explains a property, or "" for a user-defined invariant.
+// Meaning returns a sentence that explains the named property, such as "ElectionSafety", or "" if it is not built in.
 func Meaning(name string) string {
 	for known, meaning := range Meanings() {
 		if known == name {

@@ -44,8 +44,9 @@ func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
 	return checkUntil(w, w.Record().LogicalTime()+1, Invariants(w), options)
 }
 
-// RunUntil checks what the clients had observed up to a logical time. It includes a violation of a cluster property
-// even if it happened later. It skips invariants; use [Invariants] or [Incremental] for those.
+// RunUntil checks the client operations of w up to logicalTime for linearizability and etcd's other guarantees. The
+// verdict includes any violation that the simulator itself found, even a later one. Lock, lease and workload
+// invariants are left to [Invariants] and [Incremental].
 func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Verdict {
 	return checkUntil(w, logicalTime, nil, options)
 }
@@ -110,7 +111,7 @@ func storeHistory(fullHistory linearize.History) (h linearize.History, originalI
 	return h, originalIndexes
 }
 
-// isAlarm reports whether a request is about alarms, which the specification does not model.
+// isAlarm reports whether r lists, raises or disarms etcd alarms. The linearizability checker does not model those.
 func isAlarm(r kv.Request) bool {
 	_, ok := r.(kv.AlarmRequest)
 	return ok

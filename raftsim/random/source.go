@@ -64,7 +64,7 @@ const (
 	Workload
 )
 
-// numPurposes is the number of Purpose constants.
+// numPurposes is the number of kinds of random choices, such as message latency or election timeout.
 const numPurposes = int(Workload) + 1
 
 // Purposes returns every kind of random choice (message latency, election timeout and so on), in numeric order.
@@ -160,7 +160,8 @@ type Options struct {
 	OnChoice func(Choice)
 }
 
-// Source maps keys to random values. It is immutable, so clones of a simulation can share it.
+// Source is a deterministic source of randomness. It derives each value from a seed and a Key that names the choice,
+// instead of from a sequence. It is immutable, so clones of a simulation can share it.
 type Source struct {
 	options Options
 	pinned  map[Key]uint64
@@ -188,8 +189,8 @@ func (s *Source) Choose(k Key, n uint64) uint64 {
 	return value
 }
 
-// decide computes the value in [0, n) for key k. A value from Options.Pinned or Options.Override takes precedence.
-// Otherwise it is 0 if Options.Benign is set, or else a hash of the seed and k.
+// decide computes the value in [0, n) of the random choice k, normally by hashing the seed and k. Options.Pinned and
+// Options.Override take precedence, followed by Options.Benign, which yields 0.
 func (s *Source) decide(k Key, n uint64) uint64 {
 	if len(s.pinned) > 0 {
 		if value, ok := s.pinned[k]; ok {
@@ -211,7 +212,7 @@ func (s *Source) decide(k Key, n uint64) uint64 {
 	return h.Sum() % n
 }
 
-// Duration returns a uniformly distributed duration from r.
+// Duration returns a uniformly distributed duration in r. The result is fixed for a given key k.
 func (s *Source) Duration(k Key, r unit.Range) unit.Time {
 	return r.Min + unit.Time(s.Choose(k, uint64(r.Max-r.Min)+1))
 }

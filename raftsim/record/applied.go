@@ -21,7 +21,8 @@ type appliedEntry struct {
 	logicalTime int64
 }
 
-// lostRange is a part of the applied log that disaster recovery has discarded.
+// lostRange is a range of applied log entries that were discarded by disaster recovery, such as restoring an older
+// snapshot.
 type lostRange struct {
 	// from and to delimit the lost entries, as in applied[from:to].
 	from, to int
@@ -39,8 +40,8 @@ func (l *Log) FirstLoss() (logicalTime int64, at unit.Time) {
 	return l.losses[0].logicalTime, l.losses[0].at
 }
 
-// lastSurviving returns the last position before n in l.applied whose entry disaster recovery has not discarded, or
-// −1.
+// lastSurviving returns the highest index below n in l.applied whose entry survived every disaster recovery, such as a
+// snapshot restore. It returns −1 if there is none.
 func (l *Log) lastSurviving(n int) int {
 	i := n - 1
 	for k := len(l.losses) - 1; k >= 0; k-- {
@@ -87,8 +88,8 @@ type LeaseExpiry struct {
 // LeaseExpiries returns the expirations of leases, in log order.
 func (l *Log) LeaseExpiries() List[LeaseExpiry] { return List[LeaseExpiry]{&l.expiries} }
 
-// Apply records that an entry was applied for the first time, at the given time and step of the simulation. op is the
-// index of the operation that proposed the entry, or −1 if no client did.
+// Apply records log entry a when the first member applies it, at the given time and simulation step. op is the history
+// index of the client operation that proposed the entry, or −1 if no client did.
 func (l *Log) Apply(a *replica.AppliedEntry, op int, now unit.Time, step int64) {
 	l.appendApplied(a, op, now)
 	if op >= 0 {
@@ -96,8 +97,8 @@ func (l *Log) Apply(a *replica.AppliedEntry, op int, now unit.Time, step int64) 
 	}
 }
 
-// appendApplied appends an entry to the applied log. It skips alarms and commands for a user's state machine, which
-// the checkers do not model, and requests that an alarm or the quota rejected.
+// appendApplied records a, an applied Raft entry that client operation op proposed, for the checkers. It skips what
+// they do not model: alarms, commands for a custom state machine, and requests that an alarm or the quota rejected.
 func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) {
 		return
@@ -141,7 +142,7 @@ func (l *Log) isRequestOf(opIndex int, r kv.Request) bool {
 	return bytes.Equal(b[:n], b[n:])
 }
 
-// Applied returns entry i of the applied log. i is a position from 0, not a Raft index.
+// Applied returns the i-th key-value request that the cluster applied. i counts from 0, and is not a Raft index.
 func (l *Log) Applied(i int) linearize.AppliedEntry {
 	a := l.applied.At(i).AppliedEntry
 	if a.Request == nil {
@@ -168,7 +169,8 @@ func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 	return log
 }
 
-// NumApplied returns the length of the applied log, which excludes alarms and commands for a user's state machine.
+// NumApplied returns how many requests the cluster has applied, excluding alarms and commands for a custom state
+// machine.
 func (l *Log) NumApplied() int { return l.applied.Len() }
 
 // HasApplied reports whether the cluster applied any entry before logicalTime.
@@ -176,7 +178,8 @@ func (l *Log) HasApplied(logicalTime int64) bool {
 	return l.applied.Len() > 0 && l.applied.At(0).logicalTime < logicalTime
 }
 
-// AppliedTime returns the logical time at which entry i of the applied log was first applied.
+// AppliedTime returns when the cluster applied its i-th request, as the number of client events recorded until then
+// (logical time).
 func (l *Log) AppliedTime(i int) int64 { return l.applied.At(i).logicalTime }
 
 // RevisionBefore returns the store's revision after the last entry applied before logicalTime, ignoring entries that

@@ -48,7 +48,7 @@ func (l *Log) tick() int64 {
 	return l.logicalTime
 }
 
-// List is a read-only view of one of the lists in a Log.
+// List is a read-only, indexable sequence of records from a run, such as its watch streams or lease expirations.
 type List[T any] struct{ list *cow.List[T] }
 
 // Len returns the number of elements.
@@ -90,7 +90,8 @@ func (l *Log) BeginLockHold(hold LockHold) int {
 	return l.lockHolds.Len() - 1
 }
 
-// EndLockHold records that the client has given up the lock at index i of LockHolds, and returns the updated record.
+// EndLockHold records that a client has given up a lock, and returns the completed record. i is the index that
+// BeginLockHold returned.
 func (l *Log) EndLockHold(i int, now unit.Time) LockHold {
 	hold := l.lockHolds.At(i)
 	hold.Until, hold.To = l.tick(), now

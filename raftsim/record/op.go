@@ -12,7 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// Op is a client's operation: what the client observed, and what really happened.
+// Op is one client operation: its request, the outcome that the client saw, and whether the cluster actually applied
+// it.
 type Op struct {
 	linearize.Operation
 	// Name is the client's name. Member is the member to which the request was last sent. Incarnation is how often
@@ -54,16 +55,17 @@ type Effect struct {
 // OpList is a compressed list of operations that is cheap to clone.
 type OpList = cow.Packed[Op, opCodec]
 
-// NumOps returns the number of operations.
+// NumOps returns the number of operations that clients have started so far.
 func (l *Log) NumOps() int { return l.ops.Len() }
 
 // Op returns operation i. Operations are numbered from 0, in the order of their calls.
 func (l *Log) Op(i int) Op { return l.ops.At(i) }
 
-// CloneOps returns a copy of the operations that does not keep the rest of the log in memory.
+// CloneOps returns a copy of all client operations. Holding the copy does not keep l's other records in memory.
 func (l *Log) CloneOps() OpList { return l.ops.Clone() }
 
-// BeginOp records the call of an operation, and returns its index. Its outcome is unknown until EndOp.
+// BeginOp records that the client with the given index and name has sent request, and returns the new operation's
+// history index. Its outcome is unknown until EndOp.
 func (l *Log) BeginOp(client int, name string, request kv.Request, now unit.Time) int {
 	l.ops.Append(Op{
 		Operation: linearize.Operation{Client: client, Call: l.tick(), Request: request, Outcome: linearize.Unknown},
@@ -99,8 +101,8 @@ func (l *Log) HistoryUntil(logicalTime int64) linearize.History {
 	return h
 }
 
-// NumEffects returns how many times client operations have been applied so far. An operation counts again if it was
-// applied with an error and then retried.
+// NumEffects returns the number of client operations that the cluster has applied to its state machine. If applying an
+// operation returned an error, an applied retry is counted separately.
 func (l *Log) NumEffects() int { return l.effects.Len() }
 
 // OpOfEffect returns the history index of the i-th applied operation, in Raft log order. i must be below NumEffects.

@@ -36,6 +36,7 @@ func (p *packer) writeString(s string) {
 // errors.
 func (p *packer) writeOpaque(x any) { p.rest = append(p.rest, x) }
 
+// writeRequest appends r's binary encoding, prefixed with its length.
 func (p *packer) writeRequest(r kv.Request) {
 	b := kv.AppendRequest(make([]byte, 0, 128), r)
 	p.writeVarint(int64(len(b)))
@@ -52,6 +53,7 @@ const (
 	txnResponse
 )
 
+// writeResponse appends a type tag and r's fields. Rare response types are stored unencoded.
 func (p *packer) writeResponse(r kv.Response) {
 	switch r := r.(type) {
 	case nil:
@@ -104,7 +106,8 @@ func (p *packer) writeKeyValue(x *kv.KeyValue) {
 	p.writeVarint(int64(x.Lease))
 }
 
-// unpacker decodes the output of a packer. Its strings share the block's memory.
+// unpacker decodes a compressed block of recorded operations or log entries, in the order in which a packer wrote
+// them. Decoded strings share the block's memory.
 type unpacker struct {
 	bytes string
 	rest  []any
@@ -138,6 +141,7 @@ func (u *unpacker) readOpaque() any {
 	return x
 }
 
+// readRequest decodes a length-prefixed request. It panics if the data is malformed.
 func (u *unpacker) readRequest() kv.Request {
 	r, err := kv.DecodeRequest([]byte(u.readString()))
 	if err != nil {
@@ -146,6 +150,7 @@ func (u *unpacker) readRequest() kv.Request {
 	return r
 }
 
+// readResponse decodes a type tag and the response that follows it, which may be nil.
 func (u *unpacker) readResponse() kv.Response {
 	switch u.readVarint() {
 	case noResponse:
@@ -174,6 +179,7 @@ func (u *unpacker) readResponse() kv.Response {
 	}
 }
 
+// readHeader decodes a response header, which consists of the store's revision.
 func (u *unpacker) readHeader() kv.Header { return kv.Header{Revision: kv.Revision(u.readVarint())} }
 
 func (u *unpacker) readKeyValues() []kv.KeyValue {

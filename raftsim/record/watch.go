@@ -108,8 +108,8 @@ func WatchRecord(s *WatchStream) guarantee.Watch {
 	}
 }
 
-// addDelivery appends watch response d to x, the checker's record of the stream. If x has no start revision yet, the
-// stream's Created response determines it.
+// addDelivery appends watch response d to x, the recorded history of one watch stream. If the watch was opened without
+// a start revision, its Created response sets x.From.
 func addDelivery(x *guarantee.Watch, d *Delivery) {
 	if d.Response.Created && x.From == 0 {
 		x.From = d.Response.Revision + 1
@@ -119,8 +119,8 @@ func addDelivery(x *guarantee.Watch, d *Delivery) {
 	}
 }
 
-// WatchBatch converts a watch response for package guarantee. It returns false if the response carries no events,
-// progress or compaction.
+// WatchBatch converts watch response r to the input format of the watch checker. It returns false if r carries no
+// events, progress notification or compaction.
 func WatchBatch(r *watch.Response) (guarantee.Batch, bool) {
 	progress := !r.Created && !r.Canceled && len(r.Events) == 0
 	return guarantee.Batch{

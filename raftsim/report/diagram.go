@@ -21,6 +21,7 @@ type runDiagram struct {
 	spacetime.Diagram
 }
 
+// newRunDiagram builds a space-time diagram from the events that r recorded and the client operations in result.
 func newRunDiagram(r *Recorder, result *scenario.Result) *runDiagram {
 	p := &runDiagram{Recorder: r, Diagram: spacetime.Diagram{
 		End: now(result.World), Members: recordedMembers(r), Spans: r.spans, Messages: r.messages,

@@ -9,7 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// laneState returns the state that the diagram shows for member v: its Raft role, or why it is not running.
+// laneState returns the state to draw on member v's lane of the space-time diagram: its Raft role, or why it is not
+// running.
 func laneState(v raftsim.MemberView) spacetime.State {
 	switch {
 	case !v.Up && v.Removed:
@@ -107,7 +108,8 @@ func (r *Recorder) isPartitioned(b *partitionBand) bool {
 	return false
 }
 
-// describePartition describes the action that has just partitioned the network.
+// describePartition returns a label for the network partition that w's last step created, such as "S1 is partitioned
+// from S2 S3".
 func describePartition(w *raftsim.World) string {
 	for i := range w.Events() {
 		switch e := &w.Events()[i]; e.Kind {

@@ -33,7 +33,7 @@ type Page struct {
 	Steps string
 }
 
-// Violation describes a violated property.
+// Violation describes a violated correctness property, such as ElectionSafety, for the top of an HTML report.
 type Violation struct {
 	Property, Detail string
 	// Excuse describes an earlier fault outside the fault model, because of which the violation is not a bug, or is
@@ -45,11 +45,11 @@ type Violation struct {
 // error.
 func (r *Recorder) HTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	r.annotate(s)
-	return r.html(out, info, s, result)
+	return r.writeHTML(out, info, s, result)
 }
 
-// WorldHTML is like HTML for a simulation w that was not started from a scenario. It runs the checkers itself to get
-// the verdict.
+// WorldHTML checks simulation w, and writes a self-contained HTML report of it to out. Use it instead of HTML for a
+// run that has no scenario.
 func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	v := check.Run(w)
 	result := &scenario.Result{
@@ -58,11 +58,11 @@ func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
 		result.Verdict = v.Commands
 	}
-	return r.html(out, info, nil, result)
+	return r.writeHTML(out, info, nil, result)
 }
 
-// html writes the complete HTML report to out. s is nil for a run without a scenario.
-func (r *Recorder) html(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
+// writeHTML writes the complete HTML report to out. s is nil for a run without a scenario.
+func (r *Recorder) writeHTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	w := markup.NewPage(info.Title, spacetime.Style+style)
 	p := newRunDiagram(r, result)
 	w.Printf("<h1>%s</h1>\n", info.Title)
@@ -76,7 +76,8 @@ func (r *Recorder) html(out io.Writer, info Page, s *scenario.Scenario, result *
 	return err
 }
 
-// writeRerun writes the commands and the scenario that reproduce the run.
+// writeRerun writes the report's "Run it again" section: the shell commands in info, and the text of scenario s unless
+// it is nil.
 func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 	if s == nil && len(info.RerunCommands) == 0 {
 		return
@@ -137,14 +138,15 @@ func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *sce
 	w.Printf("</dl>\n")
 }
 
-// writeMeaning explains a violated property to readers who don't know its name.
+// writeMeaning writes an HTML paragraph that explains the named property, such as ElectionSafety, if it is a built-in
+// one.
 func writeMeaning(w *markup.Writer, property string) {
 	if text := check.Meaning(property); text != "" {
 		w.Printf("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
 	}
 }
 
-// writeVerdict writes the checker's verdict.
+// writeVerdict writes, as HTML, whether the run was linearizable and kept all properties, and if not, why.
 func writeVerdict(w *markup.Writer, result *scenario.Result) {
 	w.Verdict(result.OverallResult().String(), result.VerdictName(),
 		fmt.Sprintf("%d operations checked", result.Verdict.Operations))

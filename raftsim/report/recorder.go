@@ -37,7 +37,7 @@ type Recorder struct {
 	elections int
 }
 
-// New returns a recorder for one run.
+// New returns an empty Recorder, which collects the events of one simulation for an HTML report.
 func New() *Recorder { return &Recorder{inFlight: map[uint64]int{}, blocked: map[link]bool{}} }
 
 // mark is a notable event to show in the diagram, such as a crash or an election. member is 0 if the event concerns
@@ -105,7 +105,8 @@ func (r *Recorder) recordEvent(e *trace.Event) {
 	r.lines = append(r.lines, traceLine{at: time.Duration(e.Time), kind: e.Kind, text: text})
 }
 
-// recordSend adds the Raft message of MessageSent event e to the diagram, unless maxMessages is reached.
+// recordSend records the Raft message that event e sends, to be drawn in the report. Beyond maxMessages, messages are
+// only counted.
 func (r *Recorder) recordSend(e *trace.Event) {
 	if len(r.messages) == maxMessages {
 		r.omittedMessages++

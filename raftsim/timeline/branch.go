@@ -69,8 +69,8 @@ func newCheckpoint(w *raftsim.World, version *scheduleVersion) checkpoint {
 	return c
 }
 
-// size estimates the memory that a checkpoint needs in addition to the previous one, in bytes.
-// The two share all log entries except new ones, and the snapshot if it is the same.
+// size estimates how many bytes the saved simulation state c uses beyond those it shares with the previous checkpoint:
+// older log entries, and an unchanged Raft snapshot.
 func (c *checkpoint) size(previous *checkpoint) int {
 	const member, entry = 23 << 10, 250
 	size := member*c.members + entry*min(c.logEntries, max(0, c.lastIndexSum-previous.lastIndexSum))
@@ -155,8 +155,8 @@ func (b *branch) recordStep(w *raftsim.World) {
 	}
 }
 
-// addCheckpoint is called after each new step of w. It saves a checkpoint once the replay cost since the last one
-// reaches b.spacing, and reports whether it did. maxBytes limits the memory of all of b's checkpoints.
+// addCheckpoint saves a copy of simulation w for later seeks, if enough work (b.spacing) was simulated since the last
+// copy, and reports whether it did. Call it after each new step. maxBytes limits the memory of all of b's copies.
 func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	b.cost += w.StepCost()
 	if b.cost < b.spacing {
@@ -178,7 +178,7 @@ func (b *branch) dropCheckpoints(maxBytes int) {
 	}
 }
 
-// size estimates the memory of all checkpoints, in bytes.
+// size estimates the memory that b's saved simulation states (checkpoints) use, in bytes.
 func (b *branch) size() (size int) {
 	for i := 1; i < len(b.checkpoints); i++ {
 		size += b.checkpoints[i].size(&b.checkpoints[i-1])

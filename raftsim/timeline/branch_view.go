@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// sidePlayhead is the position that Timeline.WorldOf last visited, kept so that a second branch can be played without
-// moving the timeline's main position.
+// sidePlayhead is a second position in a timeline, used to view another branch without moving the main position. See
+// Timeline.WorldOf.
 type sidePlayhead struct {
 	branch *branch
 	world  *raftsim.World

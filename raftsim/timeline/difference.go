@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Difference is the point at which two runs diverge.
+// Difference holds the first trace events in which two simulation runs differ.
 type Difference struct {
 	// EqualEvents is the number of trace events that compared equal before the two runs diverged.
 	EqualEvents int64
@@ -17,7 +17,7 @@ type Difference struct {
 	Left, Right Side
 }
 
-// Side describes one of the two runs at the point where they diverge.
+// Side is the first differing trace event of one of two simulation runs that are being compared.
 type Side struct {
 	// Ended reports that the run has no more events. The other fields are then empty.
 	Ended bool
@@ -46,7 +46,7 @@ func (t *Timeline) Compare(
 	}
 	x, y := a.restoreBefore(0), b.restoreBefore(0)
 	if filter == nil { // skip the steps before the fork, which the branches share
-		shared := t.sharedEvents(a, b)
+		shared := t.sharedSteps(a, b)
 		x, y = a.worldAt(shared), b.worldAt(shared)
 	}
 	return FirstDifference(x, y, filter, endTime, maxSteps)

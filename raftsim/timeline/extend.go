@@ -8,9 +8,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Extend adds clients and actions to a timeline that has a single branch, to mirror a live run whose schedule arrives
-// in parts. The past must stay unaffected: the clients must have no workload or watch (Client.Manual), and the actions
-// must be later than everything simulated so far. The caller must not seek beyond the part received.
+// Extend appends clients and actions to a timeline with a single branch, so that it can follow a simulation that is
+// running elsewhere. To leave the past unchanged, the clients must have no workload or watch (Client.Manual), and the
+// actions must be later than everything simulated so far. The caller must not seek past the time up to which it has
+// supplied all actions.
 func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
 	if t.numBranches > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
@@ -39,8 +40,8 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	return nil
 }
 
-// addClient adds c to the simulations in worlds and to every checkpoint. It can't fail halfway, because all of them
-// have the same clients, so the first would already reject c.
+// addClient adds client c to each simulation in worlds, and to every saved checkpoint. On an error, nothing has
+// changed.
 func (t *Timeline) addClient(worlds []*raftsim.World, c raftsim.Client) error {
 	for _, w := range worlds {
 		if err := w.AddClient(c); err != nil {

@@ -52,7 +52,7 @@ func classifyEvent(e *trace.Event) (Mark, bool) {
 func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
 	list, now := &t.branch.marks[m], t.world.Steps()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
-		return t.seekEventUntil(list.At(i), endTime)
+		return t.seekStepUntil(list.At(i), endTime)
 	}
 	if t.branch.head > endTime {
 		t.Seek(max(endTime, t.world.Now()), 1)
@@ -63,9 +63,9 @@ func (t *Timeline) Next(m Mark, endTime unit.Time, maxNewSteps int64) bool {
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, endTime, maxNewSteps)
 }
 
-// seekEventUntil seeks forward to targetStep, which was already simulated, and returns true. If that step is later
+// seekStepUntil seeks forward to targetStep, which was already simulated, and returns true. If that step is later
 // than endTime, it advances only as far as endTime and returns false.
-func (t *Timeline) seekEventUntil(targetStep int64, endTime unit.Time) bool {
+func (t *Timeline) seekStepUntil(targetStep int64, endTime unit.Time) bool {
 	now := t.world.Now()
 	t.SeekEvent(targetStep, 0)
 	if t.world.Now() <= endTime {
@@ -90,7 +90,7 @@ func (t *Timeline) Previous(m Mark) bool {
 // Find steps forward until match(w) is true, and reports whether that happened. It gives up at endTime, or after
 // maxNewSteps steps that were never simulated before.
 func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxNewSteps int64) bool {
-	for last := t.eventLimit(maxNewSteps); t.hasEventUntil(endTime); {
+	for last := t.stepLimit(maxNewSteps); t.hasStepUntil(endTime); {
 		if t.world.Steps() >= last {
 			return false
 		}

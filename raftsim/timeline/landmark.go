@@ -42,8 +42,8 @@ type packedLandmark struct {
 	cause  trace.Cause
 }
 
-// maxRecent is how many new events a landmarkList keeps uncompressed before it refreshes the copy of the client
-// history from which it can rebuild them.
+// maxRecent is how many new events a landmarkList buffers in full before it compresses them to references into the
+// client history.
 const maxRecent = 256
 
 func (l *landmarkList) clone() landmarkList {
@@ -103,8 +103,8 @@ func canRebuild(e *trace.Event) bool {
 	return e.Kind == trace.OpUnknown
 }
 
-// trimEvent returns a copy of e, a client operation's event, with only the fields that it would have if rebuilt from
-// the history.
+// trimEvent returns a copy of e, a client operation's event, without the fields that compressed storage loses. An
+// event thus looks the same before and after it is compressed.
 func trimEvent(e *trace.Event) trace.Event {
 	return trace.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request,

@@ -30,15 +30,16 @@ type Timeline struct {
 	observer Observer
 }
 
-// Observer is notified of each simulation step that a Timeline runs at its playhead. It misses the steps that a seek
-// skips by restoring a checkpoint.
+// Observer is notified of each simulation step that advances a Timeline's position. It misses the steps that a seek
+// skips by restoring a saved state.
 type Observer interface {
 	// Before is called with the simulation just before each step, and After just after it.
 	Before(w *raftsim.World)
 	After(w *raftsim.World)
 }
 
-// SetObserver sets the observer for all following steps of the playhead; nil removes it.
+// SetObserver makes the timeline notify o before and after each simulation step that advances its position. nil
+// removes the observer.
 func (t *Timeline) SetObserver(o Observer) { t.observer = o }
 
 // WorldAt returns a copy of the current branch's simulation right after the given step, which is clamped to the steps
@@ -72,15 +73,15 @@ func (t *Timeline) NumLandmarksUntil(step int64) int { return t.branch.landmarks
 // Landmark returns the i-th notable event of the current branch, in chronological order.
 func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 
-// NumEvents returns the number of steps of the current branch that have been simulated so far.
+// NumEvents returns how many scheduled events (one per simulation step) the current branch has run so far.
 func (t *Timeline) NumEvents() int64 { return t.branch.count }
 
 // Seek moves the timeline's position to just after all events at targetTime. It stops early after maxNewSteps steps
 // that were never simulated before; replayed steps do not count.
 func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= targetTime }, targetTime < t.world.Now())
-	for last := t.eventLimit(maxNewSteps); t.world.Steps() < last; {
-		if !t.hasEventUntil(targetTime) {
+	for last := t.stepLimit(maxNewSteps); t.world.Steps() < last; {
+		if !t.hasStepUntil(targetTime) {
 			t.world.RunUntil(targetTime)
 			t.branch.head = max(t.branch.head, t.world.Now())
 			return
@@ -94,25 +95,25 @@ func (t *Timeline) Seek(targetTime unit.Time, maxNewSteps int64) {
 func (t *Timeline) SeekEvent(step, maxNewSteps int64) {
 	step = max(0, step)
 	t.restore(func(w *raftsim.World) bool { return w.Steps() <= step }, step < t.world.Steps())
-	for last := min(step, t.eventLimit(maxNewSteps)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
+	for last := min(step, t.stepLimit(maxNewSteps)); t.world.Steps() < last && t.hasStepUntil(math.MaxInt64); {
 		t.advance()
 	}
 }
 
-// Step moves the playhead forward by n events, or backward if n is negative.
+// Step moves the timeline's position forward by n simulation steps, or backward if n is negative.
 func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
-// eventLimit returns the last step that a seek may reach: maxNewSteps past the steps simulated so far.
-func (t *Timeline) eventLimit(maxNewSteps int64) int64 { return t.branch.count + maxNewSteps }
+// stepLimit returns the last step that a seek may reach: maxNewSteps past the steps simulated so far.
+func (t *Timeline) stepLimit(maxNewSteps int64) int64 { return t.branch.count + maxNewSteps }
 
-// hasEventUntil reports whether the next step from the current position is due at or before endTime.
-func (t *Timeline) hasEventUntil(endTime unit.Time) bool {
+// hasStepUntil reports whether the next step from the current position is due at or before endTime.
+func (t *Timeline) hasStepUntil(endTime unit.Time) bool {
 	next, ok := t.world.NextStepTime()
 	return ok && next <= endTime
 }
 
-// restore begins a seek by jumping to the last saved state for which isBeforeTarget is true. Unless the seek is
-// backward, it jumps only if that state is ahead of the playhead.
+// restore begins a seek by jumping to the last saved simulation state for which isBeforeTarget is true. A forward seek
+// stays at the current position if that is closer to its target.
 func (t *Timeline) restore(isBeforeTarget func(*raftsim.World) bool, backward bool) {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return !isBeforeTarget(b.checkpoints[i].world) })
@@ -126,8 +127,8 @@ func (t *Timeline) restore(isBeforeTarget func(*raftsim.World) bool, backward bo
 	}
 }
 
-// advance moves the playhead forward by one step. A step that was never simulated before is indexed, and may get a
-// checkpoint.
+// advance runs one simulation step from the current position. If the step is new rather than replayed, advance records
+// its events and may save a checkpoint.
 func (t *Timeline) advance() {
 	b := t.branch
 	if t.observer != nil {
@@ -147,8 +148,8 @@ func (t *Timeline) advance() {
 	}
 }
 
-// maxNearClones limits the copies of the simulation that are kept just behind the playhead to make stepping backward
-// fast.
+// maxNearClones limits the copies of the simulation that are kept from just before a timeline's current position, to
+// make stepping backward fast.
 const maxNearClones = 8
 
 // cloneNearby is called after each replayed step. At intervals, it saves a copy of the simulation in t.near, to make

@@ -10,13 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// BranchID identifies a branch of a timeline. The first one is 0. IDs are never reused.
+// BranchID identifies one of a timeline's alternative runs (branches). The original run is 0. IDs are never reused.
 type BranchID int
 
-// NoBranch is the parent of the first branch.
+// NoBranch is the BranchID that means "none", such as the parent of a timeline's root branch.
 const NoBranch BranchID = -1
 
-// MaxBranches is the maximum number of branches of a timeline.
+// MaxBranches is the maximum number of alternative runs (branches) that a timeline holds at once.
 const MaxBranches = 32
 
 // Branch describes one of a timeline's alternative runs: where it forked from its parent, and how far it has been
@@ -54,9 +54,8 @@ func (t *Timeline) Branches() []Branch {
 	return list
 }
 
-// Reschedule replaces the schedule after the playhead and forgets the branch's old future. The
-// new schedule must start with the actions that are already done. To keep the old future, use
-// Fork.
+// Reschedule replaces the current branch's timed actions, and discards everything simulated after the current
+// position. schedule must start with the actions already executed. To keep the old run as well, use Fork.
 func (t *Timeline) Reschedule(schedule []action.Scheduled) {
 	for _, b := range t.branches {
 		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Steps() {
@@ -108,15 +107,16 @@ func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Schedu
 	return slices.Insert(list, i, s)
 }
 
-// setSchedule replaces the current branch's schedule of actions, and drops cached copies of the simulation. The
-// branch must already be truncated at the playhead.
+// setSchedule replaces the current branch's timed actions, and drops cached copies of the simulation. The caller must
+// have discarded all steps after the current position.
 func (t *Timeline) setSchedule(schedule []action.Scheduled) {
 	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
 	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
 }
 
-// validateSchedule returns an error if a schedule is invalid or contradicts the run up to the playhead.
+// validateSchedule returns an error if schedule has an invalid action, or would change what happened before the
+// timeline's current position.
 func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	c := t.world.Config()
 	c.Schedule = schedule
@@ -163,8 +163,8 @@ func (t *Timeline) Switch(id BranchID, maxNewSteps int64) error {
 	return nil
 }
 
-// Drop removes a branch, but not its children. The first branch and the playhead's branch can't
-// be dropped.
+// Drop deletes branch id. Branches that were forked from it become children of its parent. Drop returns an error for
+// the root branch and the current branch.
 func (t *Timeline) Drop(id BranchID) error {
 	b, err := t.branchOf(id)
 	switch {
@@ -197,8 +197,8 @@ func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 	return t.branches[id], nil
 }
 
-// sharedEvents returns the number of initial steps that branches a and b have in common, before they forked.
-func (t *Timeline) sharedEvents(a, b *branch) int64 {
+// sharedSteps returns the number of initial steps that branches a and b have in common, before they forked.
+func (t *Timeline) sharedSteps(a, b *branch) int64 {
 	shared := min(a.count, b.count)
 	for a != b {
 		if a.ID < b.ID { // walk up from the branch with the higher ID, which can't be the other's ancestor

@@ -86,7 +86,7 @@ const (
 	CauseStopped
 )
 
-// Name returns the name of the cause in JSON, which never changes.
+// Name returns c's stable identifier in JSON output, such as "no-leader".
 func (c Cause) Name() string { return causeNames[c] }
 
 // causeNames holds the stable name of each Cause in JSON output.

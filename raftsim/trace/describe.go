@@ -47,8 +47,8 @@ func (e *Event) Sentence() (string, bool) {
 	panic(fmt.Sprintf("trace: unknown event %d", e.Kind))
 }
 
-// memberSentence implements Sentence for events about the state of a member or the cluster, such as a crash. It
-// returns false for a member's first start, which is routine.
+// memberSentence describes in English a change in the state of a member or the cluster, such as a crash. It returns
+// false for a member's first start, which is not worth reporting.
 func (e *Event) memberSentence() (string, bool) {
 	name := raft.Name(e.Member)
 	switch e.Kind {
@@ -130,7 +130,7 @@ func (e *Event) newClusterSentence() string {
 	return text + fmt.Sprintf("%d acknowledged writes are lost", e.N)
 }
 
-// lossSentence describes a DataLossDetected event in English.
+// lossSentence says in English that e.Member has detected the loss of a part of its log.
 func (e *Event) lossSentence() string {
 	text := fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
 		"until it has that part again, it votes only for members that have it", raft.Name(e.Member), e.Index)
@@ -219,8 +219,8 @@ func (e *Event) clientSentence() string {
 	}
 }
 
-// deliverySentence implements Sentence for WatchDelivered. It returns false unless the response carries key changes
-// or a refusal, because WatchOpened and WatchClosed already describe the start and end of a watch.
+// deliverySentence describes in English the watch response that a client received in e. It returns false if the
+// response has neither key changes nor a refusal.
 func (e *Event) deliverySentence() (string, bool) {
 	r := e.WatchResponse
 	if r.Reason != "" {
@@ -309,7 +309,7 @@ func formatTargetsWithVerb(ts []action.Target) string {
 	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
 }
 
-// diskSentence describes a in English if it is a disk fault or repair, and otherwise returns a in scenario syntax.
+// diskSentence describes a disk fault or repair in English. Any other action is formatted in scenario syntax.
 func diskSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.SlowDisk:
@@ -338,7 +338,8 @@ func diskSentence(a action.Action) string {
 	return fmt.Sprint(a)
 }
 
-// requestFaultSentence says in English that a drops or delays e.Client's request or response.
+// requestFaultSentence says in English that e.Client's request or response is dropped or delayed, as fault a
+// specifies.
 func (e *Event) requestFaultSentence(a action.RequestFault) string {
 	text := "the request of " + e.Client
 	if a.Response {
@@ -363,7 +364,8 @@ func (e *Event) skippedSentence() string {
 	}
 }
 
-// actionSubject returns the name of the single member that a targets by ID, such as "S2", and otherwise "it".
+// actionSubject returns the grammatical subject for a sentence about action a: a name such as "S2" if the action
+// targets one member by ID, and otherwise "it".
 func actionSubject(a action.Action) string {
 	var named []action.Target
 	action.Retarget(a, func(t action.Target) action.Target {
@@ -412,8 +414,8 @@ func (e *Event) Describe() string {
 	}
 }
 
-// describeRoutineEvent implements Describe for a member's first start, disk writes, syncs, saved snapshots and
-// flapping links. It panics for any other kind of event.
+// describeRoutineEvent describes in English a member's first start, a disk write, an fsync, a saved snapshot or a
+// flapping link. It panics for any other kind of event.
 func (e *Event) describeRoutineEvent() string {
 	name := raft.Name(e.Member)
 	words, ok := map[Kind]string{
@@ -429,9 +431,10 @@ func (e *Event) describeRoutineEvent() string {
 	return words
 }
 
-func plural(n int, one, many string) string {
+// plural returns singularForm if n is 1, and otherwise pluralForm.
+func plural(n int, singularForm, pluralForm string) string {
 	if n == 1 {
-		return one
+		return singularForm
 	}
-	return many
+	return pluralForm
 }

@@ -122,7 +122,7 @@ func (u *FailedCompare) actualNumber(t kv.Target) int64 {
 	}
 }
 
-// confusableTargets are the comparison targets that users tend to mix up.
+// confusableTargets lists the fields of a key that users mix up in transaction comparisons, for "did you mean" hints.
 var confusableTargets = []struct {
 	target kv.Target
 	name   string
@@ -150,24 +150,25 @@ func (u FailedCompare) String() string {
 		return text + ": the key exists"
 	}
 	for _, n := range confusableTargets {
-		if u.Operator == kv.Equal && n.target != u.Target && u.actualNumber(n.target) == u.Number && u.cannotBeStale() {
+		if u.Operator == kv.Equal && n.target != u.Target && u.actualNumber(n.target) == u.Number &&
+			u.expectsImpossibleValue() {
 			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.name, u.Number, n.target, u.Number)
 		}
 	}
 	return text
 }
 
-// cannotBeStale reports whether the key can never have had the version or revision that the comparison expected. If
-// so, the user probably compared the wrong field. Otherwise another client may simply have written first.
-func (u *FailedCompare) cannotBeStale() bool {
+// expectsImpossibleValue reports whether the comparison expected a version or revision that the key has never had. That
+// suggests that the user compared the wrong field, rather than losing a race with another writer.
+func (u *FailedCompare) expectsImpossibleValue() bool {
 	if u.Target == kv.TargetMod {
 		return u.Number < u.actualNumber(kv.TargetCreate)
 	}
 	return u.Number > u.actualNumber(u.Target)
 }
 
-// hint returns a parenthesized note for the response to a hand-written request: why its transaction failed, or that
-// its two keys denote a range. It returns "" if there is nothing to point out.
+// hint returns a note to print after the response to a request that a user typed: why a transaction failed, or that
+// `get a b` denotes a range rather than two keys. It returns "" if no note applies.
 func (e *Event) hint() string {
 	if !e.Manual {
 		return ""

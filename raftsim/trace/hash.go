@@ -52,6 +52,7 @@ func hashError(h *mix.Hash, text string) {
 	}
 }
 
+// hashWatchRequest adds r's key range, ID, start revision and options to h.
 func hashWatchRequest(h *mix.Hash, r *watch.CreateRequest) {
 	h.String(r.Key)
 	h.String(r.End)
@@ -60,6 +61,7 @@ func hashWatchRequest(h *mix.Hash, r *watch.CreateRequest) {
 	h.Word(bit(r.PrevKV) | bit(r.Fragment)<<1 | bit(r.ProgressNotify)<<2 | bit(r.NoPut)<<3 | bit(r.NoDelete)<<4)
 }
 
+// hashMessage adds the type, term and contents of Raft message m to h.
 func hashMessage(h *mix.Hash, m raft.Message) {
 	h.Word(uint64(m.MessageTerm())<<8 | uint64(raft.KindOf(m)))
 	switch m := m.(type) {
@@ -112,6 +114,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 	}
 }
 
+// hashReplyHeader adds the fields that AppendEntries and InstallSnapshot replies share to h.
 func hashReplyHeader(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(e.Round)
 	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
@@ -163,6 +166,7 @@ func HashResponse(h *mix.Hash, r kv.Response) {
 	}
 }
 
+// hashKeyValue adds p's key, value, revisions, version and lease to h.
 func hashKeyValue(h *mix.Hash, p *kv.KeyValue) {
 	h.String(p.Key)
 	h.String(p.Value)
@@ -196,6 +200,7 @@ func hashWatchResponse(h *mix.Hash, r *watch.Response) {
 	}
 }
 
+// hashPosition adds the term and index of log position p to h.
 func hashPosition(h *mix.Hash, p raft.Position) {
 	h.Word(uint64(p.Term))
 	h.Word(uint64(p.Index))

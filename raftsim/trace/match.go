@@ -29,10 +29,10 @@ func matchRoleChange(role raft.Role) func(*Event) bool {
 	return func(e *Event) bool { return e.Kind == RoleChanged && e.Role == role }
 }
 
-// endsTxn reports whether e is a client's receipt of a transaction response whose Succeeded equals succeeded.
-func endsTxn(e *Event, succeeded bool) bool {
+// endsTxn reports whether e is the completion of a client's transaction with Succeeded equal to wantSucceeded.
+func endsTxn(e *Event, wantSucceeded bool) bool {
 	txn, ok := e.Response.(kv.TxnResponse)
-	return ok && e.Kind == OpCompleted && txn.Succeeded == succeeded
+	return ok && e.Kind == OpCompleted && txn.Succeeded == wantSucceeded
 }
 
 // EventNames returns the valid values of action.Pattern.Event: the names of all kinds, and derived names such as

@@ -92,10 +92,12 @@ func (d *Disk) visibleFile(name string) *file {
 // disk is too full, it writes what fits and returns ErrFull.
 func (d *Disk) Append(name string, data []byte) error { return appendTo(d, name, data) }
 
-// AppendString is like Append, but disks to which the same string is written share its memory.
+// AppendString appends data to the named file like Append, but without copying it, so that several disks can share its
+// memory.
 func (d *Disk) AppendString(name, data string) error { return appendTo(d, name, data) }
 
-// appendTo implements Disk.Append and Disk.AppendString.
+// appendTo appends data to the named file in d's page cache, creating the file if necessary. If the disk fills up, it
+// writes what fits and returns ErrFull.
 func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
 	if free := d.Free(); int64(len(data)) > free {
 		data, err = data[:free], ErrFull
@@ -182,8 +184,8 @@ func (d *Disk) List(prefix string) []string {
 	return names
 }
 
-// Read returns a whole file as the process sees it. If a sector can't be read, it holds
-// zeros, and the error is a *SectorError that names the first one.
+// Read returns the named file's contents, including unsynced data. Unreadable sectors are returned as zeros, with a
+// *SectorError that names the first one.
 func (d *Disk) Read(name string) ([]byte, error) {
 	f := d.visibleFile(name)
 	if f == nil {
@@ -254,7 +256,7 @@ func (f *file) isUnsynced(i int) bool {
 	return slices.ContainsFunc(f.dirty, sameSector) || slices.ContainsFunc(f.syncing, sameSector)
 }
 
-// Size returns the number of bytes in all files, as the process sees them.
+// Size returns the total size of all files in bytes, including unsynced data.
 func (d *Disk) Size() (n int64) {
 	for i := range d.files {
 		n += d.files[i].cache.size

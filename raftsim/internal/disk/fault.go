@@ -9,7 +9,7 @@ import (
 // same sectors, a crash may lose them.
 func (d *Disk) LoseNextSync() { d.loseNextSync = true }
 
-// FailNextSync makes the next sync that ends fail, see SyncFails.
+// FailNextSync injects a fault: the next fsync to complete fails with an I/O error. See SyncFails.
 func (d *Disk) FailNextSync() { d.failNextSync = true }
 
 // SetLimit sets the size of the disk in bytes; 0 means unlimited.
@@ -70,8 +70,8 @@ func (d *Disk) ClearFaults() {
 	}
 }
 
-// Repair undoes all damage, as if no sync had been lost, no bit had flipped and every sector were
-// readable. Call it after a crash, before the process starts again.
+// Repair restores the data that injected faults have destroyed: fsyncs that persisted nothing, flipped bits and
+// unreadable sectors. Call it after a crash, before the process starts again.
 func (d *Disk) Repair() {
 	for i := range d.files {
 		f := &d.files[i]
@@ -101,8 +101,8 @@ func (d *Disk) Accept() {
 	d.dropDeletedFiles()
 }
 
-// loseSync completes the file's sync without persisting anything, and remembers the skipped writes for Crash and
-// Repair.
+// loseSync simulates an fsync that reports success but persists nothing. It remembers the affected writes, so that a
+// crash can lose them and Disk.Repair can restore them.
 func (f *file) loseSync() {
 	for _, w := range f.syncing {
 		f.setExpected(w.index, w.contents, f.medium.at(w.index))
@@ -118,7 +118,8 @@ func (f *file) findExpected(i int) (int, bool) {
 	})
 }
 
-// expectedAt returns the correct contents of damaged sector i, or false if the sector is not damaged.
+// expectedAt returns what sector i would contain if no injected fault had corrupted it, or false if the sector is
+// intact.
 func (f *file) expectedAt(i int) (string, bool) {
 	if i, ok := f.findExpected(i); ok {
 		return f.expected[i].contents, true
@@ -126,8 +127,8 @@ func (f *file) expectedAt(i int) (string, bool) {
 	return "", false
 }
 
-// setExpected remembers correctData as the contents to which Disk.Repair restores the given sector. If it equals
-// actualData, the sector no longer counts as damaged.
+// setExpected records that a sector should hold correctData but holds actualData, so that Disk.Repair can restore it.
+// If the two are equal, it deletes the record instead.
 func (f *file) setExpected(sectorIndex int, correctData, actualData string) {
 	i, ok := f.findExpected(sectorIndex)
 	switch {

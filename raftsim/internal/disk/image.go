@@ -64,7 +64,7 @@ func (m *image) updateSize() {
 	m.size = int64(last)*SectorSize + int64(len(m.sectors.At(last)))
 }
 
-// bytes returns a copy of the contents.
+// bytes returns a copy of the whole file's data.
 func (m *image) bytes() []byte {
 	data := make([]byte, 0, m.size)
 	for i := range m.sectors.Len() {

@@ -73,7 +73,8 @@ func (d *Disk) EndSync(prefix string) {
 	})
 }
 
-// SyncFails reports whether FailNextSync is pending. If so, the caller must use EndFailedSync instead of EndSync.
+// SyncFails reports whether an injected fault makes the next fsync fail. If so, the caller must complete that fsync
+// with EndFailedSync instead of EndSync.
 func (d *Disk) SyncFails() bool { return d.failNextSync }
 
 // EndFailedSync fails the sync of the files whose names begin with prefix. Writes for which isLost returns true stay
@@ -147,12 +148,12 @@ func (f *file) persist(w sectorWrite, n int) {
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i == w.index })
 }
 
-// overwrite replaces the beginning of old with contents.
-func overwrite(old, contents string) string {
-	if len(old) > len(contents) {
-		return contents + old[len(contents):]
+// overwrite returns oldData with its first len(newData) bytes replaced by newData, growing it if necessary.
+func overwrite(oldData, newData string) string {
+	if len(oldData) > len(newData) {
+		return newData + oldData[len(newData):]
 	}
-	return contents
+	return newData
 }
 
 // dropDeletedFiles forgets the files that exist neither in the page cache nor on stable storage, unless Repair could

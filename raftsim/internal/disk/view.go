@@ -30,7 +30,7 @@ type File struct {
 	Sectors      []SectorState
 }
 
-// Files describes all files that the process sees, ordered by name.
+// Files returns the size and sector states of each existing file, including unsynced ones, ordered by name.
 func (d *Disk) Files() []File {
 	var list []File
 	for i := range d.files {
@@ -41,6 +41,7 @@ func (d *Disk) Files() []File {
 	return list
 }
 
+// sectorStates returns, for each sector of f, whether it is durable, dirty, being synced, corrupted or unreadable.
 func (f *file) sectorStates() []SectorState {
 	states := make([]SectorState, f.cache.sectors.Len())
 	for i := range states {

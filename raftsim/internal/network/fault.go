@@ -23,10 +23,12 @@ type LinkSet struct {
 	OneWay bool
 }
 
+// has reports whether s includes the directed link from→to.
 func (s LinkSet) has(from, to raft.ID) bool {
 	return from != to && (s.A.Has(from) && s.B.Has(to) || !s.OneWay && s.B.Has(from) && s.A.Has(to))
 }
 
+// forEachLink calls update for each directed link in s.
 func (n *Network) forEachLink(s LinkSet, update func(*link)) {
 	for i := range n.links {
 		if s.has(raft.ID(i/n.members+1), raft.ID(i%n.members+1)) {
@@ -77,7 +79,7 @@ func (n *Network) EndFaults() {
 	n.SetLink(all, &reliable)
 }
 
-// Flap is a partition that alternately begins and heals.
+// Flap is a flapping network partition: its links toggle between blocked and unblocked every Period.
 type Flap struct {
 	LinkSet
 	// Period is how long the links stay blocked, and then how long they stay unblocked.
@@ -108,7 +110,7 @@ func (n *Network) ToggleFlap(id uint64) (Flap, bool) {
 	return *f, true
 }
 
-// FlapPeriod returns the period with which a link flaps, or 0.
+// FlapPeriod returns how often the link from→to toggles between blocked and unblocked, or 0 if it is not flapping.
 func (n *Network) FlapPeriod(from, to raft.ID) unit.Time {
 	for _, f := range n.flaps {
 		if f.has(from, to) {

@@ -42,7 +42,8 @@ type messageCounter struct {
 	n    uint64
 }
 
-// New returns a network without members.
+// New returns a simulated network with no members yet. defaults sets the latency and loss of its links, which are
+// drawn from rng.
 func New(rng *random.Source, defaults action.Link) Network {
 	return Network{rng: rng, defaults: defaults}
 }
@@ -64,6 +65,7 @@ func (n *Network) AddMember() {
 	}
 }
 
+// link returns the state of the directed link from→to.
 func (n *Network) link(from, to raft.ID) *link {
 	return &n.links[(int(from)-1)*n.members+int(to)-1]
 }

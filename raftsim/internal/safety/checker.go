@@ -37,7 +37,8 @@ type Checker struct {
 	config, stableConfig raft.Configuration
 }
 
-// member is the checker's view of one member.
+// member is what the safety checker tracks about one Raft member: its role, term and log, and the state that it has
+// acknowledged.
 type member struct {
 	// role and term are the member's Raft role and term as last reported to the checker. A member that is down counts
 	// as a follower.
@@ -94,6 +95,7 @@ func (c *Checker) AddMember(id raft.ID) {
 	c.member(id).abandoned = false
 }
 
+// member returns the tracked role, term and log of member id.
 func (c *Checker) member(id raft.ID) *member { return &c.members[id-1] }
 
 // newViolation returns a violation of the named property by member id, with a description built from format and args.
@@ -158,8 +160,8 @@ func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
 		raft.Name(id), term, last)
 }
 
-// NewCluster switches the checker to the cluster config that disaster recovery has created, and stops checking all
-// other members. The new cluster inherits the committed log up to lastKept, and starts from a snapshot at
+// NewCluster records that disaster recovery has created a cluster with the members in config. Other members are no
+// longer checked. The new cluster inherits the committed log up to lastKept, and starts from a snapshot at
 // snapshotIndex.
 func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex raft.Index) {
 	for i := range c.members {

@@ -15,17 +15,18 @@ type ackedState struct {
 	// hasSynced reports whether any part of the log was ever durable.
 	hasSynced bool
 	// term is the highest term in which the member has sent a message other than a pre-vote. vote is the candidate
-	// that it voted for in that term, or 0.
+	// that it voted for in that term, or 0 if there is none.
 	term raft.Term
 	vote raft.ID
-	// previousVoteTerm is the latest earlier term in which the member voted, or 0.
+	// previousVoteTerm is the latest earlier term in which the member voted, or 0 if there is none.
 	previousVoteTerm raft.Term
 	// index is the last durable index of the log, and digest the digest of the log up to it.
 	index  raft.Index
 	digest uint64
 }
 
-// advance raises the acknowledged term to newTerm if that is higher, and records votedFor unless it is 0.
+// advance records that the member has told its peers about newTerm and, unless votedFor is 0, about its vote. The
+// recorded term never decreases.
 func (a *ackedState) advance(newTerm raft.Term, votedFor raft.ID) {
 	if newTerm > a.term {
 		if a.vote != 0 {
@@ -99,17 +100,17 @@ func (c *Checker) hasLostEntries(m *member, n replica.Core) bool {
 	return m.acked.index > 0 && c.computeDigest(n, m.acked.index) != m.acked.digest
 }
 
-// KnowsExtentOfLoss reports whether member id, recovered as n with a detected loss of entries up to lostIndex, still
-// knows its term, its vote and the former length of its log. Damage in several places can reveal a loss but hide its
-// extent.
+// KnowsExtentOfLoss reports whether member id, which has detected that it lost log entries up to lostIndex, still
+// knows its term, its vote and how long its log was. n is its recovered Raft node. Corruption in several places can
+// make a member underestimate what it lost.
 func (c *Checker) KnowsExtentOfLoss(id raft.ID, n replica.Core, lostIndex raft.Index) bool {
 	acked, s := &c.member(id).acked, n.State()
 	return acked.keepsTermAndVote(&s) && max(lostIndex, s.Lost.Index, n.Last().Index) >= acked.index
 }
 
-// ToleratesLoss reports whether the cluster stays safe if member id restarts as Raft node n, unaware that it has lost
-// state. The other members that have the lost state must be a quorum in the committed configuration and in each of
-// configs, the configurations in use. The test is conservative: it includes state that no longer matters.
+// ToleratesLoss reports whether Raft stays safe if member id restarts as node n, having silently lost a term, vote or
+// entries. That requires a quorum of other members to still have that state, in the committed configuration and in
+// each of configs. In doubtful cases, it returns false.
 func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Configuration) bool {
 	m, s := c.member(id), n.State()
 	acked := &m.acked

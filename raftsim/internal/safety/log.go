@@ -11,13 +11,15 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// hashChain holds the digests of a log. The digest of an entry covers the whole log up to that entry.
+// hashChain holds a cumulative hash (digest) for each entry of a Raft log, so that two logs can be compared up to any
+// index in constant time.
 type hashChain struct {
 	// base is the last compacted log index: digests starts at index base+1. All entries up to base are committed.
 	base    raft.Index
 	digests cow.Vector[uint64]
 }
 
+// lastIndex returns the index of the last log entry that has been hashed.
 func (h *hashChain) lastIndex() raft.Index { return h.base + raft.Index(h.digests.Len()) }
 
 // termDigest is the digest of a log up to some entry, together with that entry's term.
@@ -52,7 +54,7 @@ func (c *Checker) HasCommitted(id raft.ID, i raft.Index) bool {
 	return c.digestAt(&c.member(id).log, i) == c.CommittedDigest(i)
 }
 
-// digestAt returns the digest of log's entries up to index i, or 0 if log ends before i.
+// digestAt returns the cumulative hash of a member's log entries up to index i, or 0 if the log ends before i.
 func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
 	switch {
 	case i <= log.base:
@@ -124,13 +126,13 @@ func (c *Checker) compactChain(log *hashChain, compactedIndex raft.Index) {
 	}
 }
 
-// extendChain appends to log the digests of the new entries in n, member id's Raft node, and checks LogMatching for
-// them.
-func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *trace.Violation) {
-	for i := log.lastIndex() + 1; i <= n.Last().Index; i++ {
+// extendChain hashes the entries that n, member id's Raft node, has beyond the end of chain, and appends the hashes to
+// chain. It returns a violation if an entry breaks the Log Matching property.
+func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *trace.Violation) {
+	for i := chain.lastIndex() + 1; i <= n.Last().Index; i++ {
 		e, _ := n.Entry(i)
-		digest := nextDigest(c.digestAt(log, i-1), &e)
-		log.digests.Append(digest)
+		digest := nextDigest(c.digestAt(chain, i-1), &e)
+		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = newViolation("LogMatching", id,
 				"the log of %s has index %d of term %d like another member's, "+

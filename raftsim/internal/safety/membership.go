@@ -46,10 +46,10 @@ func finalVoters(c *raft.Configuration) []raft.ID {
 	return slices.DeleteFunc(slices.Concat(c.Voters, c.Promoting), isLeaving)
 }
 
-// IsQuorum reports whether list contains a majority of the voters; in a joint configuration, of
-// both sets.
-func IsQuorum(list []raft.ID, c raft.Configuration) bool {
-	return isMajority(list, c.Voters) && (!c.Joint() || isMajority(list, c.Outgoing))
+// IsQuorum reports whether ids contains a majority of c's voters. A joint configuration also requires a majority of
+// the outgoing voters.
+func IsQuorum(ids []raft.ID, c raft.Configuration) bool {
+	return isMajority(ids, c.Voters) && (!c.Joint() || isMajority(ids, c.Outgoing))
 }
 
 // isMajority reports whether list contains more than half of voters.

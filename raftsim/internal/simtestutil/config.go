@@ -33,7 +33,7 @@ func SeededRand(seed uint64) Rand {
 	}
 }
 
-// FaultPeriod is how long the generated configurations inject faults.
+// FaultPeriod is the initial part of a randomly generated test run during which faults are injected.
 const FaultPeriod = 4 * unit.Second
 
 // FaultyConfig returns a run with crashes and partitions, on a network that lets Raft make progress. After

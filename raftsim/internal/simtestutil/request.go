@@ -72,6 +72,7 @@ func genOperation() *rapid.Generator[kv.Request] {
 	})
 }
 
+// genLease generates lease IDs, including 0 (no lease).
 func genLease() *rapid.Generator[kv.LeaseID] {
 	return rapid.Map(rapid.OneOf(rapid.Just(int64(0)), rapid.Int64()), func(n int64) kv.LeaseID {
 		return kv.LeaseID(n)
@@ -93,6 +94,7 @@ func genNonTxnRequest() *rapid.Generator[kv.Request] {
 	})
 }
 
+// genCompare generates transaction comparisons with arbitrary keys, targets and operators.
 func genCompare() *rapid.Generator[kv.Compare] {
 	return rapid.Custom(func(t *rapid.T) kv.Compare {
 		c := kv.Compare{

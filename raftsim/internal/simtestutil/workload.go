@@ -17,7 +17,7 @@ type Putter struct {
 	n   int
 }
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It returns a put of the next number to p.Key, and never finishes.
 func (p *Putter) Next(*raftsim.Turn) (kv.Request, bool) {
 	p.n++
 	return kv.PutRequest{Key: p.Key, Value: fmt.Sprint(p.n)}, true
@@ -36,7 +36,7 @@ type Counter struct {
 	Remaining int
 }
 
-// Next implements Workload.
+// Next implements raftsim.Workload. It alternates between reading c.Key and incrementing it with a compare-and-swap.
 func (c *Counter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if last := t.Last; last != nil {
 		switch response := last.Response.(type) {
@@ -90,7 +90,8 @@ type Accumulator struct {
 	Silent bool
 }
 
-// Apply implements machine.StateMachine.
+// Apply implements machine.StateMachine. It adds the number in command to the sum, and returns the new sum unless
+// m.Silent is set.
 func (m *Accumulator) Apply(command string) string {
 	n, _ := strconv.Atoi(command)
 	if n == m.Poison && n != 0 {
@@ -103,7 +104,7 @@ func (m *Accumulator) Apply(command string) string {
 	return strconv.Itoa(m.sum)
 }
 
-// Query implements machine.StateMachine.
+// Query implements machine.StateMachine. It returns the current sum.
 func (m *Accumulator) Query(string) string { return strconv.Itoa(m.sum) }
 
 // Clone implements machine.StateMachine.
@@ -130,7 +131,7 @@ func (m *Accumulator) Restore(state string) (machine.StateMachine, error) {
 // adder is a workload that sends the numbers from 1 to limit to an Accumulator.
 type adder struct{ n, limit int }
 
-// Next implements raftsim.Workload.
+// Next implements raftsim.Workload. It returns a command that adds the next number, or false once a.limit is passed.
 func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
 	a.n++
 	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit

@@ -51,13 +51,14 @@ func (s *Storage) Clone() Storage {
 	return c
 }
 
-// Close is called when the member's process stops. Syncs in progress still complete.
+// Close completes all fsyncs in progress and closes the current WAL segment. Call it when the member's process stops.
 func (s *Storage) Close() {
 	s.EndSync("")
 	s.segment = ""
 }
 
-// Contents returns the log and the snapshots, as input for replica.Open.
+// Contents reads the WAL segments and gives access to the snapshot files, as input for replica.Open. It returns an
+// error if a segment is unreadable.
 func (s *Storage) Contents() (replica.DiskContents, error) {
 	f := replica.DiskContents{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
 		data, err := s.Read(SnapshotName(&name))
@@ -175,7 +176,8 @@ func (s *Storage) LimitFreeSpace(bytes int64) {
 	s.SetLimit(max(1, s.Size()+bytes))
 }
 
-// SaveCopy saves a copy of all files for RevertToCopy. Unreadable sectors are copied as zeros.
+// SaveCopy backs up all files, so that RevertToCopy can later roll the disk back. Unreadable sectors are copied as
+// zeros.
 func (s *Storage) SaveCopy() {
 	var c disk.Disk
 	for _, name := range s.List("") {
@@ -187,10 +189,10 @@ func (s *Storage) SaveCopy() {
 	s.savedCopy = &c
 }
 
-// HasCopy reports whether SaveCopy has saved a copy of the files for RevertToCopy.
+// HasCopy reports whether a backup of the files exists, to which the disk can be rolled back.
 func (s *Storage) HasCopy() bool { return s.savedCopy != nil }
 
-// RevertToCopy replaces all files with the copy from SaveCopy.
+// RevertToCopy rolls all files back to the backup that SaveCopy made, losing everything written since.
 func (s *Storage) RevertToCopy() {
 	if s.beforeRevert == nil {
 		before := s.Disk.Clone()
@@ -201,7 +203,8 @@ func (s *Storage) RevertToCopy() {
 	s.ReplaceFiles(s.savedCopy)
 }
 
-// UndoLoss undoes RevertToCopy and all damage to the disk.
+// UndoLoss brings back the data that injected faults have destroyed. It reverses a rollback to an older copy of the
+// files (RevertToCopy), and repairs flipped bits, unreadable sectors and fsyncs that persisted nothing.
 func (s *Storage) UndoLoss() {
 	if s.beforeRevert != nil {
 		s.ReplaceFiles(s.beforeRevert)
