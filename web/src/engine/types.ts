@@ -35,11 +35,11 @@ export interface Command {
   /** Branch is the ID of the timeline branch that CmdSwitchBranch, CmdDropBranch or CmdCompare acts on. */
   branch?: number;
   /**
-   * Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from the mirrored cluster. It
+   * Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from an external cluster. It
    * is that cluster's event hash at the end of the scenario in Text, or "" to skip the check.
    */
   hash?: string;
-  /** SeekToEnd makes CmdFollow and CmdExtend move the playhead to the mirrored cluster's current time. */
+  /** SeekToEnd makes CmdFollow and CmdExtend move the playhead to an external cluster's current time. */
   seekToEnd?: boolean;
 }
 
@@ -109,7 +109,7 @@ export interface Frame {
   inspection?: Inspection;
   /** SpaceTime is the message sequence diagram for the last ViewOptions.Window nanoseconds, or nil if it is hidden. */
   spaceTime?: SpaceTime;
-  /** Comparison is the state of a second timeline branch, shown side by side, or nil. */
+  /** Comparison is the state of a second timeline branch, shown side by side, or nil if there is none. */
   comparison?: Comparison;
   /** Completions lists the console's autocomplete suggestions, in response to CmdComplete. */
   completions?: Completion[];
@@ -259,7 +259,7 @@ export interface ViewOptions {
 /** Lesson is the interactive part of a scenario: its quiz question and goals. */
 export interface Lesson {
   goals: Goal[];
-  /** Question is the scenario's first quiz question, or nil. */
+  /** Question is the scenario's first quiz question, or nil if there is none. */
   question?: Question;
 }
 
@@ -269,9 +269,9 @@ export interface Member {
   name: string;
   role: Role;
   term: number;
-  /** Vote is the candidate that the member voted for in this term, or 0. */
+  /** Vote is the candidate that the member voted for in this term, or 0 if there is none. */
   vote: number;
-  /** Leader is the leader as far as this member knows, or 0. */
+  /** Leader is the leader as far as this member knows, or 0 if there is none. */
   leader: number;
   /** Isolated means that the member can't reach a majority. */
   isolated: boolean;
@@ -318,7 +318,7 @@ export interface Member {
    * lost.
    */
   lostLog?: string;
-  /** Value is the value of ViewOptions.Key in the member's store, or "". */
+  /** Value is the value of ViewOptions.Key in the member's store, or "" if there is none. */
   value?: string;
 }
 
@@ -340,7 +340,7 @@ export interface BlockedLink {
   to: number;
 }
 
-/** LinkState describes how a network link differs from the default. */
+/** LinkState describes a network link whose latency, loss or other settings a fault has changed. */
 export interface LinkState {
   from: number;
   to: number;
@@ -411,7 +411,7 @@ export interface Store {
   keys: Key[];
   /** Count is the total number of keys at the revision shown, including those omitted from Keys. */
   count: number;
-  /** At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0. */
+  /** At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0 if none. */
   at: number;
   compacted: number;
   /** Leases and Watchers are always current, whatever revision is shown. */
@@ -419,14 +419,17 @@ export interface Store {
   watchers: Watcher[];
 }
 
-/** TraceLine describes one event of the trace. */
+/** TraceLine is one simulation event, such as a crash or an election, formatted for the UI's event log. */
 export interface TraceLine {
   time: number;
   kind: LineKind;
   text: string;
 }
 
-/** TracePatch updates the previous frame's Trace: delete the lines at the indexes in Removed, then append Lines. */
+/**
+ * TracePatch is an incremental update of the displayed event trace. The UI deletes the lines at the indexes in Removed
+ * from its previous copy, and then appends Lines.
+ */
 export interface TracePatch {
   removed: number[];
   lines: TraceLine[];
@@ -465,7 +468,10 @@ export interface Op {
   revision: number;
 }
 
-/** Verdict is the checker's result for the history up to the playhead. */
+/**
+ * Verdict says whether the run, up to the playback position, is linearizable and satisfies the other checked
+ * properties.
+ */
 export interface Verdict {
   result: VerdictResult;
   operations: number;
@@ -613,7 +619,7 @@ export interface TracksPatch {
   violation: number;
 }
 
-/** Problem explains why a command failed. */
+/** Problem is the error that the UI shows when the engine rejects a Command. */
 export interface Problem {
   /** Line and Column are the 1-based position in the scenario, or 0 if the problem is not in the scenario. */
   line: number;
@@ -624,7 +630,7 @@ export interface Problem {
 /** Goal is a task for the reader of a lesson. Goals can be reached in any order. */
 export interface Goal {
   text: string;
-  /** Reached reports whether the goal has been reached at the playhead. At is when, or 0. */
+  /** Reached reports whether the goal has been reached at the playhead. If so, At is the time of reaching it. */
   reached: boolean;
   at: number;
   /** Hints help the reader to reach the goal. The UI reveals them one at a time. */
@@ -659,8 +665,8 @@ export interface Entry {
 }
 
 /**
- * LogPatch turns the previous frame's log into this one's: delete the entries at the positions in Removed, then
- * append Entries.
+ * LogPatch is an incremental update of a member's displayed Raft log. The UI deletes the entries at the positions in
+ * Removed from its previous copy, and then appends Entries.
  */
 export interface LogPatch {
   removed: number[];
@@ -781,7 +787,7 @@ export type VerdictResult =
   | "violation"
   | "undecided";
 
-/** Check is the result for one property of the run. */
+/** Check says whether a run satisfies one property, such as election safety or linearizability. */
 export interface Check {
   name: string;
   result: VerdictResult;
@@ -859,7 +865,7 @@ export interface Arrow {
   read?: ReadKind;
 }
 
-/** Point marks an event on a member's track in the space-time diagram. */
+/** Point is an event at one member, such as a crash, drawn as a dot in the space-time (message sequence) diagram. */
 export interface Point {
   time: number;
   member: number;
