@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Endpoint returns the URL of the first member; see Endpoints.
+// Endpoint returns the URL at which other processes can connect to the cluster's first member.
 func (c *Cluster) Endpoint() string {
 	c.t.Helper()
 	return c.Endpoints()[0]

@@ -56,9 +56,10 @@ type Cluster struct {
 
 	recorder  historyRecorder
 	traceTail traceTail
-	// ctx is canceled when the test ends. injecting waits for the goroutine that injects random faults.
-	ctx       context.Context //nolint:containedctx // bounds the cluster's lifetime
-	cancel    context.CancelFunc
+	// ctx is canceled when the test ends.
+	ctx    context.Context //nolint:containedctx // bounds the cluster's lifetime
+	cancel context.CancelFunc
+	// injecting is done once the goroutine that injects random faults has exited.
 	injecting sync.WaitGroup
 	// stopInjecting prevents further random faults.
 	stopInjecting context.CancelFunc
@@ -73,7 +74,7 @@ type Cluster struct {
 	// ports are the endpoints for other processes, one for each member.
 	ports []*simserver.Port
 	locks map[string]*Lock
-	// lockViolation describes the first Lock.Touch with a stale fencing token, or is nil.
+	// lockViolation describes the first use of a lock with a stale fencing token. It is nil if there was none.
 	lockViolation error
 	// injectedFaults lists the random faults injected so far, for shrinking after a failure.
 	injectedFaults []simserver.Fault

@@ -10,8 +10,9 @@ import (
 type Lock struct {
 	cluster *Cluster
 	name    string
-	// maxToken is the highest fencing token so far, first used at maxTokenSince.
-	maxToken      int64
+	// maxToken is the highest fencing token that any holder of the lock has used.
+	maxToken int64
+	// maxTokenSince is when maxToken was first used.
 	maxTokenSince time.Time
 }
 

@@ -17,8 +17,9 @@ type Option func(*settings) error
 // settings holds the values of the Options passed to Run or New.
 type settings struct {
 	members, seeds int
-	// seed determines the random faults, which are injected if faults is set.
-	seed   uint64
+	// seed determines the sequence of random faults.
+	seed uint64
+	// faults enables the injection of random faults.
 	faults bool
 	// scenario, if set, provides the whole configuration of the cluster.
 	scenario *scenario.Scenario

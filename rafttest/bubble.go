@@ -19,7 +19,7 @@ import (
 // Many Rafts leak goroutines, for which synctest.Test would wait forever. In that case the bubble is abandoned: its
 // main goroutine blocks on a channel from outside, which freezes its clock.
 func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configure func(*cluster)) (*trace.Run, error) {
-	// For a seed to repeat, rand.Seed must take effect, and goroutines must be scheduled on a single CPU.
+	// A run is reproducible only if rand.Seed takes effect and all goroutines are scheduled on a single CPU.
 	old := os.Getenv("GODEBUG")
 	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) //nolint:usetesting // t.Setenv refuses parallel tests
 	defer func() { _ = os.Setenv("GODEBUG", old) }()

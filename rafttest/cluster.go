@@ -25,14 +25,15 @@ type cluster struct {
 	start Start
 	seed  uint64
 	plan  faults.Plan
-	// Settings from the fault plan. snapshotEvery is the number of entries between snapshots, or 0 for none.
-	// queryOnApply makes state machines call Raft.State for each entry. replayStale keeps redelivering requests of
-	// past terms after all faults have ended.
-	snapshotEvery             int
-	queryOnApply, replayStale bool
+	// snapshotEvery is the number of entries between snapshots, or 0 to take no snapshots.
+	snapshotEvery int
+	// queryOnApply makes state machines call Raft.State while they apply each entry.
+	queryOnApply bool
+	// replayStale makes the network keep redelivering requests of past terms after all faults have ended.
+	replayStale bool
 	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
 	noCrashes bool
-	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
+	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	// undecided is set if the linearizability checker ran out of budget.
 	undecided bool
@@ -52,16 +53,17 @@ type cluster struct {
 	// unexportedFields lists the fields of RPC types that gob does not transmit.
 	unexportedFields []string
 	recovery         recoveryPhase
-	// clients and their history exist only when a key-value service is tested.
+	// clients send requests to the key-value service under test. There are none if only a Raft is tested.
 	clients []*serviceClient
 	history []*clients.Operation
-	// armedFaults are due, and are injected at the next occurrence of their trigger event, such as a vote.
+	// armedFaults holds the faults whose start time has passed, but which still wait for the Raft event that triggers
+	// them, such as a vote.
+	armedFaults []faults.Fault
 	// lastCampaign is when a member last became a candidate.
-	armedFaults  []faults.Fault
 	lastCampaign time.Duration
-	// lastCommand is the most recently proposed command; commands are consecutive integers. appliedHashes maps a log
-	// index to the hash of all commands up to that index.
-	lastCommand   int
+	// lastCommand is the most recently proposed command. Commands are consecutive integers.
+	lastCommand int
+	// appliedHashes maps a log index to the hash of all commands up to that index.
 	appliedHashes map[int]uint64
 	// scheduledCount numbers scheduled events, to order those with the same time.
 	scheduledCount int

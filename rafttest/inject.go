@@ -13,9 +13,11 @@ import (
 // activeFault is a fault in progress, together with the members and clients that it affects.
 type activeFault struct {
 	faults.Fault
-	// members are the fault's targets, and clients the clients on the targets' side of a partition. With
-	// faults.IsolateExceptOne, members[0] can reach only members[1].
-	members, clients []int
+	// members holds the IDs of the members that the fault affects. With faults.IsolateExceptOne, members[0] can reach
+	// only members[1].
+	members []int
+	// clients holds the IDs of the clients that a partition cuts off together with the affected members.
+	clients []int
 }
 
 // triggerEvent is a protocol event at a member, such as a vote, that can trigger a fault. peer is the second member

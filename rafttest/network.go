@@ -28,9 +28,9 @@ type rpcCall struct {
 	isDuplicate bool
 	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
 	diskHashOnArrival uint64
-	// operation is the client operation for which the RPC was sent, or nil between members. If operation is set,
-	// receiverTerm is the receiving member's term when the request arrived.
-	operation    *clients.Operation
+	// operation is the client operation for which the RPC was sent. It is nil for an RPC between members.
+	operation *clients.Operation
+	// receiverTerm is the receiving member's term when the request arrived. It is set only for a client's RPC.
 	receiverTerm int
 }
 
@@ -52,12 +52,13 @@ type handledCall struct {
 type network struct {
 	callCount int
 	seedHash  mix.Hash
-	// linkCounts counts the calls of newRNG per link. Each generator is seeded with its link's count, so that an
-	// extra message on one link does not change the random choices on other links.
+	// linkCounts counts the random generators created for each link (one direction between two nodes). The count seeds
+	// the next generator, so an extra message on one link does not change the random choices on others.
 	linkCounts    map[link]uint64
 	plannedFaults []faults.Fault
 	activeFaults  []*activeFault
-	// staleRequests are early requests that the fault ReplayStale redelivers once their term has passed.
+	// staleRequests holds the first request of each RPC type to each member, to be redelivered once its term has
+	// passed.
 	staleRequests []*rpcCall
 }
 
@@ -73,7 +74,7 @@ func compareCalls(a, b *rpcCall) int {
 		bytes.Compare(a.args, b.args))
 }
 
-// newRNG returns a generator of numbers in [0, 1) for the next message on a link.
+// newRNG returns a generator of numbers in [0, 1) for the next message from l's sender to l's receiver.
 func (n *network) newRNG(l link) func() float64 {
 	if n.linkCounts == nil {
 		n.linkCounts = map[link]uint64{}

@@ -32,7 +32,7 @@ type recordedEvent struct {
 func (c *cluster) record(e trace.Event) {
 	e.At = c.now()
 	c.recorder.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
-	// Text is not hashed, so that rewording it changes no hash.
+	// Leave e.Text out of the run's hash, so that rewording an event's description does not change the hash.
 	c.recorder.hash.String(string(e.Kind))
 	c.recorder.hash.String(e.Command)
 	for _, n := range [...]int{e.Member, e.Peer, e.RPC, e.Term, e.Index} {

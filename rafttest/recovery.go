@@ -17,9 +17,11 @@ import (
 type recoveryPhase struct {
 	// start is the virtual time at which all faults ended, or 0 before then.
 	start time.Duration
-	// firstCommand is the first command (they are consecutive integers) proposed after all faults ended. targetIndex
-	// is the lowest log index at which such a command was applied, or math.MaxInt if none was yet.
-	firstCommand, targetIndex int
+	// firstCommand is the first command proposed after all faults ended. Commands are consecutive integers.
+	firstCommand int
+	// targetIndex is the lowest log index at which a command proposed after all faults ended was applied. It is
+	// math.MaxInt until then.
+	targetIndex int
 	// waitingFor holds the IDs of the members that have not applied targetIndex yet or, for a key-value service, of
 	// the clients that have not finished their operations. The run ends when it is empty.
 	waitingFor map[int]bool

@@ -25,7 +25,8 @@ const (
 	// seedsPerWorker is the number of seeds that one child process runs. It is small because goroutines leaked by the
 	// Raft under test accumulate in the process.
 	seedsPerWorker = 20
-	// seedsAfterDeviation is how many more seeds are tried after a deviation from Figure 2, to find a real violation.
+	// seedsAfterDeviation is how many more seeds are tried after a run breaks a rule in Figure 2 of the Raft paper
+	// without harm, in the hope of finding a run that violates a property.
 	seedsAfterDeviation = 100
 )
 
@@ -38,10 +39,12 @@ type seedSearch struct {
 
 	mu   sync.Mutex
 	runs int
-	// firstViolation is the lowest-seeded run that violated a property, and firstDeviation the lowest-seeded run that
-	// only deviated from Figure 2. Either can be nil.
-	firstViolation, firstDeviation *trace.Run
-	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
+	// firstViolation is the run with the lowest seed that violated a property, or nil if none did.
+	firstViolation *trace.Run
+	// firstDeviation is the run with the lowest seed that broke a rule of the Raft paper without violating a property,
+	// or nil if none did.
+	firstDeviation *trace.Run
+	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
@@ -169,8 +172,8 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 	if stream {
 		best = cmp.Or(s.rerun(failedRun.Seed, &plan, true), failedRun)
 	}
-	// Start with only the faults that the failing run injected. The rest of the plan may have been disabled by
-	// NoReentrancy, and would change the run.
+	// Start shrinking from only the faults that the failing run injected. Other planned faults may have been disabled
+	// in that run, and including them would change it.
 	needed := slices.DeleteFunc(plan.Faults, func(f faults.Fault) bool {
 		return !slices.ContainsFunc(best.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
 	})

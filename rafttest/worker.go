@@ -25,9 +25,9 @@ type workerTask struct {
 	Members  int
 	// NoCrashes isolates members instead of crashing them.
 	NoCrashes bool
-	// Plan, if set, overrides the fault plan that is generated from the seed. Shrinking uses it.
+	// Plan, if set, replaces the faults that the seed generates. It is used to retry a failing run with fewer faults.
 	Plan *faults.Plan
-	// ResultFile receives a workerRecord when each run starts, and another when it ends.
+	// ResultFile is the path of the file in which the worker process records the start and the end of each run.
 	ResultFile string
 	// NoReentrancy stops state machines from calling State or Snapshot during Apply. A Raft that holds its lock while
 	// it applies entries would deadlock in each such run.
@@ -49,9 +49,10 @@ type workerRecord struct {
 	Stall *trace.Finding `json:",omitempty"`
 	// Run is the full trace. It is set only if the run failed.
 	Run *trace.Run `json:",omitempty"`
-	// ElectionsOnly is set if replication was not tested, and Undecided if the linearizability checker gave up.
+	// ElectionsOnly is set if the run tested only elections, not replication.
 	ElectionsOnly bool `json:",omitempty"`
-	Undecided     bool `json:",omitempty"`
+	// Undecided is set if the linearizability checker ran out of budget.
+	Undecided bool `json:",omitempty"`
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:",omitempty"`
 }
@@ -148,14 +149,15 @@ func readRecords(name string) (list []workerRecord, err error) {
 
 // workerResults summarizes the runs of one child process.
 type workerResults struct {
-	// runs counts the runs that ended or crashed. failures holds the traces of the runs that failed.
-	runs     int
+	// runs counts the test runs that ended or crashed.
+	runs int
+	// failures holds the traces of the runs that failed.
 	failures []*trace.Run
 	// nextSeed is the first seed that was not run.
 	nextSeed uint64
 	// setupError is set if the Raft or the worker can't be started at all.
 	setupError string
-	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
+	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int

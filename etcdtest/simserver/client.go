@@ -20,8 +20,8 @@ import (
 // simulated one has only one. So each uses a slot: a simulated client named c1, c1/2, c1/3 and so on.
 type clientSlots struct {
 	count int
-	// free lists, in ascending order, the numbers of the simulated clients (slots) without a request or watch in
-	// flight.
+	// free lists the numbers of the idle simulated clients, in ascending order. A simulated client is idle if it has no
+	// request or watch in flight.
 	free []int
 }
 

@@ -19,13 +19,14 @@ import (
 type Cluster struct {
 	// epoch is the value of time.Now that corresponds to time 0 of the simulation.
 	epoch time.Time
-	// inputReady wakes the run loop when an input has been queued.
+	// inputReady wakes the goroutine that runs the simulation when a request or action has been queued for it.
 	inputReady chan struct{}
-	// closing is closed by Close, and done when the run loop has exited.
+	// Close closes the closing channel to stop the goroutine that runs the simulation. That goroutine closes the done
+	// channel when it exits.
 	closing, done chan struct{}
 	closeOnce     sync.Once
 
-	// mu guards everything below, and the world.
+	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
 	world   *raftsim.World
 	inputs  []input
@@ -41,7 +42,7 @@ type Cluster struct {
 	// pausedClients is the set of clients whose connections are paused.
 	pausedClients map[string]bool
 	onEvent       func(*trace.Event)
-	// waiters are the blocked calls of Await.
+	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
 }
 
@@ -57,7 +58,7 @@ type input struct {
 
 // subscriber receives the events of one simulated client.
 type subscriber interface {
-	// handleEvent processes an event. It returns false to end the subscription.
+	// handleEvent passes a simulator event to the request or watch. It returns false if no more events are wanted.
 	handleEvent(*trace.Event) bool
 	// fail ends the request or watch with an error, if the cluster stops or the simulation ends before it completes.
 	fail(error)

@@ -99,9 +99,9 @@ type Injector struct {
 	Cluster *Cluster
 	// Seed determines the faults and their times.
 	Seed uint64
-	// Members is the size of the cluster. Clients returns the current number of clients, which are named c1, c2 and
-	// so on.
+	// Members is the size of the cluster.
 	Members int
+	// Clients returns the current number of clients, which are named c1, c2 and so on.
 	Clients func() int
 	// BeforeFault is called before each fault. Returning false skips that fault without changing the others.
 	BeforeFault func(Fault) bool

@@ -26,12 +26,12 @@ type watchStream struct {
 	queue    []watch.Response
 	watchers map[watch.ID]*watcher
 	nextID   watch.ID
-	// progressPending counts the watchers that have yet to respond to RequestProgress. minProgress is the lowest
-	// revision in the responses so far.
+	// progressPending counts the watchers that have yet to respond to the client's progress request.
 	progressPending int
-	minProgress     kv.Revision
-	ended           bool
-	err             error
+	// minProgress is the lowest revision that any watcher has reported for the pending progress request.
+	minProgress kv.Revision
+	ended       bool
+	err         error
 }
 
 // watcher is one watch of a watchStream. It forwards the simulator's events for that watch to the stream.
@@ -42,9 +42,11 @@ type watcher struct {
 	// slotName is the name of the simulated client, such as "c1/2", that runs this watch on behalf of the real
 	// client.
 	slotName string
-	// progressPending is set until this watcher has responded to the stream's RequestProgress. idle is set if it has
-	// received no events since the last Tick, so a periodic progress notification is due.
-	progressPending, idle bool
+	// progressPending is set while this watcher owes a response to the client's progress request.
+	progressPending bool
+	// idle is set if the watcher has received no events since the last Tick, so a periodic progress notification is
+	// due.
+	idle bool
 }
 
 // responseBuffer is the capacity of a stream's response channel.

@@ -19,11 +19,12 @@ type Reader struct {
 	buffer   []byte
 	blockLen uint32
 	crc      uint32
-	// blockNumber is the number of the current block, from 1. offset is the byte offset in the stream at which that
-	// block ends.
-	blockNumber, offset int64
-	ended               bool
-	err                 error
+	// blockNumber is the position of the current block in the stream, counted from 1.
+	blockNumber int64
+	// offset is the byte offset in the stream at which the current block ends.
+	offset int64
+	ended  bool
+	err    error
 }
 
 // NewReader returns a Reader for src. The Reader fails unless the stream's header matches formatName and version.

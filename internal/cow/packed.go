@@ -9,8 +9,8 @@ package cow
 type Packed[T any, C Codec[T]] struct {
 	codec  C
 	blocks List[Block]
-	// recent holds the newest values, which change most often, unpacked. When both buffers are full, the first is
-	// packed into a block.
+	// recent holds the newest values unencoded, because they change most often. When both buffers are full, the
+	// older one is encoded into a block.
 	recent [2]cowBuffer[T]
 	// cache holds the two most recently unpacked blocks, newest first, because loops often revisit the previous
 	// block.

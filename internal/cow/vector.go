@@ -26,14 +26,13 @@ const chunkSize = 128
 // as long as Set is never used.
 type Vector[T any] struct {
 	chunks [][]T
-	// owned[k] is set if no clone shares chunk k, so it may be modified in place. owned is ignored while shared is
-	// set.
+	// owned[k] is set if no clone shares chunk k, so it may be modified in place. It is ignored while v.shared is set.
 	owned []bool
 	// shared is set if a clone may share the backing arrays of v.chunks and v.owned, which must then be copied before
 	// a write.
 	shared bool
-	// used is the greatest length to which any vector that shares the last chunk has filled it, or nil if unknown. A
-	// vector whose chunk has exactly that length may append without copying.
+	// used counts the filled elements in the last chunk's backing array, which clones share. Only a vector whose last
+	// chunk has that length may append in place. It is nil if the count is unknown.
 	used *atomic.Int64
 	n    int
 	// discarded is the number of values at the start of the first chunk that Discard has removed.

@@ -21,9 +21,9 @@ type Diagram struct {
 	Operations []Operation
 	// Clients are the names of the clients, in the order of their lanes.
 	Clients []string
-	// VisibleClasses selects the kinds of messages to draw. HideOperationText draws client operations as bars without
-	// labels or tooltips.
-	VisibleClasses    ClassSet
+	// VisibleClasses selects the kinds of messages to draw.
+	VisibleClasses ClassSet
+	// HideOperationText draws client operations as bars without labels or tooltips.
 	HideOperationText bool
 }
 

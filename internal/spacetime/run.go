@@ -137,10 +137,10 @@ type Operation struct {
 	// Request and Outcome are the formatted request and its result.
 	Request, Outcome string
 	Member           string
-	// Place is the operation's position in the linearization order, from 1, or 0 if it has none. At is its
-	// linearization point.
+	// Place is the operation's position in the linearization order, from 1, or 0 if it was not linearized.
 	Place int
-	At    time.Duration
+	// At is the operation's linearization point: the time at which it appears to take effect.
+	At time.Duration
 	// Conflict is set if the operation is one of those that together violate linearizability.
 	Conflict bool
 }

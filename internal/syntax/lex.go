@@ -13,7 +13,7 @@ import (
 // Word is a token of a line, with quotes and escapes resolved.
 type Word struct {
 	Text string
-	// Offset and end are the byte offsets at which the word starts and ends in its line.
+	// The word occupies the byte range [Offset, end) of its line.
 	Offset, end int
 	// Literal reports whether the word begins with a quote or a backslash. Such a word is
 	// never an option.

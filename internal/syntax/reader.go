@@ -15,8 +15,10 @@ type Reader struct {
 	Aliases map[string]string
 
 	remaining []Word
-	// at is the byte offset of the most recently read word. end is the byte offset just after the line's last word.
-	at, end int
+	// at is the byte offset in the line of the most recently read word.
+	at int
+	// end is the byte offset just after the line's last word.
+	end int
 }
 
 // NewReader returns a Reader for words. end is the byte offset at which errors are reported if words is empty.

@@ -12,10 +12,10 @@ import (
 type Reader struct {
 	data   []byte
 	offset int
-	// source is the input of NewStringReader, from which long strings are sliced without copying. It is empty for
-	// NewReader.
+	// source is the whole input if it was given as a string, and empty otherwise. Long values are sliced from it
+	// without copying.
 	source string
-	// malformed is the sentinel that all errors wrap.
+	// malformed is the caller's sentinel error, which every decoding error wraps.
 	malformed error
 	err       error
 }

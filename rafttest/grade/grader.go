@@ -15,12 +15,13 @@ import (
 type grader struct {
 	options
 	stdout io.Writer
-	// mu guards table and done, and serializes writes to index.html and stdout.
+	// mu guards the fields table and done, and serializes writes to index.html and stdout.
 	mu    sync.Mutex
 	table *table
-	// started is when grading began, and done counts the submissions graded since. They give the estimated time left.
+	// started is when grading began. It is used to estimate the time left.
 	started time.Time
-	done    int
+	// done counts the submissions that this process has graded.
+	done int
 }
 
 // newGrader creates the output directory and opens its results.csv, keeping the rows of earlier sessions.

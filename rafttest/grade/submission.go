@@ -50,8 +50,10 @@ func listSubmissions(paths []string) ([]submission, error) {
 
 // raftPackage is the package of a submission that contains the Raft.
 type raftPackage struct {
-	// module is the directory that contains go.mod, and dir the directory of the package.
-	module, dir string
+	// module is the directory that contains the submission's go.mod.
+	module string
+	// dir is the directory of the package to test.
+	dir string
 	// name is the name in the package clause.
 	name string
 }

@@ -21,8 +21,8 @@ import (
 type narrative struct {
 	bug  bugs.Bug
 	text *markdown.Narrative
-	// stepEvents and stepTimes hold the description and simulated time of the event that each of the narrative's
-	// three steps refers to. The last event is the violation.
+	// A bug's written explanation has three steps, each about one simulator event, of which the last is the violation.
+	// stepEvents holds the descriptions of those events, and stepTimes their simulated times.
 	stepEvents [3]string
 	stepTimes  [3]unit.Time
 	cause      shrink.Cause

@@ -50,7 +50,8 @@ const (
 func init() {
 	// Each test program starts a new etcd, which by default preallocates a 64 MB WAL segment.
 	wal.SegmentSizeBytes = 64 * 1024
-	// etcd sends unsynced watchers up to 1,000 revisions per period. They must catch up before the next request.
+	// Shorten the period at which etcd sends lagging watchers up to 1,000 revisions, so that they catch up before the
+	// test's next request.
 	watchResyncPeriod = stepInterval / 4
 }
 

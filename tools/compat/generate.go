@@ -29,7 +29,7 @@ const Streams = 2
 // Generate returns a random sequence of up to 40 etcd requests, sometimes preceded by transactions that fill the
 // store.
 func Generate(t *rapid.T) Program {
-	// rapid favours short slices, so vary the minimum length.
+	// The property-testing library rapid favours short slices, so vary the minimum length to get long ones too.
 	atLeast := pick(t, 1, 10, 20, 30)
 	steps := Program(rapid.SliceOfN(rapid.Custom(generateStep), atLeast, 40).Draw(t, "steps"))
 	if !oneIn8(t) {
@@ -185,7 +185,7 @@ func generatePut(t *rapid.T) *pb.PutRequest {
 	if oneIn4(t) {
 		r.Lease = generateLeaseID(t)
 	}
-	// Usually omit the value or lease that the request ignores, since providing it is an error.
+	// etcd rejects a put that has both IgnoreValue and a value, or IgnoreLease and a lease. Generate those only rarely.
 	if r.IgnoreValue && !oneIn8(t) {
 		r.Value = nil
 	}

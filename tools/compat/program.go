@@ -22,7 +22,7 @@ type Program []Step
 //	watch 0 create_request:{key:"a" start_revision:1}
 //	wait seconds:3
 type Step struct {
-	// Request is an etcd request, or a *durationpb.Duration to wait for. verbs lists the allowed types.
+	// Request is the etcd request to send, or a *durationpb.Duration if the step only waits for that long.
 	Request proto.Message
 	// Stream selects the watch stream, numbered from 0, on which a *pb.WatchRequest is sent.
 	Stream int

@@ -41,9 +41,9 @@ const stepInterval = time.Millisecond
 // executor is a store under test, which executes the etcd requests of a Program one at a time.
 type executor interface {
 	Do(Step) (Outcome, error)
-	// Revision returns the current revision. Compacted returns the compaction revision, or less than 1 if there is
-	// none.
+	// Revision returns the store's current revision.
 	Revision() int64
+	// Compacted returns the revision of the last compaction, or less than 1 if there was none.
 	Compacted() int64
 	// Check verifies the store's own invariants.
 	Check() error
@@ -64,8 +64,9 @@ func Compare(t *testing.T, p Program) error {
 // recording holds the outcomes of a test program on our store, for comparison with etcd.
 type recording struct {
 	program Program
-	// steps is the program followed by the requests from finalSteps. outcomes[i] is the result of steps[i].
-	steps    Program
+	// steps holds the test program's requests, followed by the final requests that every run appends.
+	steps Program
+	// outcomes holds the result of each executed request, in order.
 	outcomes []Outcome
 }
 

@@ -53,17 +53,20 @@ func shrinkCode(section []byte) ([]byte, error) {
 type function struct {
 	locals []byte
 	code   []instruction
-	// usesGoABI is set if the function uses Go's calling convention, and so has localResumePoint and localSP.
+	// usesGoABI is set if the function uses Go's calling convention, which keeps the point at which to resume and the
+	// stack pointer in WebAssembly locals.
 	usesGoABI bool
 	// unwinds is set if the function returns 1 after its outermost block, which is how Go unwinds the stack.
 	unwinds bool
 	// depth is the nesting depth of WebAssembly blocks at the current instruction.
 	depth int
-	// These fields describe the function's jump table, and identify blocks by nesting depth. Table entry i jumps to
-	// the end of block resumeBlocks[i]. loopDepth is the loop around the table. openDepth is the innermost block
-	// around the table that has not ended yet.
-	resumeBlocks         []int
-	loopDepth, openDepth int
+	// A Go function resumes through a jump table at its start. Entry i of that table jumps to the end of the block at
+	// nesting depth resumeBlocks[i].
+	resumeBlocks []int
+	// loopDepth is the nesting depth of the loop around the function's jump table.
+	loopDepth int
+	// openDepth is the nesting depth of the innermost block around the function's jump table that has not ended yet.
+	openDepth int
 }
 
 // readFunction decodes a WebAssembly function body, applying peephole optimizations as it goes.

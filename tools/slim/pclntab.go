@@ -33,17 +33,18 @@ const (
 // funcTable is a mutable view of the Go runtime's function table (pclntab) in the module's memory image.
 type funcTable struct {
 	b []byte
-	// names, units, files, values and functions are the offsets in b of the runtime's funcnametab, cutab, filetab,
-	// pctab and pclntable. total is the number of functions.
+	// These fields are the offsets in b of the Go runtime's funcnametab, cutab, filetab, pctab and pclntable.
 	names, units, files, values, functions int
-	total                                  int
+	// total is the number of functions in the table.
+	total int
 	// kept lists the function names that the runtime needs, which are restored after the name table is zeroed.
 	kept []funcName
-	// data is the funcdata, which is stored outside the table. dropped maps the offsets of the parts that only stack
-	// traces use to their sizes. needed contains the offsets of the parts that the runtime uses.
-	data    []byte
+	// data holds the Go runtime's per-function metadata (funcdata), which is stored outside the pclntab.
+	data []byte
+	// dropped maps the offset of each funcdata record that only stack traces use to its size.
 	dropped map[uint32]int
-	needed  map[uint32]bool
+	// needed is the set of offsets of the funcdata records that the runtime needs to run the program.
+	needed map[uint32]bool
 }
 
 // funcName is a function name and its byte offset in the pclntab.

@@ -18,9 +18,10 @@ type Checker struct {
 	now time.Duration
 	// leaders maps each term to the ID of the member that was seen leading it.
 	leaders map[int]int
-	// entryCommands holds the command of each entry seen in a message, and prevTerms the term of its predecessor.
+	// entryCommands maps the index and term of each log entry seen in a message to the entry's command.
 	entryCommands map[position]string
-	prevTerms     map[position]int
+	// prevTerms maps the index and term of each log entry seen in a message to the term of the preceding entry.
+	prevTerms map[position]int
 	// committed holds the entries that any member has applied, by index.
 	committed map[int]committedEntry
 	// skippedBy maps a log index to a member that skipped it, by applying a later entry without the entry at that
@@ -28,14 +29,16 @@ type Checker struct {
 	skippedBy map[int]int
 	// proposals maps each command that a leader has accepted to its assigned and applied log indices.
 	proposals map[string]*proposal
-	// indexOffset is added to log indices in RPCs to get the indices of Propose and Apply; some Rafts count one from
-	// 0 and the other from 1. It is valid if offsetKnown is set.
+	// indexOffset converts a log index in an RPC, by addition, to the index that Propose and Apply use. Some Rafts
+	// count from 0 in RPCs but from 1 in their API. It is valid only if offsetKnown is set.
 	indexOffset int
 	offsetKnown bool
 
-	// votesReadable is set once a granted vote was seen. Until then, elections are not checked for a majority.
+	// votesReadable is set once a granted vote was parsed from a reply. Until then the checker can't count votes, so it
+	// does not require leaders to have a majority.
 	votesReadable bool
-	// logsUnreadable is set once a replication message could not be parsed. The models of the logs are then unreliable.
+	// logsUnreadable is set once a replication message could not be parsed. The members' logs, which the checker
+	// reconstructs from such messages, are then unreliable.
 	logsUnreadable bool
 	// replyDelayed is set while checking a reply whose handler blocked for some virtual time. The member's state may
 	// have changed since it computed the reply.
@@ -59,10 +62,12 @@ type position struct{ index, term int }
 type committedEntry struct {
 	// Entry.Term is 0 if the entry's term is unknown.
 	message.Entry
-	// member was the first to apply the entry. maxCommitTerm is the highest term that it had seen by then, so the
-	// entry was committed in that term or earlier.
-	member, maxCommitTerm int
-	at                    time.Duration
+	// member is the ID of the first member that applied the entry.
+	member int
+	// maxCommitTerm is the latest term in which the entry can have been committed: the highest term known to the first
+	// member that applied it.
+	maxCommitTerm int
+	at            time.Duration
 }
 
 // proposal holds the index that the leader returned for a command, and the index at which it was applied, or noIndex.
@@ -71,10 +76,11 @@ type proposal struct{ assignedIndex, appliedIndex int }
 // memberModel is the term, vote and log that a member must have, given its messages and the Raft paper's Figure 2.
 type memberModel struct {
 	id int
-	// term is the member's current term according to the messages that it has sent. maxReceivedTerm is the highest
-	// term in any request that it has received.
-	term, maxReceivedTerm int
-	leader                bool
+	// term is the member's current term according to the messages that it has sent.
+	term int
+	// maxReceivedTerm is the highest term in any request that the member has received.
+	maxReceivedTerm int
+	leader          bool
 	// campaignTerm is the last term in which the member has requested votes since its restart.
 	campaignTerm int
 	// pendingRequests maps the requests that the member is still handling to their arrival times.
@@ -86,14 +92,15 @@ type memberModel struct {
 	log           logModel
 	// commit is the highest index that the member may apply.
 	commit int
-	// nextApply is the log index that the member must apply next. It is valid once applyStarted is set, by the first
-	// entry or snapshot.
+	// nextApply is the log index that the member must apply next. It is valid only after the member has applied its
+	// first entry or snapshot.
 	nextApply    int
 	applyStarted bool
 	// justRestored is set if the state machine was loaded from a snapshot and has applied nothing since.
 	justRestored bool
-	// restartedAt is the time of the last restart, or 0. termBeforeRestart is the member's term at that time.
-	restartedAt       time.Duration
+	// restartedAt is when the member last restarted, or 0 if it never has.
+	restartedAt time.Duration
+	// termBeforeRestart is the term that the member had reached before its last restart.
 	termBeforeRestart int
 }
 

@@ -13,10 +13,11 @@ type logModel struct {
 	last, snapshotIndex int
 	// writeCount counts the entries ever added to the log, to detect whether a request has changed it.
 	writeCount int
-	// shortAppendTime is when the member last accepted an AppendEntries that ended before the end of its log, and
-	// shortAppendEnd is the last index of that request. A faulty Raft truncates its log after that index.
+	// shortAppendTime is when the member last accepted an AppendEntries that ended before the end of its log.
 	shortAppendTime time.Duration
-	shortAppendEnd  int
+	// shortAppendEnd is the last index of the latest AppendEntries that ended before the end of the member's log. A
+	// faulty Raft truncates its log after that index.
+	shortAppendEnd int
 }
 
 // noIndex stands for no log index. It is lower than the first index, whether a Raft counts from 0 or from 1.

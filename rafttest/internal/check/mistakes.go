@@ -31,8 +31,10 @@ type mistakeText struct {
 	diagnosis string
 	// rule is the requirement that the mistake violates, and ruleSource where the Raft paper states it.
 	rule, ruleSource string
-	// consequence is the harm that the mistake does. relatedBug names the bug in raftsim/bugs with the same cause.
-	consequence, relatedBug string
+	// consequence explains the harm that this mistake in a Raft implementation does.
+	consequence string
+	// relatedBug names the injectable bug in raftsim/bugs that has the same cause.
+	relatedBug string
 }
 
 // Explain sets m as the likely mistake of failure f, with the violated rule and its consequence.

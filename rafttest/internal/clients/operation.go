@@ -17,16 +17,16 @@ type Operation struct {
 	Key    string
 	// Value is the string that a write puts or appends. It is unique within a run.
 	Value string
-	// Version is the version that PutVersion expects, 0 for a missing key.
+	// Version is the version that the key must have for a conditional put to succeed. 0 means that it must not exist.
 	Version      uint64
 	Call, Return time.Duration
 	Outcome      Outcome
 	Response     Response
 	// Attempts counts the requests that the client has sent for this operation.
 	Attempts int
-	// Member is the ID of the last member that replied, or -1. RepliedLocally is set if that member replied
-	// instantly, without a round trip to any other member.
-	Member         int
+	// Member is the ID of the last member that replied to the client, or -1 if none has.
+	Member int
+	// RepliedLocally is set if the last member to reply did so instantly, without a round trip to any other member.
 	RepliedLocally bool
 }
 

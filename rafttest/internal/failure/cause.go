@@ -23,9 +23,10 @@ const (
 
 // deadlockText holds the sentences with which a failure report explains a deadlockCause.
 type deadlockText struct {
-	// summaryFormat is a Printf format for two function names: the lock's holder, then its waiter. mistake names the
-	// likely mistake.
-	summaryFormat, mistake        string
+	// summaryFormat is a Printf format that takes two function names: the lock's holder, then its waiter.
+	summaryFormat string
+	// mistake names the programming error that probably caused the deadlock.
+	mistake                       string
 	rule, ruleSource, consequence string
 }
 

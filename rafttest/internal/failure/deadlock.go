@@ -13,11 +13,12 @@ import (
 // waiter is a blocked goroutine, with the locks that it holds and wants.
 type waiter struct {
 	goroutine
-	// userFrame is the index in Frames of the innermost stack frame of the code under test, or -1.
+	// userFrame is the index in Frames of the innermost stack frame of the code under test, or -1 if there is none.
 	userFrame int
 	held      []lockRef
-	// wanted is the lock that the goroutine waits for. wantedAddress is that lock's address, or 0 if unknown.
-	wanted        lockRef
+	// wanted identifies the lock that the goroutine waits for.
+	wanted lockRef
+	// wantedAddress is the memory address of the lock that the goroutine waits for, or 0 if it is unknown.
 	wantedAddress uint64
 }
 
@@ -137,7 +138,8 @@ func (w *waiter) holderDistance(h *waiter, l lockRef) uint64 {
 	if l.conditional {
 		d += far
 	}
-	// While a state machine is calling its member, that member's applier is typically blocked on applyCh.
+	// If w is a state machine that calls back into its Raft, the lock's holder is typically blocked sending on applyCh,
+	// and otherwise it is not. Prefer a candidate h that fits this pattern.
 	if w.calledFromApply() != strings.HasPrefix(h.State, "chan send") {
 		d++ // too small to do more than break ties within one member
 	}
@@ -155,9 +157,11 @@ func (w *waiter) calledFromApply() bool {
 // lockWait describes a goroutine that can't acquire a lock.
 type lockWait struct {
 	cause deadlockCause
-	// waiter is blocked on a lock that holder has acquired. holder is nil if no goroutine appears to hold the lock.
-	waiter, holder *waiter
-	held           lockRef
+	// waiter is a goroutine that is blocked on a lock.
+	waiter *waiter
+	// holder is the goroutine that holds the contended lock, or nil if none appears to.
+	holder *waiter
+	held   lockRef
 }
 
 // followWaitChain follows the wait-for graph from w, until it finds a cycle or a holder that is not waiting for a

@@ -9,9 +9,9 @@ import (
 // panicHint maps a panic message of the Go runtime to the mistake that usually causes it in a Raft.
 type panicHint struct {
 	message *regexp.Regexp
-	// source, if not nil, must match the source lines or function names at the top of the panicking stack.
+	// source, if not nil, restricts this explanation to panics whose innermost source lines or function names match it.
 	source *regexp.Regexp
-	// senderOnly restricts the hint to panics outside RPC handlers.
+	// senderOnly restricts this explanation of a panic to code that runs outside RPC handlers.
 	senderOnly bool
 	// property overrides the name of the violated property. If it is empty, the name remains NoPanic.
 	property                               string

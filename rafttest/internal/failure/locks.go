@@ -89,7 +89,8 @@ func (s *sourceCache) visitLockCalls(f funcSource, line int, fn func(l lockRef, 
 		case *ast.FuncLit, *ast.GoStmt, *ast.DeferStmt:
 			return false
 		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
-			// Skip branches that exit early, and the siblings of the branch that contains line.
+			// Skip branches that can't have run on the way to the target line: those that exit early, and the
+			// alternatives to the branch that contains that line.
 			return len(stack) == 0 || s.containsLine(n, line) ||
 				!s.exitsEarly(n, stack, line) && !s.containsLine(stack[len(stack)-1], line)
 		case *ast.CallExpr:

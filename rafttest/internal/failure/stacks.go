@@ -18,7 +18,7 @@ type goroutine struct {
 	// State is "running", "runnable", or the runtime's wait reason, such as "sync.Mutex.Lock" or "chan send
 	// (durable)".
 	State string
-	// Bubble is the ID of the goroutine's synctest bubble, or 0.
+	// Bubble is the ID of the goroutine's testing/synctest bubble, or 0 if it is in none.
 	Bubble int
 	// Frames is the goroutine's call stack, innermost call first.
 	Frames []stackFrame

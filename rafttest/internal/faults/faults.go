@@ -8,9 +8,9 @@ import "fmt"
 // the first leader.
 type Fault struct {
 	Number int
-	// After is the earliest time of the fault, in election timeouts. The fault is injected at the first event of kind
-	// When from then on.
-	After  float64
+	// After is the earliest time of the fault, in election timeouts.
+	After float64
+	// When is the kind of Raft event that triggers the fault, once its earliest time has passed.
 	When   Trigger
 	Action Action
 	Target Target
@@ -26,14 +26,17 @@ type Trigger int
 // The events that can trigger a fault. Each occurs at one member, and most involve a second member, the peer.
 const (
 	Immediately Trigger = iota
-	// OnCampaign and OnElected fire when a member first requests votes, or first acts as leader, in a term.
+	// OnCampaign triggers a fault when a member first requests votes in a term.
 	OnCampaign
+	// OnElected triggers a fault when a member first acts as leader in a term.
 	OnElected
-	// OnVote fires when a member grants its vote to the peer, and OnAppend when it accepts entries from it.
+	// OnVote triggers a fault when a member grants its vote to a candidate.
 	OnVote
+	// OnAppend triggers a fault when a member accepts entries from a leader.
 	OnAppend
-	// OnPropose fires when a leader accepts a command, and OnApply when a member applies one.
+	// OnPropose triggers a fault when a leader accepts a command.
 	OnPropose
+	// OnApply triggers a fault when a member applies a command.
 	OnApply
 )
 
@@ -42,8 +45,9 @@ type Action int
 
 // The kinds of faults. Code relies on the partitions coming first, with IsolateExceptOne the last of them.
 const (
-	// Isolate partitions the targets from all others. IsolateOutbound and IsolateInbound are one-way partitions.
+	// Isolate partitions the affected members from all others, in both directions.
 	Isolate Action = iota
+	// IsolateOutbound and IsolateInbound are one-way partitions of the affected members from all others.
 	IsolateOutbound
 	IsolateInbound
 	// IsolateExceptOne partitions a member from all others but one.
@@ -52,19 +56,21 @@ const (
 	Crash
 	// CrashAll stops all members.
 	CrashAll
-	// DelayRequests, DelayReplies and DelayVoteRequests delay those messages on all links, whatever the fault's
-	// target.
+	// DelayRequests, DelayReplies and DelayVoteRequests each delay one kind of message throughout the network. They
+	// ignore Fault.Target.
 	DelayRequests
 	DelayReplies
 	DelayVoteRequests
-	// Drop drops a share of all messages. Duplicate delivers some requests a second time, later.
+	// Drop makes the network lose a fraction of all messages.
 	Drop
+	// Duplicate makes the network deliver some requests a second time, later.
 	Duplicate
-	// The rest are settings for a whole run, listed as faults so that they can be shrunk. Snapshots makes state
-	// machines take a snapshot every Strength entries. QueryOnApply makes them call State for each entry. ReplayStale
-	// keeps delivering duplicates of old requests in the recovery phase.
+	// Snapshots makes state machines take a snapshot every Fault.Strength entries. It and the actions below are
+	// settings for a whole run. They count as faults so that minimizing a failing run can remove them.
 	Snapshots
+	// QueryOnApply makes state machines call Raft.State while they apply each entry.
 	QueryOnApply
+	// ReplayStale keeps delivering duplicates of old requests after all other faults have ended.
 	ReplayStale
 )
 

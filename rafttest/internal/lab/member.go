@@ -20,7 +20,7 @@ type Member interface {
 	Propose(command any) (index, term int, leader bool)
 	State() (term int, leader bool)
 	Stop()
-	// RPCReceivers returns the student's values whose methods handle RPCs.
+	// RPCReceivers returns the objects of the code under test whose methods handle RPCs.
 	RPCReceivers() []any
 	// PersistedState returns the contents of the member's Persister.
 	PersistedState() (state, snapshot []byte)

@@ -11,9 +11,10 @@ import (
 type ServiceAdapter struct {
 	RaftAdapter
 	startServer, makeClerk reflect.Value
-	// Both flags are set for the lab's API since 2025: hasGroupParameter if StartKVServer takes a group ID, and
-	// versioned if Put is conditional on the key's version.
-	hasGroupParameter, versioned bool
+	// hasGroupParameter is set if StartKVServer takes a group ID, as in MIT's 6.5840 labs since 2025.
+	hasGroupParameter bool
+	// versioned is set if Put is conditional on the key's version, as in MIT's 6.5840 labs since 2025.
+	versioned bool
 }
 
 const (

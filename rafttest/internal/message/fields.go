@@ -10,9 +10,10 @@ import (
 // reflect.Value.FieldByIndex. The path of a missing field is nil.
 type fieldPaths struct {
 	term, index, entryTerm, commit, entries, ok, command []int
-	// preVote is the path of the bool field that marks a pre-vote, and done the path of the bool field that marks a
-	// snapshot's last chunk.
-	preVote, done []int
+	// preVote is the reflect index path of the bool field that marks a pre-vote.
+	preVote []int
+	// done is the reflect index path of the bool field that marks a snapshot's last chunk.
+	done []int
 }
 
 // fieldPathCache remembers, for each RPC struct type, where Raft's standard fields such as the term are located.

@@ -20,7 +20,7 @@ type Message struct {
 	Index, EntryTerm int
 	Entries          []Entry
 	Commit           int
-	// OK is a reply's voteGranted or success.
+	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
 	// Aligned is set once Index and Commit have been converted to the indices that the state machine sees. Some Rafts
 	// count from 0 in messages, but apply from 1.
@@ -32,7 +32,7 @@ type Message struct {
 // Entry is an entry of a log.
 type Entry struct {
 	Term int
-	// Command is the command as text, which is enough to compare it.
+	// Command is the entry's command formatted as text. Commands are only compared, so their type is not needed.
 	Command string
 }
 

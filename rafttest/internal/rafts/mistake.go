@@ -10,15 +10,16 @@ const None Mistake = ""
 
 // The bugs that can be injected into the sample Rafts. Each comment says how the bug loses data or stops the cluster.
 const (
-	// VoteNotSaved: a member votes, crashes and restarts, and votes for another candidate in the same term. Both lead.
+	// VoteNotSaved is the bug of not persisting votes. A restarted member can vote twice in a term, electing two
+	// leaders.
 	VoteNotSaved Mistake = "VoteNotSaved"
 	// VoteForZeroLost: a member decodes its state into a struct whose vote is preset to -1. gob omits zero fields, so
 	// a vote for member 0 is lost, and the member votes again.
 	VoteForZeroLost Mistake = "VoteForZeroLost"
-	// TermNotSaved: a member votes, crashes and restarts in an earlier term, where it votes once more.
+	// TermNotSaved is the bug of not persisting the term. A member restarts in an earlier term, and votes in it again.
 	TermNotSaved Mistake = "TermNotSaved"
-	// LogNotSaved: a follower accepts an entry, which is committed, and crashes. After its restart, it elects a
-	// leader without the entry.
+	// LogNotSaved is the bug of not persisting accepted entries. A restarted follower can then help elect a leader that
+	// lacks a committed entry.
 	LogNotSaved Mistake = "LogNotSaved"
 	// OldVotes: a candidate in term 3 counts a late vote from term 2, although the voter has chosen a rival in term
 	// 3. Both candidates become leader.
@@ -35,7 +36,8 @@ const (
 	// TimerResetByEverything: members reset their election timers even for requests that they reject. Heartbeats of a
 	// stale term then prevent any election.
 	TimerResetByEverything Mistake = "TimerResetByEverything"
-	// LockHeldOverRPC: two candidates request each other's vote. Neither can reply before its own RPC returns.
+	// LockHeldOverRPC is the bug of holding the mutex during an RPC. Two candidates that request each other's vote
+	// deadlock.
 	LockHeldOverRPC Mistake = "LockHeldOverRPC"
 	// ApplyUnderLock: the Raft holds its lock while it applies an entry. If the state machine calls Snapshot during
 	// the apply, the two deadlock.

@@ -98,7 +98,7 @@ func stepMarks(steps []trace.Step) []spacetime.Mark {
 // closeUp is a short time window of a run that the report shows message by message.
 type closeUp struct {
 	from, to time.Duration
-	// first is the number, from 1, of the first explanation step within this time window.
+	// The report explains a failure in steps, numbered from 1. first is the earliest step within this time window.
 	first int
 	title string
 }

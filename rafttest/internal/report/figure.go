@@ -35,7 +35,7 @@ type figure struct {
 // logWindow is the range of log indexes that a figure shows. If it is empty, the figure shows no logs.
 type logWindow struct {
 	from, to int
-	// highlighted is the log index of the entry that the failure is about, or 0.
+	// highlighted is the log index of the entry involved in the reported failure, or 0 if there is none.
 	highlighted int
 }
 

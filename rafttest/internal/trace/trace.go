@@ -57,15 +57,15 @@ const (
 
 // The kinds of events that occur only in tests of a key-value service.
 const (
-	// ClientRequest means that a client's request has arrived, or that its reply was sent or lost. ClientResponse
-	// means that the client's operation has returned.
-	ClientRequest  Kind = "client request"
+	// ClientRequest means that a client's request has arrived at a member, or that the reply was sent or lost.
+	ClientRequest Kind = "client request"
+	// ClientResponse means that a client's operation has returned.
 	ClientResponse Kind = "client response"
 )
 
 // The kinds of events for faults and for the end of a run.
 const (
-	// For FaultBegan and FaultEnded, Event.RPC holds the fault's number.
+	// FaultBegan and FaultEnded mark the start and end of an injected fault. Event.RPC holds the fault's number.
 	FaultBegan Kind = "fault began"
 	FaultEnded Kind = "fault ended"
 	// AllFaultsEnded starts the recovery phase, in which the cluster must make progress.
@@ -78,7 +78,8 @@ const (
 type Event struct {
 	At   time.Duration
 	Kind Kind
-	// Member is the member at which the event happened, or -1. For a request or reply, it is the sender.
+	// Member is the ID of the member at which the event happened, or -1 if there is none. For a request or reply, it is
+	// the sender.
 	Member int
 	// Peer is the receiver of a message, or the candidate that gets a vote; otherwise -1.
 	Peer int
@@ -94,7 +95,7 @@ type Event struct {
 	Command string
 	// Entries are the entries of an AppendEntries request. Only RequestSent events have them.
 	Entries []Entry
-	// OK is a reply's voteGranted or success.
+	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
 	// Text describes the event, with Member as the implied subject: "votes for member 2 in term 5".
 	Text string
@@ -132,8 +133,8 @@ type Fault struct {
 type Finding struct {
 	// Property names the violated property, such as ElectionSafety.
 	Property string
-	// DeviationOnly is set if no property was violated, but the run deviates from Figure 2 of the paper in an unsafe
-	// way.
+	// DeviationOnly is set if no property was violated, but the implementation broke a rule in Figure 2 of the Raft
+	// paper in an unsafe way.
 	DeviationOnly bool `json:"Differs"`
 	// Summary says what happened: "Members 0 and 2 both led term 5."
 	Summary string `json:"Sentence"`
@@ -141,12 +142,13 @@ type Finding struct {
 	Mistake string
 	// Steps are the few events that led to the failure.
 	Steps []Step
-	// Rule is the rule that was not followed, and RuleSource its place in the paper: "RequestVote, receiver, 2".
-	Rule       string
+	// Rule states the rule of Raft that the implementation broke.
+	Rule string
+	// RuleSource says where the Raft paper states the broken rule, such as "RequestVote, receiver, 2".
 	RuleSource string `json:"Where"`
 	// Consequence explains how the mistake loses data or stops the cluster.
 	Consequence string `json:"Why"`
-	// RelatedBug names the bug in the playground's gallery that has the same cause, or is empty.
+	// RelatedBug names the injectable bug in raftsim/bugs that has the same cause. It is empty if there is none.
 	RelatedBug string `json:"Story"`
 	// Locations lists lines of the code under test, the most relevant first: "raft.go:214 in
 	// (*Raft).sendRequestVote".

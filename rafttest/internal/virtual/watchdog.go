@@ -34,7 +34,7 @@ func Watchdog(detectLoops bool, onStall func(*trace.Finding)) {
 		if time.Since(since) < 3*interval {
 			continue
 		}
-		// A deadlock is certain from the stacks alone. Only a busy loop needs a time limit.
+		// Goroutine stacks are enough to prove a deadlock. Only detecting a busy loop needs a time limit.
 		f, certain := failure.Deadlock(allStacks())
 		if !certain && detectLoops && cputime.Used()-used > maxCPUPerEvent {
 			f = failure.BusyLoop(allStacks())

@@ -23,10 +23,12 @@ type Core struct {
 	// snapshotTicks counts the ticks since retrySnapshots last told RawNode to resend unacknowledged snapshots.
 	snapshotTicks int
 
-	// hard is the most recently written HardState. lastWrite is the sequence number of the latest disk write, and
-	// durableWrite is the sequence number of the latest synced write.
-	hard                    hardState
-	lastWrite, durableWrite uint64
+	// hard is the most recently written HardState.
+	hard hardState
+	// lastWrite is the sequence number of the latest disk write.
+	lastWrite uint64
+	// durableWrite is the sequence number of the latest disk write that has been synced.
+	durableWrite uint64
 	// log tracks the last durable log index, and commits tracks the highest durable commit index.
 	log, commits durabilityTracker
 	// storageResponses queues the responses to MsgStorageAppend that RawNode must not see until their write is
@@ -34,18 +36,19 @@ type Core struct {
 	storageResponses []storageResponse
 
 	// configurations lists the applied membership configurations in log order, starting with the snapshot's.
-	// committedBy is the configuration that was in effect when the commit index last advanced.
 	configurations []appliedConfiguration
-	committedBy    raft.Configuration
-	commit         raft.Index
-	applied        raft.Index
-	snapshot       raft.Snapshot
-	incoming       *incomingSnapshot
+	// committedBy is the membership configuration that was in effect when the commit index last advanced.
+	committedBy raft.Configuration
+	commit      raft.Index
+	applied     raft.Index
+	snapshot    raft.Snapshot
+	incoming    *incomingSnapshot
 
 	// followersApplied holds the applied indexes that followers have reported in this term.
 	followersApplied []followerApplied
-	// reads lists the pending ReadIndex requests, and readLeader is the leader and term that they were sent to.
-	reads      []raft.RequestID
+	// reads lists the pending ReadIndex requests.
+	reads []raft.RequestID
+	// readLeader identifies the leader, and its term, to which the pending ReadIndex requests were sent.
 	readLeader leadership
 	// deferredReads lists the reads that wait until this leader has committed an entry in its term.
 	deferredReads []raft.RequestID

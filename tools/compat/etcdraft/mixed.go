@@ -27,8 +27,8 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 		c.receive(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.AppendEntriesReply:
-		// In a rejection, package raft hints at the first conflicting index, but etcd expects the last index that may
-		// match.
+		// In a rejected AppendEntries, Castaway's Raft reports the first conflicting index, but etcd's expects the last
+		// index that may match.
 		reply := *m
 		reply.Conflict = raft.Position{Index: max(m.Conflict.Index, 1) - 1}
 		c.receive(senderID, &reply)
@@ -37,7 +37,7 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 			c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, Match: m.Match})
 		}
 	case *raft.ForwardProposal:
-		// The follower relies on the proposal being appended at most once, and only in this term.
+		// A follower that forwards a proposal relies on it being appended at most once, and only in term m.Term.
 		if m.Term == c.Term() && c.Role() == raft.Leader && !c.forwarded[m.Request] {
 			c.forwarded[m.Request] = true
 			entries := []*pb.Entry{{Data: encodeCommand(m.Request, m.Data)}}
@@ -62,8 +62,8 @@ func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 	converted := c.toCastaway(m)
 	switch x := converted.(type) {
 	case *raft.AppendEntries:
-		// A follower that runs package raft commits only up to Prev, which etcd's heartbeats lack. etcd caps a
-		// heartbeat's commit index at the follower's match index, so that entry can serve as Prev.
+		// A Castaway follower commits only up to a heartbeat's prevLogIndex, which etcd's heartbeats lack. Use the
+		// heartbeat's commit index instead. That is safe because etcd caps it at the follower's match index.
 		if m.GetType() == pb.MsgHeartbeat && x.Commit >= c.First()-1 {
 			x.Prev = c.position(x.Commit)
 		}

@@ -54,15 +54,17 @@ type Raft struct {
 
 	mu sync.Mutex // guards the fields below
 	persistent
-	// changes counts the updates of the persistent state, and written how many of them are on disk.
-	changes, written int
-	role             role
+	// changes counts the updates of the persistent state.
+	changes int
+	// written counts the updates of the persistent state that have reached the disk.
+	written int
+	role    role
 	// lastLeaderContact is when the current leader's last request arrived.
 	lastLeaderContact time.Time
 	commit            int // the number of committed entries
 	next, match       []int
 	stopped           bool
-	// wake signals a finished write, a new commit index, or Stop.
+	// wake is signaled when a disk write finishes, the commit index advances, or the member stops.
 	wake *sync.Cond
 }
 
