@@ -15,7 +15,7 @@ import (
 const (
 	minHeap = 24 << 20
 	maxHeap = 116 << 20
-	// smallLiveHeap is the largest live heap for which the target is minHeap.
+	// smallLiveHeap is the live heap size in bytes up to which the GC pacer keeps its lowest heap target, minHeap.
 	smallLiveHeap = 16 << 20
 	// maxGCPercent is the GOGC value that delays the first collection until the heap reaches minHeap. With GOGC=100,
 	// Go would first collect at 4 MiB.

@@ -17,7 +17,7 @@ type Bug struct {
 	Summary string
 	// Source is where the bug occurred or was reported. Several places are separated by "; ".
 	Source string
-	// Rule is the field of raftsim.Rules or raftsim.Config that the bug replaces.
+	// Rule names the field of raftsim.Rules or raftsim.Config that is overridden to inject the bug.
 	Rule string
 	// Violates names the property that the bug's example scenario violates. Other runs may violate another one first.
 	Violates string

@@ -5,7 +5,7 @@ import "strings"
 // Source cites a report of a bug in a real system, such as an issue or a paper.
 type Source struct {
 	Name string
-	// URL is empty if it is not known.
+	// URL is the web address of the bug report, or "" if it is not known.
 	URL string
 }
 

@@ -245,6 +245,7 @@ func parseRunStatement(r *parser) (statement, error) {
 
 func (s runStatement) canonicalText() string { return "run " + unit.Time(s).String() }
 
+// applyTo sets the virtual duration of sc to the TIME of its `run TIME` line.
 func (s runStatement) applyTo(sc *Scenario) error {
 	sc.length = unit.Time(s)
 	return nil

@@ -169,13 +169,13 @@ func newManualClient(name string) raftsim.Client {
 // clientKind describes a workload keyword of the `client` statement.
 type clientKind struct {
 	keyword string
-	// args describe the positional arguments, for error messages.
+	// args describes each positional argument of the workload, such as "the lock's key", for error messages.
 	args []string
-	// newWorkload returns the workload with its default settings. It is nil for manual and watching clients.
+	// newWorkload returns the workload with default settings. It is nil for clients that generate no requests.
 	newWorkload func(args []string) raftsim.Workload
-	// settings lists the settings specific to this workload; clientSettings apply as well.
+	// settings lists the `NAME VALUE` options that this workload accepts beyond those common to all clients.
 	settings []setting[raftsim.Client]
-	// watches is set if the keyword takes the arguments of etcdctl's watch.
+	// watches is set for clients that only watch keys. Their arguments are those of `etcdctl watch`.
 	watches bool
 }
 

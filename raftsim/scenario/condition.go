@@ -16,7 +16,7 @@ import (
 
 // condition is a predicate on the simulation's state, as written after `is` in a `goal` statement.
 type condition struct {
-	// text is the condition in canonical form.
+	// text is the condition in normalized scenario syntax, such as `leader S2`.
 	text  string
 	holds func(*raftsim.World) bool
 }

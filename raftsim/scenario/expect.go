@@ -139,7 +139,7 @@ func (e expectElections) check(r *Result) (actual string, met bool) {
 type expectCount struct {
 	action.Pattern
 	countRange
-	// index points to this expectation's index in Result.counts, which applyTo assigns.
+	// index locates this assertion's counter in Result.counts. It is a pointer so that applyTo can set it.
 	index *int
 }
 

@@ -26,15 +26,15 @@ type Goal struct {
 type goalStep struct {
 	event action.Pattern
 	times int
-	// state is set instead of event if the step is a state. All conditions must hold together for minDuration.
+	// state, if set, lists conditions on the cluster that must all hold for minDuration to complete this step.
 	state       []condition
 	minDuration unit.Time
 }
 
 // goalProgress records how far a run has advanced through a Goal's steps. The zero value means not started.
 type goalProgress struct {
-	// Steps counts the completed goal steps. If the next step is an event, Seen counts its occurrences. If it is a
-	// state, Seen is 1 while the state holds, and Since is when it began to hold.
+	// Steps counts the goal's completed steps. Seen counts the occurrences of the event that the next step awaits. If
+	// that step awaits a cluster state instead, Seen is 1 while the state holds, and Since is when it began.
 	Steps, Seen int
 	Since       unit.Time
 }
@@ -270,7 +270,7 @@ func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
 // Offer is a suggested action that leads to a goal. A lesson shows it as a button labeled Text.
 type Offer struct {
 	Text string
-	// Action is the suggested action, and ActionText its source text for Scenario.WithAction.
+	// Action is the suggested fault or request. ActionText is the same in scenario syntax, such as `crash S2`.
 	Action     action.Action
 	ActionText string
 }
@@ -307,7 +307,7 @@ func (s offerStatement) applyTo(sc *Scenario) error {
 	case len(g.Offers) == maxOffers:
 		return fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
 	}
-	// The action must be valid after those of the schedule, which may add the member that it names.
+	// Validate the suggested action as if it ran last, because it may name a member that joins during the run.
 	c := sc.config
 	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], action.Scheduled{At: sc.length, Action: s.action})
 	var invalid *raftsim.ScheduleError

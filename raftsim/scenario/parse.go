@@ -29,7 +29,7 @@ type parser struct {
 	syntax.Reader
 	// sc is the scenario, as far as it has been parsed.
 	sc *Scenario
-	// depth is the number of enclosing `when` actions.
+	// depth counts the `when EVENT ACTION` clauses that enclose the action being parsed.
 	depth int
 }
 
@@ -62,16 +62,16 @@ func keywordsOf[T any](table []keywordParser[T]) []string {
 
 // statement is a parsed line of a scenario.
 type statement interface {
-	// canonicalText returns the statement in canonical form, which its parser can read.
+	// canonicalText formats the statement as a scenario line with normalized spelling and spacing.
 	canonicalText() string
-	// applyTo adds the statement to the scenario. It returns an error if they contradict each other.
+	// applyTo adds the statement to the scenario. It fails if the statement conflicts with one applied earlier.
 	applyTo(*Scenario) error
 }
 
 // statementKind describes the statements that begin with one keyword.
 type statementKind struct {
 	keyword string
-	// parse reads the statement. It can use what statements of earlier phases have set.
+	// parse reads the words after the keyword. It can rely on statements from earlier parsing passes.
 	parse func(*parser) (statement, error)
 	// repeatable is set if the statement can appear more than once.
 	repeatable bool
@@ -118,7 +118,7 @@ var statementKinds = []statementKind{
 
 // line is one line of a scenario.
 type line struct {
-	// text of the line, including its line break.
+	// text is the line's source text, including its line break.
 	text string
 	// kind and statement are nil for a blank or comment line. args are the words after the keyword.
 	kind      *statementKind

@@ -34,20 +34,20 @@ type Result struct {
 	Verdict linearize.Verdict
 	// CrossCheck compares Verdict with porcupine's result on the same history.
 	CrossCheck crosscheck.Report
-	// Guarantees contains the results for the client guarantees other than linearizability.
+	// Guarantees holds the results for client-visible properties other than linearizability, such as Fencing.
 	Guarantees []linearize.Property
 	// Elections is the number of elections that were won.
 	Elections int
-	// Counters has the increment totals for each key that a cas-counter workload uses.
+	// Counters tallies the increments of each key that clients use as a compare-and-swap counter.
 	Counters []Counter
 	// Expectations has the result of each `expect` statement, in source order.
 	Expectations []Expectation
 	// Goals says for each `goal` statement, in source order, whether and when it was reached.
 	Goals []GoalResult
-	// SettledAt is when the cluster passed the liveness check of a `settle` action, or 0 if it never did.
+	// SettledAt is when the cluster recovered after a `settle` action ended all faults, or 0 if it never did.
 	SettledAt unit.Time
 
-	// expects are the parsed expectations. counts has the number of matching events for each `expect count`.
+	// expects holds the parsed `expect` lines. counts[i] is how many events matched the ith `expect count` line.
 	expects []expectation
 	counts  []int
 }
@@ -58,8 +58,7 @@ type Counter struct {
 	Key string
 	// Final is the counter's value at the end of the run, or "" if the key does not exist.
 	Final string
-	// Acknowledged is the number of increments with a successful response, and LostRaces the number whose comparison
-	// failed.
+	// Acknowledged counts the increments that succeeded, and LostRaces those whose compare-and-swap failed.
 	Acknowledged, LostRaces int64
 	// Unknown is the number of increments without a response, and TookEffect how many of them were applied anyway.
 	Unknown, TookEffect int64
@@ -70,7 +69,7 @@ type Expectation struct {
 	// Text is the line in canonical form, such as `expect value k 5`.
 	Text  string
 	Holds bool
-	// Found briefly describes the actual outcome.
+	// Found describes what the run actually produced, for comparison with the expected outcome.
 	Found string
 }
 

@@ -32,13 +32,13 @@ type Scenario struct {
 	expects []expectation
 	// countPatterns are the event patterns of the `expect count` statements.
 	countPatterns []action.Pattern
-	// seenExpects and pinned detect duplicate `expect` and `pin` statements.
+	// seenExpects holds the text of each `expect` line parsed so far, to detect duplicates.
 	seenExpects map[string]bool
 	pinned      map[random.Key]bool
-	// joining are the members that the schedule adds. lastTime is the time of the latest `at` line parsed so far.
+	// joining lists the members added during the run. lastTime is the time of the last `at TIME` line parsed.
 	joining  []action.Target
 	lastTime unit.Time
-	// anyClient disables the check that a named client exists.
+	// anyClient makes the parser accept any client name, even one that no `client` line declares.
 	anyClient bool
 }
 

@@ -18,7 +18,7 @@ type setting[C any] struct {
 	name string
 	// parse reads the setting's value. It returns the value's canonical text, and a function that stores it in a C.
 	parse func(*parser) (canonical string, set func(*C), err error)
-	// diff returns the canonical text of the setting's value in c, if that differs from its value in defaults.
+	// diff formats the setting's value in c, and reports whether it differs from the default configuration's.
 	diff func(defaults, c *C) (value string, differs bool)
 }
 

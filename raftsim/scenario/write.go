@@ -13,9 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// Write returns the text of a scenario with the given configuration and length. It sorts the schedule by time and
-// omits default settings. Replaced rules are not written; pass the name of the injected bug instead. It returns an
-// error if the language can't express the configuration, for example a custom workload.
+// Write formats c as a scenario that runs for the given length, with sorted actions and without default settings.
+// c.Rules holds functions, which can't be written, so bug must name the injected bug, if any. Write returns an error
+// if scenario syntax can't express c, for example because of a custom workload.
 func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 	w := describe(c, length, bug)
 	if w.unsupported != "" {
@@ -59,7 +59,7 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 type printer struct {
 	text     strings.Builder
 	defaults raftsim.Config
-	// unsupported describes the first value that the language can't express, or is empty.
+	// unsupported describes the first value with no scenario syntax, such as a custom workload, or is "".
 	unsupported string
 }
 

@@ -19,8 +19,8 @@ import (
 // With Else, the transaction itself reads the counter if another client was faster. The client then
 // knows the value after each response, and needs no other reads.
 type CASCounter struct {
-	// Key of the counter. A missing key counts as 0. If the value is not a number, the client
-	// is finished.
+	// Key is the key that stores the counter. A missing key counts as 0. The client stops if the value is not a
+	// number.
 	Key string
 	// Increments is the number of increments after which the client is finished, including
 	// those with an unknown outcome; 0 means unlimited.

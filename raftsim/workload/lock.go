@@ -33,20 +33,20 @@ type Lock struct {
 	Fenced        bool
 	// TTL is the time to live of the lock's lease, in seconds.
 	TTL kv.TTL
-	// Work is the duration of the work before each write. Writes is the number of writes while
-	// the client holds the lock; 0 means 1.
-	Work   unit.Range
+	// Work is how long the lock holder waits before each write, to simulate a critical section.
+	Work unit.Range
+	// Writes is how many times the client writes to the protected key per lock acquisition; 0 means 1.
 	Writes int
-	// Rounds is how often the client acquires the lock before it is finished; 0 means
-	// unlimited.
+	// Rounds is how many times the client acquires the lock before it stops; 0 means unlimited.
 	Rounds int
 
 	session session
 	step    lockStep
-	// token is the fencing token of the lock that the client believes it holds, or 0. written counts the writes since
-	// the lock was acquired. workDoneAt is when the work for the next write ends.
-	token      kv.Revision
-	written    int
+	// token is the fencing token of the lock that the client believes it holds, or 0 if it holds none.
+	token kv.Revision
+	// written counts the client's writes since it last acquired the lock.
+	written int
+	// workDoneAt is when the simulated critical section ends, and the lock holder sends its next write.
 	workDoneAt unit.Time
 	// rounds counts the lock acquisitions, and totalWrites the writes to Resource across all of them.
 	rounds, totalWrites int

@@ -13,14 +13,12 @@ import (
 // Mixed sends all kinds of requests: puts, gets, deletions, nested transactions, compactions
 // and lease requests. It uses only a few keys, so that clients conflict.
 type Mixed struct {
-	// Keys is the number of keys, from 1 to MaxMixedKeys. Each is Prefix followed by a number
-	// from 0.
+	// Keys is the number of distinct keys, from 1 to MaxMixedKeys. They are named Prefix+"0", Prefix+"1" and so on.
 	Keys   int
 	Prefix string
 	// Serializable is the proportion of serializable gets among all gets.
 	Serializable unit.PerMillion
-	// Compact is the proportion of compactions among all requests, Leases that of lease
-	// requests. They replace some of the gets and puts.
+	// Compact and Leases are the fractions of all requests that are compactions and lease operations, respectively.
 	Compact, Leases unit.PerMillion
 	// TTL is the time to live of the leases that the client requests, in seconds.
 	TTL kv.TTL
@@ -37,7 +35,7 @@ type Mixed struct {
 // Limits of the Mixed workload.
 const (
 	MaxMixedKeys = 100
-	// maxMixedLeases is the number of leases that a client remembers.
+	// maxMixedLeases is how many recent lease IDs a Mixed client keeps for use in later requests.
 	maxMixedLeases = 3
 )
 

@@ -12,7 +12,7 @@ import (
 
 // Register is a workload that puts and gets random keys. Every written value is unique, even across clients.
 type Register struct {
-	// Keys is the number of keys; 0 means 1. Each is Prefix followed by a number from 0.
+	// Keys is the number of distinct keys; 0 means 1. They are named Prefix+"0", Prefix+"1" and so on.
 	Keys   int
 	Prefix string
 	// Writes is the proportion of puts among all requests.

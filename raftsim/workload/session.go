@@ -19,8 +19,9 @@ import (
 // The client computes the expiration from the time when it sent the request. Therefore the
 // store keeps the lease at least as long as the client believes.
 type session struct {
-	// id is the lease's ID, or 0. requestedAt is the time of the first grant request.
-	id          kv.LeaseID
+	// id is the ID of the client's lease, or 0 if it has none.
+	id kv.LeaseID
+	// requestedAt is when the client first requested this lease. Retries of the grant don't change it.
 	requestedAt unit.Time
 	// granted is set if the lease is known to exist, at least until validUntil.
 	granted    bool

@@ -25,7 +25,8 @@ func Play(sc *scenario.Scenario, actionInterval unit.Time, onEvent func(*trace.E
 		return nil, err
 	}
 	sc.TrackGoals(w)
-	// runUntil simulates up to time to. If goal is not negative, it stops once the goal with that index is reached.
+	// runUntil simulates up to the given time. It stops early once the lesson task with index goal is completed; a
+	// negative index disables that.
 	runUntil := func(to unit.Time, goal int) {
 		for next, ok := w.NextStepTime(); ok && next <= to; next, ok = w.NextStepTime() {
 			if goal >= 0 && sc.GoalsAt(w)[goal].Reached {

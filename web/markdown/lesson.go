@@ -12,16 +12,16 @@ type Lesson struct {
 	Title string `json:"title"`
 	// Intro is the introductory text, which is shown before the lesson's quiz question.
 	Intro []Block `json:"intro"`
-	// Goals has the instructions for each goal of the scenario.
+	// Goals holds the reader's instructions for each task of the lesson, one per `goal` line in its scenario.
 	Goals []Section `json:"goals"`
-	// Explanation is shown when all goals are reached.
+	// Explanation is the closing text, which is shown once the reader has completed all of the lesson's tasks.
 	Explanation Section `json:"explanation"`
 	// Objective says what the reader can do after the lesson.
 	Objective string `json:"objective"`
 	Minutes   int    `json:"minutes"`
 	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
 	BuildsOn []string `json:"-"`
-	// Notes holds the teaching notes for the lecturer. The first note is omitted, because it is stored in Objective.
+	// Notes holds the teaching notes for the lecturer, except the learning objective, which has its own field.
 	Notes []Note `json:"notes"`
 }
 

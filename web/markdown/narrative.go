@@ -25,8 +25,8 @@ type Narrative struct {
 	Title string
 	// Violation says in one sentence what the bug violates, and Impact why that matters to users.
 	Violation, Impact string
-	// Events holds substrings of trace lines, which locate Steps[0] and Steps[1] in the bug's example run. The last
-	// step needs none, because it is the violation itself.
+	// Events ties the first two steps of the explanation to the bug's example run. Each is a substring of a trace
+	// line, such as "S2 crashes". The third step is always the violation itself.
 	Events [2]string
 	Steps  [3]Step
 }

@@ -17,18 +17,20 @@ var commands = []string{"put", "get", "del", "txn", "compaction", "compact", "le
 // Command is a parsed etcdctl command line. It holds a watch or a request. A few commands, such as `alarm disarm`,
 // also hold a second request to send afterwards.
 type Command struct {
-	// Request to send; nil for a watch.
+	// Request is the key-value request that the command sends. It is nil for a watch command.
 	Request kv.Request
-	// Then is an optional follow-up request: the compaction after a successful transaction, or the disarming of the
-	// listed alarms.
+	// Then is a second request to send after Request, or nil. For example, `alarm disarm` first lists the alarms and
+	// then disarms them, and a successful transaction may be followed by a compaction.
 	Then kv.Request
 	// Watch holds the arguments of a watch command. It is nil for all other commands.
 	Watch *action.Watch
-	// Ranged is set if the user wrote a prefix range as a start and an end key. Formatting preserves that spelling.
+	// Ranged is set if the user wrote a prefix range as two keys (`get a b`) instead of `get a --prefix`. Formatting
+	// preserves that spelling.
 	Ranged bool
 	// JSON is set by -w json, which prints the full response.
 	JSON bool
-	// ShortForm is the canonical text of a transaction written with --key or --action, and otherwise empty.
+	// ShortForm is the normalized text of a transaction in abbreviated syntax, such as `txn --key=k
+	// --compare=value=5`. It is "" for all other commands.
 	ShortForm string
 }
 

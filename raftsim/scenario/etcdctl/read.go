@@ -91,12 +91,13 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 	return watch, nil
 }
 
-// FormatWatch returns the arguments of a watch command, such that [ReadWatch] with the same stopWords parses them.
+// FormatWatch formats watch as the arguments of `etcdctl watch`. stopWords are keywords that would end the argument
+// list when parsed by [ReadWatch]; a range end that equals one of them is quoted.
 func FormatWatch(watch action.Watch, stopWords []string) string {
 	if !slices.Contains(stopWords, watch.End) {
 		return watch.String()
 	}
-	// If the end of the range is one of the words in stops, it needs quotes.
+	// Quote the range's end key, which the parser would otherwise mistake for a keyword.
 	rest := watch
 	rest.Span = kv.Span{Key: watch.Key}
 	key := rest.Span.String()

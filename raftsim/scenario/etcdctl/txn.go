@@ -18,10 +18,10 @@ type txnBuilder struct {
 	key string
 	// then is the compaction to send after the transaction succeeds (--action=compaction), or nil if there is none.
 	then kv.Request
-	// canonical contains the options read so far, in canonical form. short is set once the short syntax (--key,
-	// --action) has been used.
+	// canonical accumulates the normalized text of the txn flags parsed so far.
 	canonical strings.Builder
-	short     bool
+	// short is set once a flag of the abbreviated txn syntax (--key, --action) has been parsed.
+	short bool
 }
 
 // parseTxn reads a transaction, either in the long form with etcdctl's comparisons and commands, or in the short form

@@ -11,13 +11,13 @@ import (
 
 // Size limits of a share link.
 const (
-	// MaxText is the maximum length in bytes of a link's whole URL.
+	// MaxText is the maximum length in bytes of a URL that shares a run.
 	MaxText = 200_000
-	// MaxMarks is the maximum number of run hashes in a link. MaxEngine is the maximum length of Link.Engine in
-	// bytes.
-	MaxMarks  = 64
+	// MaxMarks is the maximum number of event hashes that a share link stores for verifying a replay.
+	MaxMarks = 64
+	// MaxEngine is the maximum length in bytes of the Castaway version string in a share link.
 	MaxEngine = 100
-	// evenMarks is the number of evenly spaced times at which every link records the run's hash.
+	// evenMarks is the number of evenly spaced times at which a run's event hash is sampled for its share link.
 	evenMarks = 8
 )
 
@@ -26,7 +26,7 @@ type Link struct {
 	Scenario *scenario.Scenario
 	// Engine is the version of Castaway that created the link. It may be empty.
 	Engine string
-	// Marks holds the run's hash at several virtual times, in ascending order of time.
+	// Marks holds hashes of the run's events up to several virtual times, in order. A replay must reproduce them.
 	Marks []Mark
 }
 
@@ -58,7 +58,7 @@ func Make(s *scenario.Scenario, engineVersion string) (*Link, error) {
 // Marker samples the event hash of a running simulation at fixed virtual times. A Link stores these samples (marks),
 // so that its recipient can verify a replay.
 type Marker struct {
-	// Marks holds the hashes recorded so far, in order of time.
+	// Marks holds the samples of the simulation's event hash taken so far, in order of time.
 	Marks []Mark
 	// times lists the remaining virtual times at which to record the run's hash.
 	times []unit.Time

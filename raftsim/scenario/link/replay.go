@@ -11,7 +11,7 @@ import (
 // Replay checks that a run in progress reproduces the hashes stored in a Link.
 type Replay struct {
 	link *Link
-	// Passed counts the link's hashes that the replay has matched so far.
+	// Passed counts how many of the original run's event hashes the replay has reproduced so far.
 	Passed int
 	// Differs is set once the replay has diverged. Passed is then the index of the first mismatching hash.
 	Differs bool
@@ -20,8 +20,8 @@ type Replay struct {
 // NewReplay returns a Replay that checks a run against l. It must observe the run from its first step.
 func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 
-// Observe compares w's hash with each hash in the link whose time w has now completed. Call it after every simulation
-// step, for example as scenario.Options.AfterStep.
+// Observe checks that w reproduces the original run's event hashes, up to the time that w has completed. Call it
+// after every simulation step, for example as scenario.Options.AfterStep.
 func (r *Replay) Observe(w *raftsim.World) {
 	next, more := w.NextStepTime()
 	for !r.Differs && r.Passed < len(r.link.Marks) {

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// A link begins with prefix and the version of its format.
+// The URL fragment of a share link begins with "#s=", followed by the version of its encoding.
 const (
 	prefix  = "#s="
 	version = "2."
@@ -27,7 +27,7 @@ const (
 // maxPayload is the maximum size in bytes of a link's decompressed contents.
 const maxPayload = scenario.MaxBytes + MaxEngine + 16*MaxMarks + 16
 
-// Errors of Parse, for errors.Is. Errors in the scenario are *scenario.Error.
+// Parse returns these errors for a share link that it can't decode. An invalid scenario yields a *scenario.Error.
 var (
 	ErrNoLink   = errors.New("this is not a link to a run: it must contain #s=2.…")
 	ErrVersion  = errors.New("the link has a newer format: use a newer version of castaway")

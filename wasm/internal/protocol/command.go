@@ -3,18 +3,26 @@ package protocol
 // Command is a request from the playground's UI to its WebAssembly engine. Kind determines which other fields apply.
 type Command struct {
 	Kind CommandKind `json:"kind"`
-	// Text depends on Kind. It is a scenario (open, edit), a share link (openLink), an action such as "crash S2"
-	// (act), a partly typed console command (complete), a bug name (inject, searchBug), Frame.Saved (restore), or a
-	// scenario with a running cluster's latest inputs (follow, extend).
+	// Text is the command's string argument, whose meaning depends on Kind:
+	//   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
+	//   - CmdOpenLink: a share link.
+	//   - CmdAct: an action, such as "crash S2".
+	//   - CmdComplete: a partly typed etcdctl command.
+	//   - CmdInjectBug, CmdSearchBug: the name of a bug.
+	//   - CmdRestore: a serialized session, from Frame.Saved.
+	//   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
 	Text string `json:"text,omitempty"`
 	// Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore.
 	Time int64 `json:"time,omitempty"`
-	// Events is a count whose meaning depends on Kind: the events to move by for CmdStep and CmdFind (negative for
-	// backwards), the maximum number of runs for CmdSearchBug, or the saved Frame.Events for CmdRestore.
+	// Events is the command's count argument, whose meaning depends on Kind:
+	//   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
+	//   - CmdSearchBug: the maximum number of fuzzer runs.
+	//   - CmdRestore: how many events precede the saved playback position.
 	Events int `json:"events,omitempty"`
-	// Heads and Counts tell CmdRestore how far to replay each branch: up to time Heads[i] and event count Counts[i],
-	// as saved from Frame.Branches. Without Counts, all events at time Heads[i] are replayed.
-	Heads  []int64 `json:"heads,omitempty"`
+	// Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it.
+	Heads []int64 `json:"heads,omitempty"`
+	// Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays. If it
+	// is empty, branch i is replayed through all events at time Heads[i].
 	Counts []int64 `json:"counts,omitempty"`
 	// StopAtActivity makes CmdAdvance stop early when a member changes its role, or when a message other than a
 	// routine heartbeat is sent (see Message.Significant).
@@ -28,7 +36,8 @@ type Command struct {
 	// Hash lets CmdFollow and CmdExtend detect that the browser's replay has diverged from an external cluster. It
 	// is that cluster's event hash at the end of the scenario in Text, or "" to skip the check.
 	Hash string `json:"hash,omitempty"`
-	// SeekToEnd makes CmdFollow and CmdExtend move the playhead to an external cluster's current time.
+	// SeekToEnd applies while the UI mirrors an external cluster. If it is set, playback jumps to the latest time
+	// that the cluster has reported.
 	SeekToEnd bool `json:"seekToEnd,omitempty"`
 }
 
@@ -48,8 +57,9 @@ const (
 	// CmdFollow starts mirroring a cluster that runs outside the browser. Text is a scenario with all of that
 	// cluster's requests and faults so far.
 	CmdFollow CommandKind = "follow"
-	// CmdExtend continues mirroring a cluster after CmdFollow. Text is a scenario with all clients, and the actions
-	// since the previous update. While Frame.Seeking is set, the UI resends the command without Text.
+	// CmdExtend updates the browser's replay of an external cluster, which CmdFollow started. Command.Text is a
+	// scenario with all clients and the new requests and faults. While Frame.Seeking is set, the replay is still
+	// catching up, and the UI resends the command with empty text.
 	CmdExtend CommandKind = "extend"
 	// CmdDetach stops mirroring a live cluster, and turns its run so far into an ordinary, editable one.
 	CmdDetach CommandKind = "detach"
@@ -74,27 +84,28 @@ const (
 	CmdUndo CommandKind = "undo"
 	// CmdRedo repeats the action that was undone last.
 	CmdRedo CommandKind = "redo"
-	// CmdSwitchBranch moves the playhead to the same simulated time in Command.Branch.
+	// CmdSwitchBranch shows another version of the run, the branch with ID Command.Branch, at the same simulated
+	// time.
 	CmdSwitchBranch CommandKind = "switch"
-	// CmdDropBranch deletes Command.Branch from the timeline.
+	// CmdDropBranch deletes a forked version of the run: the branch with ID Command.Branch.
 	CmdDropBranch CommandKind = "drop"
-	// CmdCompare shows another branch next to the current one, in Frame.Comparison. Branch -1 ends
-	// the comparison.
+	// CmdCompare shows the branch with ID Command.Branch side by side with the current one. ID -1 ends the
+	// comparison.
 	CmdCompare CommandKind = "compare"
-	// CmdShowViolation moves the playhead to the first violation.
+	// CmdShowViolation moves playback to the run's first property violation, such as a stale read.
 	CmdShowViolation CommandKind = "showViolation"
 	// CmdSetView replaces the display options with Command.View.
 	CmdSetView CommandKind = "setView"
 	// CmdComplete returns completions of a console command in Frame.Completions.
 	CmdComplete CommandKind = "complete"
-	// CmdCheckText reports errors in the scenario in Text as Frame.Problem, without opening it.
+	// CmdCheckText parses Command.Text as a scenario without running it, and reports any error in Frame.Problem.
 	CmdCheckText CommandKind = "check"
-	// CmdShare returns a link to the run in Frame.Link.
+	// CmdShare encodes the current run as a shareable link, and returns it in Frame.Link.
 	CmdShare CommandKind = "share"
-	// CmdExport returns the history so far in Frame.History, as JSON lines for castaway check.
+	// CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads.
 	CmdExport CommandKind = "export"
-	// CmdSearchBug fuzzes a cluster with the bug named in Text injected, for at most Events runs per command. A
-	// different Text starts a new search. Frame.Search shows the progress. No scenario needs to be open.
+	// CmdSearchBug injects the bug named by Command.Text, and fuzzes for a run that exposes it. Each command tries at
+	// most Command.Events runs; repeating it with the same name continues the search. No scenario needs to be open.
 	CmdSearchBug CommandKind = "searchBug"
 )
 

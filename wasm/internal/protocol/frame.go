@@ -7,7 +7,7 @@ type Frame struct {
 	Time int64 `json:"time"`
 	// Head is the latest time simulated so far: the right end of the timeline.
 	Head int64 `json:"head"`
-	// Next is the time of the next event, or 0 if there is none. It lets the UI skip idle periods.
+	// Next is the simulated time of the next event, or 0 if there is none. It lets the UI skip idle periods.
 	Next int64 `json:"next"`
 	// Events is the number of simulation events executed up to the playhead.
 	Events int64 `json:"events"`
@@ -15,7 +15,8 @@ type Frame struct {
 	Hash string `json:"hash"`
 	// Rules names the preset of Raft options in use: "paper" or "etcd".
 	Rules string `json:"rules"`
-	// Seed is a string in JSON, because JavaScript's numbers are exact only up to 2^53.
+	// Seed determines the run's random choices. It is a JSON string, because JavaScript's numbers are exact only up
+	// to 2^53.
 	Seed uint64 `json:"seed,string"`
 	// Bug is the name of the injected bug, or "" for none.
 	Bug string `json:"bug"`
@@ -27,12 +28,13 @@ type Frame struct {
 	Summary string `json:"summary"`
 	// Caption is the narration from the scenario's latest `say` line, or "" for none.
 	Caption string `json:"caption,omitempty"`
-	// Lesson holds the quiz question and the progress of the goals. It is nil if the scenario has no goals.
+	// Lesson holds a tutorial's quiz question and the reader's progress on its tasks. It is nil if the scenario has
+	// no `goal` lines.
 	Lesson *Lesson `json:"lesson,omitempty"`
 	// Notice is a message to show once, such as whether a shared link reproduced the original run.
 	Notice  string   `json:"notice,omitempty"`
 	Members []Member `json:"members"`
-	// Membership is the newest configuration in the leader's log.
+	// Membership is the newest Raft configuration in the leader's log, committed or not.
 	Membership   Membership    `json:"membership"`
 	BlockedLinks []BlockedLink `json:"blockedLinks"`
 	// Links lists the network links whose settings differ from the default.
@@ -45,9 +47,10 @@ type Frame struct {
 	// Trace lists the latest notable events, oldest first. Half of its capacity is reserved for responses to clients
 	// and half for other events, so that neither displaces the other.
 	Trace []TraceLine `json:"trace"`
-	// TracePatch, if set, is sent instead of Trace and applies to the previous frame's Trace.
+	// TracePatch, if set, is sent instead of Trace to save space. It lists the lines removed and added since the
+	// previous frame.
 	TracePatch *TracePatch `json:"tracePatch,omitempty"`
-	// Console lists the operations that the user sent as client "you", oldest first.
+	// Console lists the etcdctl requests that the user has typed into the playground's console, oldest first.
 	Console []Op    `json:"console"`
 	Verdict Verdict `json:"verdict"`
 	// Branches lists the alternative versions of the run that the user has forked. Branch is the ID of the one shown.
@@ -56,7 +59,7 @@ type Frame struct {
 	// CanUndo and CanRedo report whether there is a user action to undo or redo.
 	CanUndo bool `json:"canUndo"`
 	CanRedo bool `json:"canRedo"`
-	// Inspection shows the member selected by ViewOptions.Inspect.
+	// Inspection holds the Raft variables and disk files of the member selected in the UI, or nil if there is none.
 	Inspection *Inspection `json:"inspection,omitempty"`
 	// SpaceTime is the message sequence diagram for the last ViewOptions.Window nanoseconds, or nil if it is hidden.
 	SpaceTime *SpaceTime `json:"spaceTime,omitempty"`
@@ -64,13 +67,15 @@ type Frame struct {
 	Comparison *Comparison `json:"comparison,omitempty"`
 	// Completions lists the console's autocomplete suggestions, in response to CmdComplete.
 	Completions []Completion `json:"completions,omitempty"`
-	// TxnPreview is the transaction being typed in the console, formatted like Op.Request. CmdComplete sets it if
-	// Command.Text is a valid transaction.
+	// TxnPreview is an if/then/else rendering of the transaction that the user is typing in the console. It is set in
+	// response to CmdComplete, if the transaction is valid.
 	TxnPreview string `json:"txnPreview,omitempty"`
-	// Link, History and Search are the results of the share, export and searchBug commands.
-	Link    string       `json:"link,omitempty"`
-	History string       `json:"history,omitempty"`
-	Search  *SearchState `json:"search,omitempty"`
+	// Link is a shareable URL fragment that encodes the run. It is set in response to CmdShare.
+	Link string `json:"link,omitempty"`
+	// History holds the clients' operations as JSON lines. It is set in response to CmdExport.
+	History string `json:"history,omitempty"`
+	// Search is the fuzzer's progress in exposing an injected bug (CmdSearchBug).
+	Search *SearchState `json:"search,omitempty"`
 	// Tracks is the content of the timeline panel. It is absent if it has not changed since the previous frame, or if
 	// TracksPatch contains the changes.
 	Tracks      *Tracks      `json:"tracks,omitempty"`
@@ -80,21 +85,22 @@ type Frame struct {
 	// Saved is the serialized session, which the UI stores and passes to CmdRestore after a page reload. It is absent
 	// if it has not changed since the previous frame.
 	Saved string `json:"saved,omitempty"`
-	// Restoring means that the restore command has not finished and must be sent again.
+	// Restoring is set while a saved session is only partly replayed. The UI must resend CmdRestore to continue.
 	Restoring bool `json:"restoring,omitempty"`
-	// Seeking means that the playhead has not reached its target yet, so the command must be sent again.
+	// Seeking is set if a command hit its work limit before playback reached the requested time. The UI must resend
+	// the command to continue.
 	Seeking bool `json:"seeking,omitempty"`
 	// Problem explains why the last command failed. In that case nothing has changed.
 	Problem *Problem `json:"problem,omitempty"`
-	// Panicked is set if the engine has panicked and closed the run. The frame then contains only
-	// Problem, and Link if there was a run.
+	// Panicked is set if the engine has panicked and discarded its simulation. The frame then contains only the error
+	// (Problem) and, if a run was open, a share link to that run (Link).
 	Panicked bool `json:"panicked,omitempty"`
 }
 
 // Role is a member's Raft role, or RoleDown if it is not running.
 type Role string
 
-// The roles. RoleDown is a crashed member.
+// The Raft roles, plus RoleDown for a member that is not running.
 const (
 	RoleFollower     Role = "follower"
 	RolePreCandidate Role = "pre-candidate"
@@ -127,17 +133,19 @@ type Member struct {
 	Applied uint64 `json:"applied"`
 	// Revision is the current revision of the member's store.
 	Revision int64 `json:"revision"`
-	// Log is the tail of the member's log. All members show the same range of indexes.
+	// Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up.
 	Log []Entry `json:"log"`
-	// LogPatch, if set, is sent instead of Log and applies to the previous frame's Log.
+	// LogPatch, if set, is sent instead of Log to save space. It lists the entries removed and added since the
+	// previous frame.
 	LogPatch *LogPatch `json:"logPatch,omitempty"`
 	// DiskBytes is the size of the member's write-ahead log. UnsyncedBytes is the part that a crash could lose.
 	DiskBytes     int64 `json:"diskBytes"`
 	UnsyncedBytes int64 `json:"unsyncedBytes"`
 	// Kind is the member's voting status in the newest configuration.
 	Kind MemberKind `json:"kind"`
-	// Paused means that the process is suspended. FatalError, if set, is why the member can never restart.
-	Paused     bool   `json:"paused"`
+	// Paused is set while the member's process is suspended.
+	Paused bool `json:"paused"`
+	// FatalError explains why the member can never restart, or is "" if it can.
 	FatalError string `json:"fatalError,omitempty"`
 	// ClockOffset is how far the member's clock is ahead of simulated time, in nanoseconds. ClockRate is the clock's
 	// drift in parts per million.
@@ -150,7 +158,7 @@ type Member struct {
 	// LostLog describes how far the log reached before a disk fault destroyed part of it. It is "" if nothing was
 	// lost.
 	LostLog string `json:"lostLog,omitempty"`
-	// Value is the value of ViewOptions.Key in the member's store, or "" if there is none.
+	// Value is this member's local value for the key selected in the UI (ViewOptions.Key), or "" if there is none.
 	Value string `json:"value,omitempty"`
 }
 
@@ -160,12 +168,12 @@ type MemberKind string
 // The voting statuses that a member can have.
 const (
 	MemberVoter MemberKind = "voter"
-	// Learners receive the log but do not vote.
+	// MemberLearner receives the Raft log, but does not vote.
 	MemberLearner MemberKind = "learner"
-	// A joining or leaving member votes in only one of the two majorities of a joint configuration.
+	// During joint consensus, MemberJoining votes only in the new configuration, and MemberLeaving only in the old.
 	MemberJoining MemberKind = "joining"
 	MemberLeaving MemberKind = "leaving"
-	// An outsider has been removed, or has not been added yet.
+	// MemberOutsider is not in the Raft configuration: it has been removed, or has not been added yet.
 	MemberOutsider MemberKind = "outsider"
 )
 
@@ -174,7 +182,8 @@ type Membership struct {
 	// Index is the log index of the configuration's entry, or 0 for the initial configuration.
 	Index     uint64 `json:"index"`
 	Committed bool   `json:"committed"`
-	// Joint says that decisions need a majority of both Voters and Outgoing.
+	// Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
+	// and the old voters (Outgoing).
 	Joint    bool  `json:"joint"`
 	Voters   []int `json:"voters"`
 	Outgoing []int `json:"outgoing"`
@@ -217,16 +226,17 @@ type ClientState struct {
 	Name string `json:"name"`
 	// Member is the ID of the member that got the client's latest request, or 0 before the first request.
 	Member int `json:"member"`
-	// Request is the request in flight, formatted like Op.Request, or "". Since is when it was sent.
+	// Request describes the client's pending request, or is "" if there is none.
 	Request string `json:"request"`
-	Since   int64  `json:"since"`
-	// Serializable means that Request may return stale data.
+	// Since is the simulated time at which the client sent its pending request.
+	Since int64 `json:"since"`
+	// Serializable is set if the pending request is a serializable read, which may return stale data.
 	Serializable bool `json:"serializable"`
-	// Outcome and Response describe the last completed operation. Until there is one, Outcome is pending and Response
-	// is "".
-	Outcome  OpOutcome `json:"outcome"`
-	Response string    `json:"response"`
-	Paused   bool      `json:"paused"`
+	// Outcome is the result of the client's last completed operation, or OpPending if none has completed.
+	Outcome OpOutcome `json:"outcome"`
+	// Response describes the response to the client's last completed operation, or is "" if none has completed.
+	Response string `json:"response"`
+	Paused   bool   `json:"paused"`
 	// Workload describes the client's program and its progress. It is "" for a client that only sends scheduled or
 	// typed commands.
 	Workload string `json:"workload,omitempty"`
@@ -257,10 +267,10 @@ const (
 	MsgReadIndexReply MessageKind = "read-index-reply"
 	MsgClientRequest  MessageKind = "client-request"
 	MsgClientReply    MessageKind = "client-reply"
-	// A pre-vote finds out whether an election could be won, without starting one.
+	// MsgPreVoteRequest asks whether the sender could win an election, without starting one.
 	MsgPreVoteRequest MessageKind = "pre-vote-request"
 	MsgPreVoteReply   MessageKind = "pre-vote-reply"
-	// A snapshot is sent in chunks. Each reply says how many bytes have arrived.
+	// MsgSnapshotChunk carries part of a snapshot to a follower, whose reply says how many bytes have arrived.
 	MsgSnapshotChunk MessageKind = "snapshot"
 	MsgSnapshotReply MessageKind = "snapshot-reply"
 	// MsgTimeoutNow tells a member to start an election immediately.
@@ -272,16 +282,18 @@ const (
 
 // Message is one message in flight.
 type Message struct {
-	// ID is unique within the run.
+	// ID identifies the message uniquely within a simulation run.
 	ID   int64       `json:"id"`
 	Kind MessageKind `json:"kind"`
-	// From and To are the member IDs of the sender and the receiver. 0 stands for the client named by Client.
+	// From and To are the member IDs of the sender and the receiver. Either is 0 if that end is a client, whose name
+	// is then in the Client field.
 	From   int    `json:"from"`
 	To     int    `json:"to"`
 	Client string `json:"client,omitempty"`
 	Term   uint64 `json:"term"`
-	// Sent and Arrives are the times of departure and delivery.
-	Sent    int64 `json:"sent"`
+	// Sent is the simulated time at which the message was sent, in nanoseconds.
+	Sent int64 `json:"sent"`
+	// Arrives is the simulated time at which the message is due at its receiver, in nanoseconds.
 	Arrives int64 `json:"arrives"`
 	// Count is the number of log entries or watch events in the message.
 	Count int `json:"count"`
@@ -317,10 +329,11 @@ type Store struct {
 	Keys []Key `json:"keys"`
 	// Count is the total number of keys at the revision shown, including those omitted from Keys.
 	Count int64 `json:"count"`
-	// At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0 if none.
-	At        int64 `json:"at"`
+	// At is the store revision at which the displayed keys were read.
+	At int64 `json:"at"`
+	// Compacted is the revision of the store's latest compaction, or 0 if there has been none.
 	Compacted int64 `json:"compacted"`
-	// Leases and Watchers are always current, whatever revision is shown.
+	// Leases lists the current leases, even if the keys are shown at an older revision. So does Watchers for watches.
 	Leases   []Lease   `json:"leases"`
 	Watchers []Watcher `json:"watchers"`
 }
@@ -329,9 +342,10 @@ type Store struct {
 type Lease struct {
 	// ID is in hexadecimal, as etcdctl prints it.
 	ID string `json:"id"`
-	// TTL and Remaining are in simulated nanoseconds. Remaining is measured by the leader's
-	// clock, and is -1 if there is no leader that measures it.
-	TTL       int64    `json:"ttl"`
+	// TTL is the lease's granted time to live, in simulated nanoseconds.
+	TTL int64 `json:"ttl"`
+	// Remaining is the time until the lease expires by the leader's clock, in nanoseconds. It is -1 if no leader is
+	// tracking the lease.
 	Remaining int64    `json:"remaining"`
 	Keys      []string `json:"keys"`
 }
@@ -393,8 +407,8 @@ const (
 // OpOutcome is the result of a client's operation.
 type OpOutcome string
 
-// The outcomes. OpFailed is a transaction whose comparison was false. OpRefused is a definite error: the request had
-// no effect.
+// The outcomes of a client operation. OpFailed is a transaction whose comparison was false. OpRefused is a definite
+// error: the request had no effect.
 const (
 	OpPending   OpOutcome = "pending"
 	OpSucceeded OpOutcome = "succeeded"
@@ -417,8 +431,8 @@ type Op struct {
 	// Request is the formatted request. A transaction has a line for each condition and each step:
 	// "txn", "if …", "and …", "then …", "else …".
 	Request string `json:"request"`
-	// Command is a transaction in etcdctl syntax, so that the user can send it again. It is "" for other requests,
-	// and for requests of workloads.
+	// Command is the request in etcdctl syntax, so that the user can send it again. It is set only for transactions
+	// that were typed or scheduled, rather than generated by a workload.
 	Command string `json:"command,omitempty"`
 	// Response describes the response and its revision, or why there was no response.
 	Response string `json:"response"`
@@ -435,12 +449,12 @@ type Tracks struct {
 	Roles []RoleSpan `json:"roles"`
 	// Faults are drawn as bands over the time axis: crashes, pauses and partitions.
 	Faults []FaultSpan `json:"faults"`
-	// Ops lists up to 500 operations: the newest ones, or the last that began before ViewOptions.Until.
+	// Ops lists the latest 500 client operations that began before the end of the displayed period.
 	Ops     []Op     `json:"ops"`
 	Clients []string `json:"clients"`
 	// Marks lists the scenario's bookmarks and captions, which are drawn on the time axis.
 	Marks []Mark `json:"marks"`
-	// Violation is the time of the first violation, -1 if there is none.
+	// Violation is the simulated time at which the run first violated a checked property, or -1 if it has not.
 	Violation int64 `json:"violation"`
 }
 
@@ -501,12 +515,12 @@ type Verdict struct {
 	Operations int           `json:"operations"`
 	// Reason explains a violation or an undecided result in a sentence.
 	Reason string `json:"reason,omitempty"`
-	// Checks lists the result for each property.
+	// Checks has one result for each checked property, such as election safety or linearizability.
 	Checks []Check `json:"checks"`
 	// ExcusedBy describes an earlier fault that no replicated system can tolerate, or is "". Violations after such a
 	// fault prove nothing.
 	ExcusedBy string `json:"excusedBy,omitempty"`
-	// Cause explains the violation. It is nil unless Result is ResultViolation.
+	// Cause says which property was violated, when, and by which operations. It is nil if there is no violation.
 	Cause *Cause `json:"cause,omitempty"`
 	// CrossCheck is porcupine's second opinion on the history. It is nil before the scenario's end, and for an empty
 	// history.
@@ -516,7 +530,7 @@ type Verdict struct {
 // CrossCheck says whether porcupine confirms the verdict on the linearizability of the history.
 type CrossCheck struct {
 	Text string `json:"text"`
-	// Disagreed is set if the checkers have opposite results, which is a bug in Castaway.
+	// Disagreed is set if porcupine and Castaway's checker reach opposite verdicts, which is a bug in Castaway.
 	Disagreed bool `json:"disagreed"`
 }
 
@@ -534,8 +548,9 @@ type Cause struct {
 	// Property is the name of the violated property. Text explains the violation in sentences.
 	Property string   `json:"property"`
 	Text     []string `json:"text"`
-	// Ops lists the contradicting operations by ID. Members lists the affected members.
-	Ops     []int `json:"ops"`
+	// Ops holds the history indexes of the client operations that contradict each other.
+	Ops []int `json:"ops"`
+	// Members holds the IDs of the cluster members involved in the violation.
 	Members []int `json:"members"`
 }
 
@@ -552,10 +567,11 @@ type Branch struct {
 	ID int `json:"id"`
 	// Parent is the branch that this one forked from, or -1 for the main branch.
 	Parent int `json:"parent"`
-	// At is the time of the fork. Head is how far the branch has been simulated, and Events is the number of events
-	// up to there, which may include only some of the events at time Head.
-	At     int64 `json:"at"`
-	Head   int64 `json:"head"`
+	// At is the simulated time at which this branch forked from its parent.
+	At int64 `json:"at"`
+	// Head is the latest time up to which this branch has been simulated.
+	Head int64 `json:"head"`
+	// Events counts the events simulated in this branch. It tells apart positions that have the same time.
 	Events int64 `json:"events"`
 	// Label describes the branch's first action in a few words: "crash S1".
 	Label string `json:"label"`
@@ -564,17 +580,18 @@ type Branch struct {
 // Comparison is the state of a second timeline branch, shown beside the current one, and where the two first differ.
 type Comparison struct {
 	Branch int `json:"branch"`
-	// At is the time at which the two branches first differ, or -1 if they don't. Left and Right describe the first
-	// differing event in the current and in the compared branch.
-	At    int64  `json:"at"`
+	// At is the simulated time at which the two compared versions of the run first differ, or -1 if they don't.
+	At int64 `json:"at"`
+	// Left describes the first differing event in the current branch, and Right its counterpart in the other branch.
 	Left  string `json:"left"`
 	Right string `json:"right"`
-	// Summary describes the state of the other branch's cluster at the playhead.
+	// Summary is a one-line cluster status, such as "S1 leads term 3", for the branch shown beside the current one.
 	Summary string `json:"summary"`
-	// Members, Store and Tracks describe the compared branch at the playhead's time. As in Frame, Tracks is absent if
-	// it is unchanged or if TracksPatch is sent instead.
-	Members     []Member     `json:"members"`
-	Store       Store        `json:"store"`
+	// Members holds the state of each member in the branch shown beside the current one, at the same simulated time.
+	Members []Member `json:"members"`
+	Store   Store    `json:"store"`
+	// Tracks is the content of this branch's timeline panel. It is nil if it has not changed since the previous
+	// frame, or if TracksPatch contains the changes.
 	Tracks      *Tracks      `json:"tracks,omitempty"`
 	TracksPatch *TracksPatch `json:"tracksPatch,omitempty"`
 	Verdict     Verdict      `json:"verdict"`
@@ -583,11 +600,11 @@ type Comparison struct {
 // Inspection is the content of the inspector panel: one member's Raft variables and disk files.
 type Inspection struct {
 	Member int `json:"member"`
-	// Persistent and Volatile are the variables of Figure 2 of the Raft paper, in the same order. The leader's
-	// variables are in Peers. Extra lists variables that the figure does not have.
+	// Persistent and Volatile hold the state that Figure 2 of the Raft paper lists for all servers, in that order.
 	Persistent []Field `json:"persistent"`
 	Volatile   []Field `json:"volatile"`
-	Extra      []Field `json:"extra"`
+	// Extra holds the member state that Figure 2 of the Raft paper omits, such as the snapshot and configuration.
+	Extra []Field `json:"extra"`
 	// Peers lists a leader's replication progress for each follower, or the votes that a candidate has received.
 	Peers []Peer `json:"peers"`
 	Files []File `json:"files"`
@@ -601,15 +618,17 @@ type Peer struct {
 	Match uint64 `json:"match"`
 	// Vote is the peer's response to a candidate: "granted", "refused", or "" for none.
 	Vote string `json:"vote,omitempty"`
-	// Changed is set if the inspected member's most recent event changed Next, Match or Vote.
+	// Changed tells the UI to highlight this peer, because its progress or vote changed in the latest event at the
+	// leader or candidate.
 	Changed bool `json:"changed,omitempty"`
 }
 
 // File is a file on a member's disk.
 type File struct {
 	Name string `json:"name"`
-	// Cached is the file's size in bytes as the process sees it, and Durable its size on the medium.
-	Cached  int64 `json:"cached"`
+	// Cached is the file's size in bytes, including unsynced writes in the page cache.
+	Cached int64 `json:"cached"`
+	// Durable is the file's size in bytes on stable storage.
 	Durable int64 `json:"durable"`
 	// Sectors has one character for each of the last 512 sectors: "d" durable, "c" only in the
 	// page cache, "x" damaged.
@@ -640,14 +659,15 @@ type Arrow struct {
 	Arrived  int64  `json:"arrived"`
 	InFlight bool   `json:"inFlight"`
 	Dropped  string `json:"dropped,omitempty"`
-	// LostInTransit is set if the network dropped the message. Other dropped messages are drawn up to their receiver.
+	// LostInTransit is set if the network dropped the message on the way, so that its arrow ends before the receiver.
 	LostInTransit bool   `json:"lostInTransit,omitempty"`
 	Label         string `json:"label"`
-	// Count is the number of entries carried, Positive marks a successful reply, and Read is a read's consistency
-	// level, all as in Message.
-	Count    int      `json:"count"`
-	Positive bool     `json:"positive"`
-	Read     ReadKind `json:"read,omitempty"`
+	// Count is the number of log entries or watch events in the message.
+	Count int `json:"count"`
+	// Positive is set for a successful reply, such as a granted vote or an accepted append.
+	Positive bool `json:"positive"`
+	// Read is the consistency level, if the message belongs to a read-only operation.
+	Read ReadKind `json:"read,omitempty"`
 }
 
 // Point is an event at one member, such as a crash, drawn as a dot in the space-time (message sequence) diagram.
@@ -670,16 +690,18 @@ type Completion struct {
 // SearchState is the progress of the fuzzer's search for a run that exposes a bug.
 type SearchState struct {
 	Bug string `json:"bug"`
-	// Runs counts the fuzzer's runs so far, Simulated is their total simulated time in nanoseconds, and Features is
-	// the number of distinct coverage features that they reached.
-	Runs      int   `json:"runs"`
+	// Runs is the number of simulations that the fuzzer has run so far.
+	Runs int `json:"runs"`
+	// Simulated is the total simulated time of the fuzzer's runs, in nanoseconds.
 	Simulated int64 `json:"simulated"`
-	Features  int   `json:"features"`
-	// Property is the property that the failing run violates, or "" until one is found. ShrinkAttempts counts the
-	// attempts to shrink it, and Lines is the length of the smallest scenario so far.
-	Property       string `json:"property,omitempty"`
-	ShrinkAttempts int    `json:"shrinkAttempts"`
-	Lines          int    `json:"lines"`
+	// Features is the number of distinct coverage features that the fuzzer's runs have reached.
+	Features int `json:"features"`
+	// Property names the violated property once the fuzzer has found a failing run. Until then it is "".
+	Property string `json:"property,omitempty"`
+	// ShrinkAttempts counts the attempts to minimize the failing scenario that the fuzzer found.
+	ShrinkAttempts int `json:"shrinkAttempts"`
+	// Lines is the number of lines in the smallest failing scenario so far.
+	Lines int `json:"lines"`
 	// Scenario is the text of the minimized failing scenario. It is "" until Done is set.
 	Scenario string `json:"scenario,omitempty"`
 	Done     bool   `json:"done"`
@@ -708,9 +730,10 @@ type QuestionChoice struct {
 // Goal is a task for the reader of a lesson. Goals can be reached in any order.
 type Goal struct {
 	Text string `json:"text"`
-	// Reached reports whether the goal has been reached at the playhead. If so, At is the time of reaching it.
-	Reached bool  `json:"reached"`
-	At      int64 `json:"at"`
+	// Reached is set if the reader has completed this task by the current playback position.
+	Reached bool `json:"reached"`
+	// At is the simulated time at which the task was completed. It is valid only if Reached is set.
+	At int64 `json:"at"`
 	// Hints help the reader to reach the goal. The UI reveals them one at a time.
 	Hints []string `json:"hints"`
 	// Offers are suggested actions which, executed in order, reach the goal.
@@ -722,7 +745,8 @@ type Offer struct {
 	Text string `json:"text"`
 	// Action is the action in scenario syntax, such as "crash S2", to be sent with CmdAct.
 	Action string `json:"action"`
-	// Member and Client are the targets of the action, or 0 and "".
-	Member int    `json:"member"`
+	// Member is the ID of the member that the suggested action targets, or 0 if there is none.
+	Member int `json:"member"`
+	// Client is the name of the client that the suggested action targets, or "" if there is none.
 	Client string `json:"client"`
 }

@@ -26,7 +26,8 @@ type branch struct {
 	// undone in this branch.
 	actions      []userAction
 	numInherited int
-	// forkedByAction is set if the branch was created by an action, so that undoing the action deletes the branch.
+	// forkedByAction is set if the user created this branch by rewinding and adding a fault or request. Undoing that
+	// action deletes the branch.
 	forkedByAction bool
 	// undone is the redo stack: the actions that the user has undone, the most recently undone last.
 	undone []userAction

@@ -26,7 +26,7 @@ func (s *Session) edit(text string) error {
 		s.seek(now)
 		return nil
 	}
-	// If the schedules are equal, only captions, expectations, comments or the length differ.
+	// Only edits to scheduled actions affect the simulation; captions, expectations and the run's length don't.
 	if !sameScheduleUntil(before, schedule, unit.MaxDuration) {
 		if !s.atHead() {
 			return s.fork(&branch{scenario: next, label: "edited"})

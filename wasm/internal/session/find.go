@@ -16,9 +16,9 @@ import (
 type findResult uint8
 
 const (
-	// noMoreMarks means that there is no further event of the requested kind in that direction.
+	// noMoreMarks means that a search for an event, such as the next election, found no match.
 	noMoreMarks findResult = iota
-	// markReached means that the playhead has moved to an event of the requested kind.
+	// markReached means that a search for an event, such as the next election, moved playback to a match.
 	markReached
 	// budgetExhausted means that the search stopped at maxEvents, the simulation limit for one UI command.
 	budgetExhausted

@@ -16,10 +16,10 @@ import (
 // liveRun is the state of a session that displays an external `castaway cluster` process. That process streams its
 // requests and faults as scenario text, and the session reproduces its run by replaying them deterministically.
 type liveRun struct {
-	// until is the time up to which the external cluster's inputs have been received. hash is that cluster's hash of
-	// all events up to then.
+	// until is the simulated time up to which the external cluster has reported its requests and faults.
 	until unit.Time
-	hash  string
+	// hash is the event hash that the external cluster last reported. It detects a diverging replay.
+	hash string
 	// bug is the name of the bug injected into the external cluster, or "" if there is none.
 	bug string
 }
@@ -40,7 +40,7 @@ func (s *Session) follow(c *protocol.Command) error {
 		return err
 	}
 	s.live = &liveRun{until: part.Length(), hash: c.Hash, bug: part.Bug()}
-	// The schedule grows without bound, so the scenario text shows only the cluster's configuration.
+	// An external cluster's list of requests and faults grows without bound, so omit it from the displayed scenario.
 	config := part.Config()
 	config.Schedule = nil
 	config.Clients = slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool { return c.Manual })

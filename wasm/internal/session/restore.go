@@ -15,14 +15,16 @@ import (
 // restoreJob replays a saved run in a separate session, as a coroutine that advances with each restore command.
 type restoreJob struct {
 	branches []savedBranch
-	// current and compared are indexes in branches: the branch that was shown, and the one shown beside it (or -1).
+	// current is the index of the branch that was on screen when the session was saved. compared is the index of the
+	// branch shown beside it, or -1 if there was none.
 	current, compared int
-	// heads says how far each branch had been simulated when it was saved. playhead is the position that was shown.
-	heads    []position
+	// heads records how far each timeline branch had been simulated when the session was saved.
+	heads []position
+	// playhead is the playback position at which the session was saved.
 	playhead position
 
 	session *Session
-	// err is the result of the replay, once it has finished.
+	// err is the error that ended the replay of the saved session, or nil if there was none.
 	err  error
 	step func() (struct{}, bool)
 	stop func()
@@ -121,7 +123,8 @@ func (r *restoreJob) replay(pause func() bool) error {
 		}
 		for more := true; more; {
 			more = r.moveTowards(r.heads[i])
-			// Only this branch's world knows when its operations were applied, so index them before switching.
+			// Index the operations' apply times now: they come from the simulator's state, which is replaced when the
+			// next branch is restored.
 			r.session.builder.IndexRun()
 			if !pause() {
 				return errStopped

@@ -20,7 +20,7 @@ const maxSearchRuns = 50
 type bugSearch struct {
 	bug      bugs.Bug
 	campaign campaign.Campaign
-	// shrinker minimises the failing run; nil until one is found.
+	// shrinker minimizes the first failing run that the fuzzer finds. It is nil until then.
 	shrinker *shrink.Shrinker
 	next     func() (struct{}, bool)
 	stop     func()

@@ -39,19 +39,20 @@ type Session struct {
 	options  protocol.ViewOptions
 	// compared is the branch that is shown next to the current one, or NoBranch.
 	compared timeline.BranchID
-	// linkVerifier is set while the run is being compared with the hashes in the link that opened it.
+	// linkVerifier checks that a run opened from a share link reproduces the sender's event hashes. It is nil if no
+	// such check is in progress.
 	linkVerifier *linkVerifier
 	search       *bugSearch
 	// restoreJob is set while a saved session is being replayed.
 	restoreJob *restoreJob
-	// live is set if the session mirrors a running cluster.
+	// live is non-nil while the session replays the run of an external `castaway cluster` process.
 	live    *liveRun
 	builder *view.Builder
-	// sentScenario is the scenario text last sent to the UI. sentSave is set while the Frame.Saved last sent is still
-	// current. Both avoid resending unchanged text.
+	// sentScenario is the scenario text last sent to the UI, kept to avoid resending unchanged text.
 	sentScenario string
-	sentSave     bool
-	// result collects the output of the current command.
+	// sentSave is set if the UI already has the current serialized session (Frame.Saved), so it need not be resent.
+	sentSave bool
+	// result collects one-time output of the current UI command, such as a share link, for the next frame.
 	result commandResult
 	// seeking is set if the current command hit its work limit before the playhead reached its target.
 	seeking bool

@@ -15,22 +15,24 @@ import (
 // Checker checks the client history of one timeline branch for linearizability and other guarantees, up to any
 // playback position. Every raftsim.World passed to its methods must be a state of that branch.
 type Checker struct {
-	// end is the simulated time at which the scenario ends. endLogicalTime is the logical time of the last client
-	// call or return before then, or 0 if it is not known yet.
-	end            unit.Time
+	// end is the simulated time at which the scenario ends.
+	end unit.Time
+	// endLogicalTime caches the logical time of the scenario's last client call or return. It is 0 until computed.
 	endLogicalTime int64
 	incremental    *check.Incremental
 	coverage       coverage
 	// passedUntil is the logical time up to which the full (non-incremental) checker has found the history correct.
 	passedUntil int64
-	// violation is the earliest known violation, or nil. undecided caches inconclusive full checks by logical time.
+	// violation is the earliest violation found in the client history, or nil if there is none.
 	violation *violation
+	// undecided caches inconclusive verdicts, keyed by the logical time up to which the history was checked.
 	undecided map[int64]check.Verdict
-	// pending is the full history check in progress, or nil. stepRate predicts its cost: it is the number of
-	// coroutine steps per unit of logical time that the previous check took.
-	pending  *pendingCheck
+	// pending is the non-incremental history check in progress, or nil if there is none.
+	pending *pendingCheck
+	// stepRate predicts the cost of the next non-incremental history check. It is the previous check's number of work
+	// slices, divided by the history's length in logical time.
 	stepRate float64
-	// last is the most recently returned verdict. It is reused while lastKey stays the same.
+	// last caches the result of Checker.Verdict, and lastKey holds the inputs from which it was computed.
 	last    protocol.Verdict
 	lastKey verdictKey
 	// crossCheck is the latest cross-check by porcupine, or nil if there is none.
@@ -119,7 +121,8 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
-	// Stay one check interval behind, so that Prefetch can spread the newest check over several frames.
+	// The history is rechecked at regular intervals. Use the second newest check, so that the newest one can be
+	// computed gradually without blocking the UI.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
 	if w.Now() < c.end {
 		return logicalTime
@@ -221,7 +224,7 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 		return
 	}
 	c.startFullCheck(w, logicalTime)
-	// Pace the check so that it finishes halfway to the logical time at which the next one is due.
+	// Pace the background history check so that it finishes halfway through the interval before the next check.
 	goal := 1 + 2*(now-logicalTime)*c.estimateSteps(logicalTime)/step
 	for x := c.pending; !x.done && x.steps < goal; {
 		x.advance()
@@ -247,10 +250,10 @@ func (c *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
 const minStepRate = 1.0 / 128
 
 const (
-	// One call of Prepare runs at most maxStepsPerCall steps of a full check, or advances the incremental checker by
-	// at most maxCatchUp units of logical time.
+	// maxStepsPerCall limits how many slices of history checking, about a millisecond each, one Prepare call runs.
 	maxStepsPerCall = 32
-	maxCatchUp      = 1 << 13
+	// maxCatchUp limits how far one Prepare call advances the incremental checker, in logical time.
+	maxCatchUp = 1 << 13
 )
 
 // isCheap reports whether w's client history can be checked quickly: the incremental checker has nearly caught up, and

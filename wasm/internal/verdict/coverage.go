@@ -17,7 +17,7 @@ import (
 type coverage struct {
 	// returnTimes lists the logical times at which the operations subject to linearizability completed, in order.
 	returnTimes []uint32
-	// firstExercised is, for each guarantee, the logical time of the first operation that it applies to.
+	// firstExercised maps each etcd API guarantee to the logical time at which a client operation first tested it.
 	firstExercised map[linearize.PropertyName]int64
 }
 

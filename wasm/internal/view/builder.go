@@ -28,7 +28,8 @@ type Options struct {
 	// Live is set if the run mirrors a cluster outside the browser. Such a run has no end, and gains clients over
 	// time.
 	Live bool
-	// Seeking is set if the playhead is still moving to its target. The verdict may then be stale.
+	// Seeking is set while a long seek is in progress. To save time, the frame may then reuse an earlier
+	// linearizability verdict.
 	Seeking bool
 }
 
@@ -41,7 +42,7 @@ type Builder struct {
 	options Options
 
 	branches map[timeline.BranchID]*branchCache
-	// divergence caches where the current and the compared branch first differ. It may be nil.
+	// divergence caches the first event in which two branches shown side by side differ. It is nil until computed.
 	divergence *divergence
 	// recorder keeps recent events for the member inspector and the space-time diagram. It is nil if both are hidden.
 	recorder   *eventRecorder

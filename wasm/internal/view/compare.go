@@ -13,9 +13,9 @@ import (
 type divergence struct {
 	current, other timeline.BranchID
 	searchedUntil  unit.Time
-	// at is when the branches first differ, or -1 if they don't. left and right describe the first differing event in
-	// current and in other.
-	at          unit.Time
+	// at is the simulated time at which the two branches first differ, or -1 if they don't.
+	at unit.Time
+	// left describes the first differing event in the current branch, and right its counterpart in the other branch.
 	left, right string
 	// final is set if simulating more of the branches can't change the result.
 	final bool

@@ -38,20 +38,21 @@ type runIndex struct {
 	lines [2]cow.Vector[int32]
 	// lineCache maps the index of a notable event (landmark) to its formatted trace line.
 	lineCache map[int32]protocol.TraceLine
-	// console contains the indexes in ops of the user's own operations.
+	// console lists the operations that the user typed into the playground's console, as indexes into runIndex.ops.
 	console []int
-	// clients are the names of all clients. manualClients are those without a workload.
+	// clients holds the names of all clients. manualClients names those that send only typed or scheduled requests.
 	clients, manualClients []string
 	// watchDeliveries maps a client's name to the indexes of the events (landmarks) that delivered its watch events.
 	watchDeliveries map[string][]int32
-	// These slices are indexed by member ID. roleSpan is the 1-based index in roles of the member's current role.
-	// downSpan and pauseSpan are the 1-based indexes in faults of its ongoing crash and pause. 0 means none.
+	// These slices map a member ID to its ongoing periods, so that a later event can end them. roleSpan points into
+	// runIndex.roles; downSpan (crashes) and pauseSpan point into runIndex.faults. Indexes are 1-based; 0 means none.
 	roleSpan, downSpan, pauseSpan []int
-	// partitions lists the network partitions in effect. flapSpans maps the text of each `flap` action to the 1-based
-	// index in faults of its ongoing outage, or to 0 while its links are up.
+	// partitions lists the network partitions in effect.
 	partitions []activePartition
-	flapSpans  map[string]int
-	// numEffects is how many applied operations have had their apply time and revision copied into ops.
+	// flapSpans tracks partitions that repeatedly form and heal, keyed by the text of their `flap` action. Each value
+	// is the 1-based index of the current outage in runIndex.faults, or 0 while the partition is healed.
+	flapSpans map[string]int
+	// numEffects counts the client operations whose apply time and store revision have been indexed so far.
 	numEffects int
 	// cachedOps maps history indexes to formatted operations, in their latest simulated state.
 	cachedOps map[int]protocol.Op

@@ -13,13 +13,15 @@ import (
 type eventRecorder struct {
 	// count is the sequence number of the last recorded simulation event, or outOfSync if events were missed.
 	count int64
-	// member is the member shown in the inspector, or 0 for none.
+	// member is the member whose Raft variables the UI's inspector panel shows, or 0 if there is none.
 	member raft.ID
-	// beforeStep is the member's state before the current step. beforeChange is its state before the last event that
-	// affected it, and changedAt is the number of that event. Both states can be nil.
+	// beforeStep and beforeChange are earlier states of the member selected in the UI, used to highlight changes.
+	// They precede the current simulation step and the last event that affected the member, respectively. Either may
+	// be nil.
 	beforeStep, beforeChange *raftsim.MemberView
-	changedAt                int64
-	// window is the duration that the space-time diagram covers. If it is 0, nothing is recorded in diagram.
+	// changedAt is the sequence number of the last event that affected the member selected in the UI.
+	changedAt int64
+	// window is how much simulated time the space-time (message sequence) diagram covers, or 0 if it is hidden.
 	window  unit.Time
 	diagram diagramBuffer
 }
@@ -27,7 +29,7 @@ type eventRecorder struct {
 const (
 	// maxRecentEvents is how many events before the playhead the inspector and the space-time diagram can look back.
 	maxRecentEvents = 4000
-	// outOfSync is the value of eventRecorder.count after missed events, which must be replayed.
+	// outOfSync is stored in eventRecorder.count when a seek has skipped events, which the recorder must then replay.
 	outOfSync = -1
 )
 

@@ -26,7 +26,7 @@ const (
 type diagramBuffer struct {
 	arrows []numbered[protocol.Arrow]
 	points []numbered[protocol.Point]
-	// eventTimes holds the simulated time of each buffered event, to find how far back the diagram is complete.
+	// eventTimes holds the simulated time of each buffered event. It determines how far back the diagram can reach.
 	eventTimes []numbered[unit.Time]
 	commit     raft.Index
 }

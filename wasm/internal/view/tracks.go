@@ -14,17 +14,18 @@ type sentTracks struct {
 	branch   timeline.BranchID
 	index    *runIndex
 	scenario string
-	// These counts and the time of the first violation are as of the last update. If they are all unchanged, the
-	// timeline panel needs no new data.
+	// numLandmarks and numEffects count the notable events and the applied operations at the time of the last UI
+	// update. They are compared with the current counts to detect new data.
 	numLandmarks, numEffects int
 	numClients               int
 	violation                int64
 	// until is the simulated time at which the sent data was cut off (ViewOptions.Until), or 0 for no limit.
 	until int64
-	// roles, faults and ops hold the part of each sent element that can still change: the end time of a role or
-	// fault, and the progress of an operation.
+	// roles and faults hold the end time last sent to the UI for each period of a Raft role or a fault. No other
+	// field of a period can change.
 	roles, faults sentList[int64]
-	ops           sentList[indexedOp]
+	// ops holds each client operation's progress (called, applied, returned) as last sent to the UI.
+	ops sentList[indexedOp]
 }
 
 // sentList mirrors the part of a growing list that was last sent to the UI: the elements from index first on.
