@@ -6,8 +6,7 @@ type Alarm uint8
 // The alarms. In a request that lists alarms, NoAlarm means all of them.
 const (
 	NoAlarm Alarm = iota
-	// NoSpace: the store is larger than its quota. Requests that could make it grow (see
-	// Grows) are refused with ErrNoSpace.
+	// NoSpace means that the store has used up its quota. Puts and lease grants then fail with ErrNoSpace.
 	NoSpace
 	// Corrupt: members have different data at the same revision.
 	Corrupt

@@ -50,23 +50,24 @@ type Span struct {
 // keys in ascending order are sorted.
 type RangeRequest struct {
 	Span
-	// Revision to read at. Zero or less means the newest one. Inside a transaction, a revision below -1 gives
-	// ErrCompacted, as in etcd, where -1 stands for "never compacted".
+	// Revision is the store revision to read. Zero or less means the newest. As in etcd, a value below -1 fails with
+	// ErrCompacted inside a transaction.
 	Revision Revision
 	// Limit is the largest number of keys to return; zero or less means all.
 	Limit int64
-	// Order and Target of the sort. With a target other than the key, SortNone means
-	// SortAscend. Pairs with equal targets are always in ascending order of their keys.
-	Order  SortOrder
+	// Order is the direction in which results are sorted. SortNone means SortAscend if Target is not the key.
+	Order SortOrder
+	// Target is the field by which results are sorted. Ties are in ascending key order.
 	Target SortTarget
 	// KeysOnly omits the values. As in etcd, it also omits the leases, unless the result is sorted by value.
 	KeysOnly bool
-	// CountOnly requests only the count.
+	// CountOnly requests the number of keys in the range, without the key-value pairs.
 	CountOnly bool
 	// Limits for the mod and create revisions of the keys to return, both inclusive. 0 means no limit.
 	MinModRevision, MaxModRevision       Revision
 	MinCreateRevision, MaxCreateRevision Revision
-	// Serializable lets the member read its local state, which may be stale. The store ignores it.
+	// Serializable lets a member serve the read from its local state, which may be stale, without contacting a
+	// quorum.
 	Serializable bool
 }
 
@@ -100,9 +101,9 @@ type PutRequest struct {
 	Lease LeaseID
 	// PrevKV requests the key-value pair that the put replaces.
 	PrevKV bool
-	// IgnoreValue keeps the key's value, and IgnoreLease its lease. The key must exist, and
-	// the ignored field must be empty.
+	// IgnoreValue keeps the key's current value. The key must exist, and Value must be empty.
 	IgnoreValue bool
+	// IgnoreLease keeps the key's current lease. The key must exist, and Lease must be 0.
 	IgnoreLease bool
 }
 
@@ -202,7 +203,7 @@ const (
 // always holds.
 type Compare struct {
 	Key string
-	// End of the span that begins with Key; see Span. If it is empty, only Key is compared.
+	// End makes the comparison apply to all keys in [Key, End). "\x00" means no upper bound, and "" means only Key.
 	End      string
 	Target   Target
 	Operator Operator

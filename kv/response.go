@@ -25,14 +25,14 @@ type RangeResponse struct {
 	KVs []KeyValue
 	// More reports whether there are more keys than the limit allowed.
 	More bool
-	// Count is the number of keys in the span, regardless of the limit and the bounds on revisions.
+	// Count is the number of keys in the requested range, before the request's limit and revision filters apply.
 	Count int64
 }
 
 // PutResponse is the response to a PutRequest.
 type PutResponse struct {
 	Header
-	// PrevKV is the previous pair. It is nil if there was none or it was not requested.
+	// PrevKV is the key-value pair that the put replaced. It is nil if the key was new or the pair was not requested.
 	PrevKV *KeyValue
 }
 

@@ -7,7 +7,7 @@ const arenaSize = 32
 // the message. Values are never reused.
 type arena[T any] struct {
 	block []T
-	// used is how many values of the block are in use.
+	// used counts the values that have been handed out from the arena's current block.
 	used int
 }
 

@@ -43,7 +43,8 @@ type Config struct {
 	Priority func(ID) int
 	Options  Options
 	Rules    Rules
-	// CheckInvariants makes every Step check the invariants and report the result in Output.Violation.
+	// CheckInvariants makes every Step verify the node's internal consistency, and report failures in
+	// Output.Violation.
 	CheckInvariants bool
 }
 
@@ -67,12 +68,11 @@ type Options struct {
 	// Servers, Leaders). Missing entries follow once a reply shows where the logs agree. Without this option,
 	// heartbeats carry entries if the follower may receive some.
 	EmptyHeartbeat bool
-	// NoOp: a leader begins its term with an empty entry, which commits all earlier ones (§8). Without this option
-	// they are committed with the first client request, which in Figure 2 is an entry even if it only reads.
+	// NoOp makes a leader begin its term with an empty entry, to commit the entries of earlier terms (§8). Without
+	// this option, those entries stay uncommitted until a client sends a request.
 	NoOp bool
-	// BlockingSync: a member does nothing else while a slow disk syncs its log, as in etcd, where
-	// one goroutine drives the core and saves the log. Without this option, a leader writes to its
-	// disk in parallel and continues to lead (thesis §10.2.1). The core leaves this to its driver.
+	// BlockingSync makes a member do nothing else while it syncs its log, as in etcd. Otherwise a leader keeps
+	// replicating during the sync (thesis §10.2.1). The caller of Step, not Node, implements this option.
 	BlockingSync bool
 }
 

@@ -9,11 +9,11 @@ import (
 type electionState struct {
 	// deadline is when this member starts an election unless it hears from a leader.
 	deadline time.Duration
-	// resetAt is when the timer was last reset.
+	// resetAt is when the election timer was last reset.
 	resetAt time.Duration
-	// attempt counts this member's elections in the term, so that each split vote is followed
-	// by a new timeout. timeout is the current one.
+	// attempt counts this member's election attempts in the current term. Each attempt gets a new timeout.
 	attempt int
+	// timeout is the current randomized election timeout.
 	timeout time.Duration
 	// lastLeaderContact is when this member last heard from a leader.
 	lastLeaderContact time.Duration
@@ -189,7 +189,7 @@ func (n *Node) recordVote(voterID ID, term Term, granted bool) bool {
 func (n *Node) ignoreVote(voterID ID, alreadyVoted bool) {
 	switch {
 	case voterID == n.config.ID:
-		// The candidate's own vote is counted again on each Written input, which is not worth reporting.
+		// A candidate recounts its own vote after every disk sync. Don't report that as a duplicate.
 	case !n.members.IsVoter(voterID):
 		n.ignore(UnknownSender)
 	case alreadyVoted:

@@ -32,8 +32,8 @@ type ProposeBatch struct {
 // Read requests an index at which a linearizable read can be served.
 type Read struct {
 	Request RequestID
-	// Query is an optional opaque request to the leader's driver, for state that is not in the log, such as the
-	// remaining time of a lease. It is not forwarded if this member is the leader.
+	// Query optionally carries an application request that only the leader can evaluate, such as for a lease's
+	// remaining time. A follower forwards it with the read. Raft does not interpret it.
 	Query string
 }
 

@@ -7,7 +7,8 @@ import (
 
 // Violation describes a violated invariant of one Raft node. Its cause is a real bug, or one injected through Rules.
 type Violation struct {
-	// Number and Name identify the invariant.
+	// Number and Name identify the violated invariant. Comments in this package cite it by number, as in "invariant
+	// 4".
 	Number int
 	Name   string
 	// Detail explains how the invariant is violated.

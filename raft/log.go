@@ -20,9 +20,9 @@ type log struct {
 	entries cow.Vector[Entry]
 	// end is the position of the last entry, or base if there is none.
 	end Position
-	// durable is the last index up to which all entries are on disk. Invariant 4: durable ≤ last.
+	// durable is the index up to which all entries are on disk. It never exceeds the last index (invariant 4).
 	durable Index
-	// pending lists the writes of entries after durable, in ascending order of number and last index.
+	// pending lists the WAL writes of log entries that have not been synced yet, oldest first.
 	pending []pendingWrite
 }
 

@@ -5,8 +5,9 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// wireTag and encodeOrDecode describe the message's encoding.
+	// wireTag returns the number that identifies the message's type in its encoding.
 	wireTag() uint64
+	// encodeOrDecode writes the message's fields to a codec, or reads them if the codec is decoding.
 	encodeOrDecode(*codec)
 	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that the sender would start.
 	MessageTerm() Term
@@ -50,7 +51,8 @@ type AppendEntries struct {
 	Entries []Entry
 	// Commit is the leader's commit index.
 	Commit Index
-	// Round numbers the rounds of messages with which the leader confirms that it still leads (thesis §6.4).
+	// Round is the leader's heartbeat counter for ReadIndex. Once a quorum has echoed it, reads that arrived before
+	// the round began can be served (thesis §6.4).
 	Round uint64
 	// Sent is the send time by the leader's clock. If a quorum replies, the leader's read lease starts at this time.
 	Sent time.Duration
@@ -75,17 +77,18 @@ type ReplyHeader struct {
 	// Round and Sent echo the request's ReadIndex heartbeat round and send time.
 	Round uint64
 	Sent  time.Duration
-	// Incarnation is the replying member's incarnation. Lost means that it has lost a part of its log and has not
-	// recovered it yet.
+	// Incarnation counts the replying member's starts, so that the leader can detect a restart.
 	Incarnation Incarnation
-	Lost        bool
+	// Lost is set if the replying member's disk has lost log entries that it has not received again yet.
+	Lost bool
 }
 
 // InstallSnapshot carries one chunk of a snapshot (Figure 13).
 type InstallSnapshot struct {
 	Term     Term
 	Snapshot Snapshot
-	// Offset and Length are the chunk's byte range in the snapshot file. The sender's driver reads it into Data.
+	// Offset and Length are the chunk's byte range in the snapshot file. The caller of Step must read those bytes
+	// into Data before it sends the message.
 	Offset, Length uint64
 	Data           string
 	// Round is the leader's ReadIndex heartbeat round, and Sent the send time by its clock. The reply echoes both.
@@ -118,8 +121,8 @@ type ForwardProposal struct {
 	Leader  ID
 	Request RequestID
 	Data    string
-	// Number counts the proposals that the sender's incarnation has forwarded before this one.
-	// The leader detects duplicates by it, because Request.Sequence also counts reads.
+	// Number counts the proposals that the sender has forwarded since it last started, excluding this one. The leader
+	// uses it to drop duplicates.
 	Number uint64
 }
 
@@ -127,7 +130,8 @@ type ForwardProposal struct {
 type ReadIndex struct {
 	Term    Term
 	Request RequestID
-	// Query is an optional opaque request for state that only the leader has; see Read.Query.
+	// Query optionally carries an application request that only the leader can evaluate, such as a lease keep-alive.
+	// Raft does not interpret it. The response comes back in ReadIndexReply.Result.
 	Query string
 }
 
@@ -136,7 +140,8 @@ type ReadIndexReply struct {
 	Term    Term
 	Request RequestID
 	Index   Index
-	// Result is the response of the leader's driver to ReadIndex.Query, if there was one.
+	// Result is the leader's response to the application request in ReadIndex.Query, such as a lease's remaining
+	// time. It is empty for a plain read.
 	Result string
 }
 

@@ -10,7 +10,7 @@ type Node struct {
 	config      Config
 	incarnation Incarnation
 
-	// Persistent state (Figure 2), as of the newest write.
+	// Persistent state (Figure 2), including changes that have not been synced to disk yet.
 	term     Term
 	vote     ID
 	log      log
@@ -19,9 +19,10 @@ type Node struct {
 	// is missing. Invariant 14: a member that has lost entries is neither candidate nor leader.
 	lost Position
 	// configurations lists the membership configurations in the log by ascending index (invariant 10), starting with
-	// the one in force before the first entry. members is the newest of them, which is in force now.
+	// the one in force before the first entry.
 	configurations []configurationEntry
-	members        Configuration
+	// members is the cluster membership that is in force: the newest configuration in the log.
+	members Configuration
 	// membersIndex is the log index of the configuration that is in force.
 	membersIndex Index
 
@@ -29,7 +30,7 @@ type Node struct {
 	role Role
 	// leader is the leader of this term, 0 if unknown.
 	leader ID
-	// commit is the highest index known to be committed. Invariant 2: delivered ≤ commit ≤ last.
+	// commit is the highest index known to be committed. Invariant 2: n.delivered ≤ n.commit ≤ the last log index.
 	commit Index
 	// delivered is the highest index that was returned in Output.Committed.
 	delivered Index
@@ -39,21 +40,21 @@ type Node struct {
 	reads    readState
 	forwards forwardTracker
 	incoming incomingSnapshot
-	// numForwarded counts the proposals that this incarnation has forwarded.
+	// numForwarded counts the proposals that this member has forwarded to a leader since it last started.
 	numForwarded uint64
 
 	// now is the latest time passed to Step. It never decreases.
 	now time.Duration
-	// lastWrite is the sequence number (Write.Number) of the newest record handed to the driver.
+	// lastWrite is the sequence number of the newest WAL record that Step has returned to be persisted.
 	lastWrite uint64
-	// durableWrite is the highest Write.Number that the driver has reported durable.
+	// durableWrite is the sequence number of the newest WAL record known to be on disk.
 	durableWrite uint64
-	// termWrite is the Write.Number of the record with the current term and vote. No message leaves before it is
-	// durable.
+	// termWrite is the sequence number of the WAL record that holds the current term and vote. No message is sent
+	// until that record is durable.
 	termWrite uint64
 
 	out Output
-	// appends, replies and records allocate the messages and records of replication.
+	// These arenas allocate the most frequent messages and WAL records in blocks, to reduce heap allocations.
 	appends arena[AppendEntries]
 	replies arena[AppendEntriesReply]
 	records arena[Append]
@@ -69,7 +70,7 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 	n.beginStep(now)
 	switch in := in.(type) {
 	case Wake:
-		// Every step ends by running the expired timers.
+		// A Wake needs no handling of its own, because every step ends by running the expired timers.
 	case Campaign:
 		n.expireElectionTimer()
 	case Receive:
@@ -120,7 +121,7 @@ func (n *Node) startTimers() {
 		// Before it crashed, this member may have acknowledged a heartbeat on which a leader's read lease relies.
 		n.election.abstainUntil = n.now + n.config.MinElectionTimeout
 	}
-	// The previous incarnation may have regained its lost entries, but crashed before it recorded that in the WAL.
+	// A member whose disk lost entries may have received them again, but crashed before recording that in the WAL.
 	n.checkRecovered()
 }
 

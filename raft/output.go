@@ -8,7 +8,7 @@ import "time"
 type Output struct {
 	// Writes are records to write to disk, in this order.
 	Writes []Write
-	// Sends are messages to send, each as soon as the write in its After is durable.
+	// Sends lists outgoing messages. Each must be held back until the WAL write numbered Send.After is durable.
 	Sends []Send
 	// Committed lists committed entries to apply, in this order.
 	Committed []Entry
@@ -16,15 +16,15 @@ type Output struct {
 	Reads []ReadReady
 	// Refused lists proposals and reads that have not taken effect and never will.
 	Refused []Refusal
-	// Chunks are parts of a snapshot to write to a file, in order. After the last one, the
-	// driver reports the result with SnapshotReceived.
+	// Chunks are parts of the leader's snapshot to write to a file, in order. After the last chunk, the caller must
+	// pass SnapshotReceived to Step.
 	Chunks []Chunk
 	// Installed is a snapshot that replaces the state of the state machine before Committed is applied, or nil if
 	// there is none.
 	Installed *Snapshot
 	// Ignored says why the input was ignored, or NotIgnored.
 	Ignored IgnoreReason
-	// Wake is the latest time for the next Step.
+	// Wake is when the node's next timer expires. Step must be called again by then.
 	Wake time.Duration
 	// Violation is the first invariant that does not hold after this step. It is nil if all
 	// hold or Config.CheckInvariants is off.
@@ -58,7 +58,7 @@ type Record interface{ isRecord() }
 // Base is a checkpoint of all persistent state, which replaces all earlier records. Every log on disk starts with one.
 type Base struct {
 	TermVote
-	// Lost is where the log ended before the disk lost entries, or zero; see Loss.
+	// Lost is where the log used to end if the disk has lost acknowledged entries. It is zero if none are missing.
 	Lost Position
 	// Snapshot describes the newest snapshot. In a new log it contains only the first configuration.
 	Snapshot Snapshot
@@ -120,7 +120,7 @@ func (Loss) isRecord()     {}
 // Send is a message to another member.
 type Send struct {
 	To ID
-	// After is the number of the write that must be durable before the message is sent, 0 for none.
+	// After is the sequence number of the WAL write that must be durable before the message is sent, or 0 if none.
 	After   uint64
 	Message Message
 }
@@ -131,9 +131,11 @@ type ReadReady struct {
 	Request RequestID
 	// Index must be applied before the read is served.
 	Index Index
-	// Query, if not empty, comes from the follower Request.Member. The driver must respond with a QueryResponse.
+	// Query, if not empty, is a follower's request for this leader to evaluate, such as a lease keep-alive. The
+	// caller must pass the result to Step in a QueryResponse.
 	Query string
-	// Result is the leader's response to this member's Read.Query.
+	// Result is the leader's response to an application request, such as a lease keep-alive, that this member
+	// forwarded with the read (Read.Query).
 	Result string
 }
 
@@ -181,11 +183,12 @@ type IgnoreReason uint8
 const (
 	// NotIgnored: the input was processed.
 	NotIgnored IgnoreReason = iota
-	// Stale: the input belongs to an earlier term, heartbeat round or incarnation.
+	// Stale means that the input is from an earlier term or heartbeat round, or from before a member's restart.
 	Stale
 	// UnknownSender: the input is a reply from a non-member, or a vote from a non-voter.
 	UnknownSender
-	// Malformed: the message is nil or invalid, or a proposal has the RequestID of another member or incarnation.
+	// Malformed means that a message is nil or invalid, or that a proposal's RequestID was not issued by this member
+	// since it last started.
 	Malformed
 	// Sticky: the input would disrupt a leader from which this member has recently heard (thesis §4.2.3).
 	Sticky

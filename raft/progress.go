@@ -7,29 +7,29 @@ type progress struct {
 	id ID
 	// match is the highest index known to be durably replicated on the follower. Invariant 5: match < next.
 	match Index
-	// next is the first entry to send.
+	// next is the index of the next log entry to send to the follower.
 	next  Index
 	state progressState
 	// paused is set while a probe or a snapshot chunk is in flight. The next heartbeat clears it, to allow a retry.
 	paused bool
-	// inflight lists the unacknowledged messages with entries, oldest first, and inflightBytes
-	// is the size of their data. Invariant 13: inflightBytes ≥ 0, and 0 if there are none.
-	inflight      []inflightAppend
+	// inflight lists the unacknowledged AppendEntries messages that carry entries, oldest first.
+	inflight []inflightAppend
+	// inflightBytes is the total payload of the unacknowledged AppendEntries messages (invariant 13).
 	inflightBytes int
 	// sentCommit is the highest commit index sent to the member.
 	sentCommit Index
-	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged. ackedSendTime is when
-	// the latest acknowledged message was sent, by the leader's clock.
-	ackedRound    uint64
+	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged.
+	ackedRound uint64
+	// ackedSendTime is when the leader sent the newest message that the follower has acknowledged.
 	ackedSendTime time.Duration
 	// lastContact is when the member last replied.
 	lastContact time.Duration
-	// incarnation is the latest known incarnation of the member.
+	// incarnation is the highest start count that the follower has reported. An increase reveals a restart.
 	incarnation Incarnation
-	// pendingSnapshot is the snapshot being sent, and offset the start of the next chunk. Both stay set
-	// until the member has caught up. Invariant 12: offset ≤ size.
+	// pendingSnapshot is the snapshot being sent to the follower. It stays set until the follower has caught up.
 	pendingSnapshot Snapshot
-	offset          uint64
+	// offset is the byte at which the next snapshot chunk starts. It never exceeds the file's size (invariant 12).
+	offset uint64
 }
 
 // inflightAppend is an unacknowledged message with entries.
@@ -42,7 +42,8 @@ type inflightAppend struct {
 type progressState uint8
 
 const (
-	// probing: one message at a time, until a reply shows where the logs agree.
+	// probing means that the leader sends one AppendEntries at a time, until it finds where the follower's log
+	// matches.
 	probing progressState = iota
 	// replicating: entries are sent without waiting for replies, up to the limits in Config (thesis §10.2.2).
 	replicating

@@ -124,7 +124,8 @@ type seenProposals struct {
 	member      ID
 	incarnation Incarnation
 	next        uint64
-	// gaps are the ranges of proposal numbers below next that have not arrived: ascending, disjoint and non-empty.
+	// gaps lists, in ascending order, the ranges of proposal numbers that are missing although a higher one has
+	// arrived.
 	gaps []gap
 }
 

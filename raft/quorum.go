@@ -10,9 +10,10 @@ const (
 	metricMatch quorumMetric = iota
 	// metricAckedRound selects the newest ReadIndex heartbeat round that the member has acknowledged.
 	metricAckedRound
-	// metricLastContact: when the member last replied.
+	// metricLastContact selects the time at which a member last replied to the leader.
 	metricLastContact
-	// metricAckedSendTime: when the latest acknowledged message was sent.
+	// metricAckedSendTime selects the time at which the leader sent the newest message that a member has
+	// acknowledged.
 	metricAckedSendTime
 )
 

@@ -16,13 +16,12 @@ type leaderState struct {
 	nextQuorumCheck time.Duration
 	// round numbers the latest round of heartbeats sent to confirm leadership for ReadIndex (thesis §6.4).
 	round uint64
-	// uncommitted is the size of the data in uncommitted entries. Invariant 13: ≥ 0, and 0 if
-	// all entries are committed.
+	// uncommitted is the total payload of the uncommitted log entries, in bytes (invariant 13).
 	uncommitted int
 	transfer    leaderTransfer
 	// committedBy is the configuration whose quorum last advanced the commit index.
 	committedBy Configuration
-	// catchUp is the current catch-up round of the learners that are being promoted.
+	// catchUp tracks whether the learners awaiting promotion replicate fast enough to become voters (thesis §4.2.1).
 	catchUp catchUpRound
 	// leaseEnded is set once a leadership transfer has voided the read lease. Reads then need a round of heartbeats.
 	leaseEnded bool
@@ -377,7 +376,7 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 	case n.config.Options.FastBacktrack:
 		next = min(next, n.skipConflict(m.Conflict))
 	case p.state == replicating:
-		// Pipelining advanced next optimistically (thesis §10.2.2). Stepping back from there would cost a round trip
+		// Pipelining advanced p.next optimistically (thesis §10.2.2). Stepping back from there would cost a round trip
 		// per entry in flight, each time that a message is lost or overtaken.
 		next = p.match + 1
 	}

@@ -10,7 +10,8 @@ import (
 type Rules struct {
 	// UpToDate reports whether the candidate's last entry is at least as up to date as the voter's own (§5.4.1).
 	UpToDate func(candidate, own Position) bool
-	// MayGrantVote reports whether a member whose votedFor is vote may vote for candidate: one vote per term (§5.2).
+	// MayGrantVote reports whether a member may vote for a candidate, given the vote it has already cast in this term
+	// (0 if none). It may vote for only one candidate per term (§5.2).
 	MayGrantVote func(vote, candidate ID) bool
 	// ForgetsVote reports whether a member clears votedFor when it becomes a follower in the received term. It must
 	// do so only if the term increases (Figure 2).
@@ -28,8 +29,8 @@ type Rules struct {
 	MayCampaign func(voter, lost bool) bool
 	// IsQuorum reports whether votes is a majority of all voters, reachable or not (§5.2).
 	IsQuorum func(votes, voters int) bool
-	// SendAfter returns the Write.Number that must be durable before a message is sent, given the writes that persist
-	// the message's contents and the current term and vote (Figure 2).
+	// SendAfter returns the number of the WAL write that must be durable before a message is sent. That is the later
+	// of two writes: one persists what the message acknowledges, the other the term and vote (Figure 2).
 	SendAfter func(contents, termVote uint64) uint64
 
 	// RepliesToStaleTerm reports whether an AppendEntries from an earlier term gets a rejection (§5.1). False injects
@@ -37,8 +38,8 @@ type Rules struct {
 	RepliesToStaleTerm func() bool
 	// LeaderMatch returns the leader's own match index, which must cover only entries on disk (thesis §10.2.1).
 	LeaderMatch func(durable, last Index) Index
-	// FollowerAppends reports whether a non-leader, which follows leader (0 if unknown), appends a client's command
-	// to its own log. True injects a bug (Figure 2, Leaders).
+	// FollowerAppends reports whether a non-leader appends a client's command to its own log. True injects a bug
+	// (Figure 2, Leaders). The argument is the current leader, or 0 if it is unknown.
 	FollowerAppends func(leader ID) bool
 	// TruncatesOnNewTerm reports whether entering a higher term drops uncommitted entries. True injects a bug (§5.3).
 	TruncatesOnNewTerm func() bool
@@ -63,8 +64,8 @@ type Rules struct {
 
 	// MayRead reports whether a leader may serve reads: its last committed entry must be from the current term (§8).
 	MayRead func(committed, current Term) bool
-	// ReadConfirmed reports whether a read that waits for the given heartbeat round may be served, when confirmed is
-	// the newest round that a quorum has acknowledged (thesis §6.4).
+	// ReadConfirmed reports whether a quorum has confirmed leadership for a read (thesis §6.4). Its arguments are the
+	// heartbeat round that the read waits for, and the newest round that a quorum has acknowledged.
 	ReadConfirmed func(round, confirmed uint64) bool
 	// LeaseHolds reports whether the leader's read lease is valid at now. The lease starts when a heartbeat that a
 	// quorum acknowledged was sent, and lasts an election timeout minus the drift in ppm (thesis §6.4.1).
@@ -76,21 +77,21 @@ type Rules struct {
 	// MayChange reports whether a membership change may start: the previous change must be committed (thesis §4.1),
 	// and so must an entry of the leader's term (raft-dev, July 2015).
 	MayChange func(newestCommitted bool, committed, current Term) bool
-	// ConfigurationCounts reports whether the configuration at index is in force. It is as soon as its entry is in
-	// the log, committed or not (thesis §4.1).
+	// ConfigurationCounts reports whether the membership change at the given log index is in force. A change must
+	// take effect as soon as it is appended, even before it commits (thesis §4.1).
 	ConfigurationCounts func(index, commit Index) bool
 	// RemovalWaits reports whether voters that are being replaced keep their vote until their successors are promoted
 	// (§6). False injects a bug.
 	RemovalWaits func() bool
-	// MustStepDown reports whether a leader steps down, given whether it is a voter in the newest configuration,
-	// which is committed (thesis §4.2.2).
+	// MustStepDown reports whether a leader steps down once a membership change commits. It must do so if it is no
+	// longer a voter (thesis §4.2.2).
 	MustStepDown func(voter bool) bool
 
 	// SnapshotIsRedundant reports whether a follower keeps its log instead of installing a snapshot. It must if the
 	// log contains the snapshot's last entry (Figure 13, InstallSnapshot 6).
 	SnapshotIsRedundant func(hasLastEntry bool) bool
-	// InstallKeepsLog reports whether a log that ends at last survives the installation of a snapshot. True injects a
-	// bug: the snapshot must replace the whole log (Figure 13, InstallSnapshot 7).
+	// InstallKeepsLog reports whether a follower keeps its log when it installs a snapshot, given the last index of
+	// each. True injects a bug: the snapshot must replace the whole log (Figure 13, InstallSnapshot 7).
 	InstallKeepsLog func(last, snapshot Index) bool
 	// SnapshotMembers chooses the configuration to store in a snapshot: the one at the snapshot's last index, not the
 	// newest in the log (thesis §5.1).

@@ -3,7 +3,7 @@ package raft
 // incomingSnapshot is a snapshot that this member is receiving (Figure 13).
 type incomingSnapshot struct {
 	snapshot Snapshot
-	// offset is how many bytes have arrived. Invariant 12: offset ≤ size.
+	// offset counts the snapshot bytes received so far. It never exceeds the file's size (invariant 12).
 	offset uint64
 	// from is the leader that is sending the snapshot.
 	from ID

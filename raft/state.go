@@ -42,7 +42,7 @@ type State struct {
 // FollowerState is what a leader knows about one other member.
 type FollowerState struct {
 	ID ID
-	// Incarnation is the member's latest known incarnation, 0 until it has replied.
+	// Incarnation is the highest start count that the follower has reported, or 0 until it has replied.
 	Incarnation Incarnation
 	Match       Index
 	Next        Index

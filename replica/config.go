@@ -24,8 +24,8 @@ type Config struct {
 	Rules      Rules
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
-	// CorruptCheckTime is how often this member compares its store's hash with the leader's, and raises kv.Corrupt on
-	// a mismatch. 0 disables the check, which requires raft.Options.Forward.
+	// CorruptCheckTime is how often this member compares its store's hash with the leader's. A mismatch raises the
+	// kv.Corrupt alarm. The check requires raft.Options.Forward. 0 disables it.
 	CorruptCheckTime time.Duration
 }
 

@@ -14,13 +14,13 @@ import (
 
 // corruptionCheck is the state of the periodic comparison of this member's store with the leader's.
 type corruptionCheck struct {
-	// nextAt is when the next check starts.
+	// nextAt is when this member next compares its store's hash with the leader's.
 	nextAt time.Duration
 	// sequence is the RequestID.Sequence of the pending request for the leader's hash, or 0 if there is none.
 	sequence uint64
-	// hash is the hash of the local store at the queried revision.
+	// hash is the local store's hash at the revision for which the leader's hash was requested.
 	hash string
-	// mismatch means that the leader's hash differed, and the alarm has yet to be proposed.
+	// mismatch is set if the leader's store hash differed from this member's, until the Corrupt alarm is proposed.
 	mismatch bool
 }
 

@@ -12,13 +12,14 @@ import (
 // diskState tracks which WAL records are written and synced, and the messages that wait for them.
 type diskState struct {
 	writer wal.Writer
-	// started is set once the records written by Open have been returned to the driver.
+	// started is set by the first Step, which returns the WAL records that Open created.
 	started bool
 	// offset converts a raft.Write.Number, which restarts at 1 with each Open, to a WAL record number.
 	offset uint64
-	// durable is the number of the last synced WAL record. syncing is the last record that the sync in flight covers,
-	// or 0 if none is in flight.
-	durable, syncing uint64
+	// durable is the number of the last synced WAL record.
+	durable uint64
+	// syncing is the number of the last WAL record that the sync in progress covers, or 0 if no sync is in progress.
+	syncing uint64
 	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0 if there is none.
 	// Once it is synced, all earlier WAL records can be deleted.
 	base uint64

@@ -124,28 +124,28 @@ func (WatchClose) isInput()         {}
 // Effects is the I/O that the caller of Step must perform, such as WAL writes, messages and client replies. It is
 // valid until the next Step.
 type Effects struct {
-	// Write lists records to append to the WAL, in order. The driver may retain their bytes.
+	// Write lists records to append to the WAL, in order. The caller may retain their bytes.
 	Write []wal.Encoded
-	// Sync means that the driver must make everything written so far durable, including Write, and then
-	// report Synced. No other Sync is requested before that.
+	// Sync asks the caller to sync the WAL, including this step's records, and then pass Synced to Step. At most one
+	// sync is outstanding at a time.
 	Sync bool
-	// Trim, if not 0, is a WAL record number. The driver may delete all earlier records, and all snapshot files
-	// except the newest and those in Core.Snapshots.
+	// Trim, if not 0, allows the caller to delete the WAL records numbered below it. Snapshot files may be deleted
+	// too, except for the newest and those that Raft still needs (Core.Snapshots).
 	Trim uint64
-	// Save is a snapshot to write, or nil if there is none. No other one is requested until the driver reports
-	// SnapshotSaved.
+	// Save is a snapshot for the caller to write to disk, or nil. No further snapshot is requested until the caller
+	// passes SnapshotSaved to Step.
 	Save *SnapshotJob
-	// Chunks are parts of another member's snapshot to write to a file, in order. After the
-	// last one, the driver must report SnapshotReceived.
+	// Chunks are parts of the leader's snapshot to write to a file, in order. After the last chunk, the caller must
+	// pass SnapshotReceived to Step.
 	Chunks []raft.Chunk
-	// Installed is another member's snapshot that has replaced the state, or nil if there is none.
+	// Installed is the leader's snapshot if it replaced this member's state machine in this step, and otherwise nil.
 	Installed *raft.Snapshot
 	// Removed means that this member has applied its own removal from the cluster. After the other
-	// effects, the driver must stop it permanently.
+	// effects, the caller must stop the member permanently.
 	Removed bool
-	// Sends are messages to send now. An InstallSnapshot has no Data: the driver adds it from
-	// the file (WithData). At offset 0 it must first check the whole file (IsSnapshotIntact). If the
-	// file is damaged or missing, it drops the message and reports SnapshotUnreadable.
+	// Sends lists the messages to send now. The caller must fill each InstallSnapshot with its chunk of the snapshot
+	// file (WithData), and verify the file before the first chunk (IsSnapshotIntact). If the file is damaged or
+	// missing, the caller drops the message and passes SnapshotUnreadable to Step.
 	Sends []Envelope
 	// Appended is the first log index written by this step, 0 if there is none.
 	Appended raft.Index
@@ -157,7 +157,7 @@ type Effects struct {
 	WatchResponses []WatchResponse
 	// Ignored says why a message was ignored, or raft.NotIgnored.
 	Ignored raft.IgnoreReason
-	// Wake is the latest time for the next Step.
+	// Wake is when the replica's next timer expires. Step must be called again by then.
 	Wake time.Duration
 	// Violation is a Raft invariant that this step violated, or nil if there is none.
 	Violation *raft.Violation
@@ -191,9 +191,9 @@ type AppliedEntry struct {
 	Position raft.Position
 	// Members is the configuration that the entry introduced, or nil if there is none.
 	Members *raft.Configuration
-	// Ticket is the driver's ID for the client's Request. It is 0 if no client proposed the entry. Request is nil for
-	// no-op and configuration entries.
-	Ticket   uint64
+	// Ticket is the ID of the client request that produced this entry, or 0 if no client proposed it.
+	Ticket uint64
+	// Request is the operation that the entry contains. It is nil for no-op and configuration entries.
 	Request  kv.Request
 	Response kv.Response
 	Err      error

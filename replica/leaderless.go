@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// Without a known leader, a member that forwards requests keeps them until there is one, as etcd's
-// members do. None of them has been passed to the core, so that each can still be refused.
+// As in etcd, a member that knows no leader queues client requests until one is elected, if forwarding is enabled.
+// Raft has not seen a queued request, so failing it is always safe.
 
 // leaderlessState holds the requests and timers of a member that has no known leader.
 type leaderlessState struct {
-	// requests wait for a leader, in the order of their arrival.
+	// requests holds the client requests that wait for a leader to be elected, oldest first.
 	requests []waitingRequest
 	// since is when the member lost its leader. It is valid if noLeader is set.
 	since    time.Duration
@@ -23,9 +23,9 @@ type leaderlessState struct {
 // waitingRequest is a request that waits for a leader.
 type waitingRequest struct {
 	Request
-	// deadline is when the request is dropped. If clientTimesOut is set, the deadline is the client's, and no reply
-	// is sent.
-	deadline       time.Duration
+	// deadline is when the request is dropped if there is still no leader.
+	deadline time.Duration
+	// clientTimesOut is set if the client gives up at the request's deadline, so that no timeout error is sent.
 	clientTimesOut bool
 }
 

@@ -27,13 +27,13 @@ type DiskContents struct {
 type OpenReport struct {
 	// Records is the sequence number of the last WAL record that was recovered.
 	Records uint64
-	// Torn is set if the WAL ends in a torn write. The driver must durably truncate it at End before appending.
+	// Torn is set if the WAL ends in a torn write. The caller must durably truncate the WAL at End before appending.
 	Torn bool
 	End  wal.LogEnd
-	// Loss is proof that synced records are missing, nil if there is none.
+	// Loss identifies the first synced WAL record that is damaged or missing. It is nil if no loss was detected.
 	Loss *wal.Loss
-	// Lost is where the Raft log ended before the disk lost entries, or zero. Until the member has received them
-	// again, it does not campaign; see raft.Loss.
+	// Lost is where the Raft log used to end if the disk has lost entries, and otherwise zero. The member does not
+	// campaign until it has received those entries again.
 	Lost raft.Position
 	// SnapshotErr says why the snapshot can't be read, nil if it can.
 	SnapshotErr error

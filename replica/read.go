@@ -15,7 +15,8 @@ type pendingRead struct {
 	sequence uint64
 	ticket   uint64
 	request  kv.Request
-	// index is the read index, which must be applied first. It is valid once ready is set.
+	// index is the commit index that must be applied before this read is served. It is valid once Raft has confirmed
+	// it, which sets the ready field.
 	index raft.Index
 	ready bool
 	// result is the leader's encoded response to a lease request that this follower forwarded, or "".

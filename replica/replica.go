@@ -14,32 +14,34 @@ type Replica struct {
 	config      Config
 	id          raft.ID
 	incarnation raft.Incarnation
-	// node is the Raft implementation. raftNode is the same value as a concrete *raft.Node, or nil for other types.
-	node     Core
+	// node is the Raft implementation that this member runs.
+	node Core
+	// raftNode is the node field as a concrete type, for calls that don't allocate. It is nil for a custom Raft.
 	raftNode *raft.Node
 	machine  *machine.Machine
 	// applied is the position of the last applied entry.
 	applied raft.Position
 	// members is the configuration as of the last applied entry. It is empty if the snapshot was unreadable.
 	members raft.Configuration
-	// primaryTerm is the term in which this member became the primary lessor, which expires leases, or 0 if it is
-	// not.
+	// primaryTerm is the term in which this member, as leader, took over expiring leases. It is 0 while the member
+	// does not expire leases.
 	primaryTerm raft.Term
 
 	disk    diskState
 	pending []proposal
 	reads   []pendingRead
-	// queries holds the lease and hash requests that followers sent to this leader, until their read index is
-	// applied.
+	// queries holds requests that followers forwarded to this leader, such as lease keep-alives. Each waits until its
+	// read index is applied.
 	queries         []raft.ReadReady
 	corruptionCheck corruptionCheck
 	streams         []watchStream
 	leaderless      leaderlessState
 	// sequence is the last RequestID.Sequence assigned to a proposal or read since Open.
 	sequence uint64
-	// saving means that a SnapshotJob is in progress. snapshotRequested means that one is needed before SnapshotEvery
-	// is reached.
-	saving, snapshotRequested bool
+	// saving is set while a snapshot is being written to disk.
+	saving bool
+	// snapshotRequested is set if a snapshot is needed now, without waiting for Config.SnapshotEvery entries.
+	snapshotRequested bool
 	// receivedState is the state from a snapshot that is about to be installed.
 	receivedState *machine.Machine
 

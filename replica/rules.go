@@ -8,11 +8,11 @@ type Rules struct {
 	// MayServe reports whether a linearizable read may be served: its read index must be applied (thesis §6.4, step
 	// 4).
 	MayServe func(index, applied raft.Index) bool
-	// IsRefused reports whether a pending proposal of term proposed has definitely failed, once an entry of term
-	// applied has been applied. That is so only if proposed < applied.
+	// IsRefused reports whether a pending proposal can no longer commit, given its term and the term of an entry that
+	// was just applied. The correct test is proposed < applied.
 	IsRefused func(proposed, applied raft.Term) bool
-	// MayExpire reports whether a member may expire leases: it must lead, and the term in which it became the primary
-	// lessor must be the current term.
+	// MayExpire reports whether a member may revoke expired leases. The member must be the leader, and must have
+	// taken over the lease timers in the current term (primary == current).
 	MayExpire func(leads bool, primary, current raft.Term) bool
 	// KeepAliveWaits reports whether a lease keep-alive waits for a quorum to confirm the leader, like a linearizable
 	// read. False injects a bug: a deposed leader renews leases.
@@ -23,7 +23,8 @@ type Rules struct {
 	// MayStart reports whether a member may start. It must not if its disk is empty although it was started before,
 	// because it has forgotten its votes and log.
 	MayStart func(empty, started bool) bool
-	// HasState reports whether a snapshot's entries count as applied, given the error from loading it: only if nil.
+	// HasState reports whether a starting member treats the entries in its snapshot as applied. It may do so only if
+	// err, the error from loading the snapshot, is nil.
 	HasState func(err error) bool
 	// TermFirst reports whether a new term is persisted before the entries of that term. False injects a bug: a crash
 	// can leave entries whose term exceeds the persisted one.

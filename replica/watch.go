@@ -10,7 +10,7 @@ import (
 
 // watchStream is one client's stream of watch responses.
 type watchStream struct {
-	// number identifies the stream in inputs and effects, and id identifies it in the watch.Hub.
+	// number is the stream ID that the caller of Step chose. The id field is the watch.Hub's ID for the same stream.
 	number uint64
 	id     watch.StreamID
 	// credit is how many more responses the client accepts.

@@ -15,7 +15,8 @@ const ClientKey = "castaway-client"
 // Backend is the cluster member on which the gRPC and HTTP handlers execute requests. Node implements it, and so do
 // simulated members.
 type Backend interface {
-	// Do executes a request. The errors are documented at Node.Do.
+	// Do executes a client request and waits for its response. If ctx ends or the member stops first, the request may
+	// still take effect.
 	Do(ctx context.Context, request kv.Request) (kv.Response, error)
 	// Watch opens a stream of watch responses for the client to which the context belongs.
 	Watch(ctx context.Context) WatchStream
@@ -33,10 +34,13 @@ type WatchStream interface {
 	// Next acknowledges one response, so that the member may send another. Call it after each response.
 	Next()
 
-	// The remaining methods behave like those of watch.Stream.
+	// Create adds a watcher to the stream. The watcher's first response says whether it was created.
 	Create(watch.CreateRequest)
+	// Cancel removes the watcher with the given ID.
 	Cancel(watch.ID)
+	// RequestProgress requests a notification that all events up to the current revision have been sent.
 	RequestProgress()
+	// Tick sends a periodic progress notification to each idle watcher that requested them.
 	Tick()
 	Close()
 }

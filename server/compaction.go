@@ -13,8 +13,9 @@ import (
 
 // Compaction says how much history a node keeps, as etcd's automatic compaction does. The zero value keeps all.
 type Compaction struct {
-	// Age is the retention in periodic mode, and Revisions the retention in revision mode.
-	Age       time.Duration
+	// Age is how long history is retained, as with etcd's --auto-compaction-mode=periodic.
+	Age time.Duration
+	// Revisions is how many revisions are retained, as with etcd's --auto-compaction-mode=revision.
 	Revisions int64
 }
 

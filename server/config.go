@@ -25,11 +25,11 @@ type Config struct {
 	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)
 
-	// snapshotBytes overrides minSnapshotLogBytes in tests.
+	// snapshotBytes lets tests override how many bytes the WAL must grow by before the next snapshot.
 	snapshotBytes int64
-	// syncMarkerDelay overrides the constant of that name in tests.
+	// syncMarkerDelay lets tests override how soon after a write the WAL's synced position is saved to synced.json.
 	syncMarkerDelay time.Duration
-	// open, in tests, replaces files.Open.
+	// open lets tests replace the function that opens the data directory.
 	open func(dir string) (storage, error)
 }
 

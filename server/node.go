@@ -30,38 +30,41 @@ type Node struct {
 	replica   *replica.Replica
 	startTime time.Time
 
-	// queue holds the tasks for the goroutine that steps the replica. taskQueued signals that there are new ones.
-	mu         sync.Mutex
-	queue      []task
+	// mu guards the queue of tasks that wait to run on the event loop.
+	mu    sync.Mutex
+	queue []task
+	// taskQueued wakes the event loop when a task is added to its queue.
 	taskQueued chan struct{}
 
-	// The following fields belong to the goroutine that steps the replica. callbacks holds the requests in flight, by
-	// ticket.
+	// callbacks maps the ID (ticket) of each request in flight to the function that receives its reply. Only the
+	// event loop goroutine may access this group of fields.
 	callbacks  map[uint64]func(replica.Reply)
 	lastTicket uint64
 	streams    map[uint64]*nodeStream
 	lastStream uint64
-	// unwritten holds the WAL records to write with the next sync. wakeAt is when the replica's next timer expires.
+	// unwritten holds the WAL records to write with the next sync.
 	unwritten []wal.Encoded
-	wakeAt    time.Duration
-	// logBytes is the size of the log since the last snapshot, and snapshotSize the size of that snapshot. saving
-	// means that another one is being written.
+	// wakeAt is when the replica's next timer expires.
+	wakeAt time.Duration
+	// logBytes counts the WAL bytes written since the last snapshot. snapshotSize is that snapshot's size in bytes.
 	logBytes, snapshotSize int64
-	saving                 bool
+	// saving is set while a snapshot is being written to disk.
+	saving bool
 
 	jobs chan storageJob
-	// lastSynced is the number of the last synced record, and lastMarked the number in syncMarkerFile. Both belong to
-	// the storage goroutine.
+	// lastSynced is the number of the last synced WAL record. lastMarked is the value of lastSynced that was last
+	// saved to synced.json. Only the storage goroutine may access them.
 	lastSynced, lastMarked uint64
 	workers                sync.WaitGroup
 	status                 atomic.Pointer[Status]
-	// ready is closed when the replica leads and has applied everything that was committed before.
+	// ready is closed once the node can serve clients: it has become leader and applied its recovered log.
 	ready chan struct{}
 
-	// stopped is closed when the node stops. err is the cause, or nil after Close.
+	// stopped is closed when the node stops.
 	stopped chan struct{}
 	stop    sync.Once
-	err     error
+	// err is the failure that stopped the node, or nil after a clean shutdown.
+	err error
 }
 
 // Open starts a node and returns when it can serve. Close it to release its directory. It returns the errors of

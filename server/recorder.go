@@ -26,12 +26,13 @@ type Recorder struct {
 	mu   sync.Mutex
 	file *os.File
 	out  *history.Writer
-	// A client in a history has one request in flight at a time, so concurrent requests get different client names.
-	// idleClients holds the names that can be reused.
+	// clientPrefix starts each client name in the recorded history. Concurrent requests get different names, because
+	// a history allows each client only one request in flight.
 	clientPrefix string
 	numClients   int
-	idleClients  []string
-	err          error
+	// idleClients lists the client names that have no request in flight, and so can be reused.
+	idleClients []string
+	err         error
 }
 
 // NewRecorder wraps b in a Recorder that appends to the file called name. The file must be empty if the store is new,

@@ -47,8 +47,8 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 	if _, err := dst.Load(); err != nil {
 		return err
 	}
-	// Write the sync marker before the two WAL records, so that an interrupted restore looks damaged rather than
-	// empty.
+	// Record in synced.json that the WAL has two records before writing them, so that an interrupted restore leaves a
+	// directory that looks damaged rather than empty.
 	const records = 2
 	if err := writeSyncMarker(dst, records); err != nil {
 		return err

@@ -81,7 +81,7 @@ func (c *closeAtEOF) Read(b []byte) (int, error) {
 type storageJob struct {
 	records []wal.Encoded
 	trim    uint64
-	// keep are the snapshots that are still in use after a trim, the newest first.
+	// keep names the snapshot files that must survive when old WAL records and snapshots are deleted, newest first.
 	keep []string
 }
 

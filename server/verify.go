@@ -19,10 +19,11 @@ import (
 
 // Report summarizes the contents of a data directory.
 type Report struct {
-	// Entries counts the entries after the snapshot. Bytes is the size of the log, and Last the position of its last
-	// entry.
-	Entries  int
-	Bytes    int64
+	// Entries counts the Raft log entries after the newest snapshot.
+	Entries int
+	// Bytes is the total size of the WAL files.
+	Bytes int64
+	// Last is the index and term of the last Raft log entry.
 	Last     raft.Position
 	Revision kv.Revision
 	Keys     int64

@@ -15,10 +15,10 @@ const watchBufferLen = 16
 type nodeStream struct {
 	node      *Node
 	responses chan watch.Response
-	// number is the stream's ID in the replica, and open is set once the replica has created the stream. Both belong
-	// to the goroutine that steps the replica.
+	// number is the stream's ID in the replica. Only the node's event loop may access it.
 	number uint64
-	open   bool
+	// open is set once the replica has created the stream. Only the node's event loop may access it.
+	open bool
 }
 
 // Watch opens a watch stream without watchers. The caller must close it.

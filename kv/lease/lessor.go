@@ -25,17 +25,17 @@ type Lessor struct {
 	config Config
 	// leases maps each lease's ID to its granted TTL.
 	leases cow.Map[kv.LeaseID, kv.TTL]
-	// leaseOf maps each attached key to its lease, and attached is the inverse index, ordered by lease (invariant 1).
-	// Both refer only to leases that exist (invariant 2).
-	leaseOf  cow.Map[string, kv.LeaseID]
+	// leaseOf maps each attached key to its lease, which always exists (invariant 2).
+	leaseOf cow.Map[string, kv.LeaseID]
+	// attached holds the same key-lease pairs as leaseOf (invariant 1), ordered by lease to find a lease's keys.
 	attached cow.Map[attachment, struct{}]
 
 	// primary reports whether this member's clock decides when leases expire.
 	primary bool
-	// timers holds each lease's expiry timer, and queue orders the same timers by fireAt (invariant 3). Both are
-	// empty except on the leader.
+	// timers holds each lease's expiry timer. It is empty except on the leader.
 	timers cow.Map[kv.LeaseID, timer]
-	queue  cow.Map[queueItem, struct{}]
+	// queue orders all lease expiry timers by when they fire, with one item per timer (invariant 3).
+	queue cow.Map[queueItem, struct{}]
 }
 
 // attachment records that a key is attached to a lease.
@@ -48,8 +48,8 @@ type attachment struct {
 type timer struct {
 	// deadline is when the lease expires.
 	deadline time.Duration
-	// fireAt is when Expired returns the lease: at its deadline, and again after retryInterval
-	// if its revocation was lost.
+	// fireAt is when the leader next proposes to revoke the lease: first at the lease's deadline, and then every
+	// retryInterval until the revocation is applied.
 	fireAt time.Duration
 }
 

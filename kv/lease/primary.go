@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	// retryInterval is the time after which Expired returns an expired lease again, if its
-	// revocation has not been applied.
+	// retryInterval is how long the leader waits for an expired lease to be revoked before proposing that again.
 	retryInterval = 3 * time.Second
 	// maxExpiriesPerSecond limits how many leases expire per second after a leader change. It is three quarters of
 	// etcd's revocation rate of 1,000 per second.

@@ -13,7 +13,7 @@ import (
 // Config configures a machine. Except for Member and Watch, all members of a cluster must
 // have the same configuration; otherwise their states differ.
 type Config struct {
-	// Member is the ID of this member, for its alarms.
+	// Member is this member's ID. Alarms that the member raises carry it.
 	Member uint64
 	// Quota limits Machine.Size, in bytes. 0 means DefaultQuota, and a negative quota means no limit.
 	Quota int64

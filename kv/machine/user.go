@@ -12,8 +12,9 @@ type StateMachine interface {
 	Query(query string) (result string)
 	// Clone returns an independent copy of the machine.
 	Clone() StateMachine
-	// Save returns the whole state. Restore returns a machine with a saved state.
+	// Save serializes the machine's whole state for a snapshot.
 	Save() string
+	// Restore returns a machine with the given state, which Save produced.
 	Restore(state string) (StateMachine, error)
 }
 

@@ -20,9 +20,9 @@ const segmentSize = 128
 // steps (E. W. Myers, "An applicative random-access stack", 1983).
 type changelog struct {
 	newest *segment
-	// tail holds the changes after the last full segment, at most segmentSize.
+	// tail holds the newest changes, which have not been moved into an immutable block yet (at most segmentSize).
 	tail []*version
-	// shared reports whether a clone may use the same array as tail.
+	// shared is set if a clone may use the backing array of the tail field, so that an append must copy it first.
 	shared bool
 }
 

@@ -40,7 +40,8 @@ type compaction struct {
 	// bases maps each key compacted so far to its one surviving version at or before the compaction revision, or nil
 	// if there is none.
 	bases map[string]*version
-	// copies maps each version that had to be copied, to change its link to older versions, to its copy.
+	// copies maps a key version to the copy that replaces it. Versions are immutable, so compaction must copy one to
+	// unlink its predecessors.
 	copies map[*version]*version
 }
 

@@ -27,7 +27,7 @@ const (
 	snapshotVersion = 1
 )
 
-// The tags that identify each record in a snapshot of the store.
+// These tags identify the type of each record in a snapshot of the store.
 const (
 	tagEnd = iota
 	tagKept

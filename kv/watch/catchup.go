@@ -66,14 +66,15 @@ func (s *Stream) advance(lastReadRev kv.Revision) {
 // catchUpBatch collects one bounded batch of past events for the lagging watchers of a stream.
 type catchUpBatch struct {
 	stream *Stream
-	// watchers lists the watchers for which this batch has collected events, in watcher.batch.
+	// watchers lists the lagging watchers that have at least one event in this batch.
 	watchers []*watcher
-	// revisions counts the revisions that have contributed events to the batch, and last is the newest of them.
+	// revisions counts the store revisions that have contributed events to this batch.
 	revisions int
-	last      kv.Revision
+	// last is the revision of the newest event in this batch.
+	last kv.Revision
 	// size is the size of the batch's events in bytes, counted once for each watcher that receives them.
 	size int
-	// reached is the revision up to which history was read.
+	// reached is the last store revision that was scanned for this batch, whether or not it had matching events.
 	reached kv.Revision
 }
 

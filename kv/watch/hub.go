@@ -16,8 +16,8 @@ type History interface {
 	// Compacted returns the oldest revision that is kept. Before the first compaction, it
 	// is lower than any revision at which a watcher can start.
 	Compacted() kv.Revision
-	// Events iterates over the revisions starting at from, each with its events in order. It returns kv.ErrCompacted
-	// if from is below Compacted.
+	// Events iterates over the store's changes, grouped by revision, starting at the given revision. It returns
+	// kv.ErrCompacted if that revision has been compacted.
 	Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error)
 }
 
@@ -41,7 +41,7 @@ type Hub struct {
 	history History
 	// revision is the newest store revision of which the hub has been notified.
 	revision kv.Revision
-	// index contains the watchers of all streams that are not canceled.
+	// index finds the active watchers of a key, across all streams.
 	index index
 	// unindexed is set in a fresh clone, whose key-to-watcher indexes are built lazily by ensureIndexes.
 	unindexed bool
@@ -138,7 +138,7 @@ func (h *Hub) Clone(history History) *Hub {
 	c := New(h.config, history)
 	c.revision, c.lastStreamID, c.numCreated, c.unindexed = h.revision, h.lastStreamID, h.numCreated, true
 	copies := map[*watcher]*watcher{}
-	//castaway:unordered it fills a map
+	//castaway:unordered the loop only fills a map, so iteration order has no effect
 	for id, s := range h.streams {
 		c.streams[id] = s.clone(c, copies)
 	}
@@ -166,9 +166,9 @@ func (h *Hub) ensureIndexes() {
 
 // watchersByAge returns all watchers, the oldest first.
 func (h *Hub) watchersByAge() (all []*watcher) {
-	//castaway:unordered they are sorted afterwards
+	//castaway:unordered the collected watchers are sorted afterwards
 	for _, s := range h.streams {
-		//castaway:unordered they are sorted afterwards
+		//castaway:unordered the collected watchers are sorted afterwards
 		for _, w := range s.watchers {
 			all = append(all, w)
 		}

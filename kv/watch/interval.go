@@ -21,7 +21,7 @@ type intervalTree struct {
 type intervalNode struct {
 	span     kv.Span
 	priority uint64
-	// maxEnd is the greatest end in the subtree, as ordered by endGreater.
+	// maxEnd is the greatest range end in this node's subtree. An unbounded end counts as the greatest.
 	maxEnd      string
 	left, right *intervalNode
 	// watchers of exactly this span, the oldest first.

@@ -34,7 +34,7 @@ type CreateRequest struct {
 	PrevKV bool
 	// Fragment allows the stream to split responses that are longer than FragmentBytes.
 	Fragment bool
-	// ProgressNotify requests progress notifications from time to time; see Stream.Tick.
+	// ProgressNotify requests periodic responses that report the current revision while the watcher has no events.
 	ProgressNotify bool
 	// NoPut and NoDelete filter out events of that kind.
 	NoPut    bool
@@ -50,14 +50,14 @@ type Response struct {
 	// watcher that is up to date, it is the revision of the events.
 	Revision kv.Revision
 	Created  bool
-	// Canceled: there will be no further events.
+	// Canceled is set if the watcher has ended and will get no further events.
 	Canceled bool
 	// CompactRevision is set if the watcher was canceled because its next events have been
 	// compacted. Start a new watcher at this revision or later.
 	CompactRevision kv.Revision
 	// Reason explains why the watcher could not be created.
 	Reason string
-	// Fragment: the next response continues this one.
+	// Fragment is set if a large response was split, and the next response carries more of its events.
 	Fragment bool
 	Events   []kv.Event
 }

@@ -4,7 +4,7 @@ import "github.com/castaway-kv/castaway/kv"
 
 // queuedResponse is a response that has not been read yet.
 type queuedResponse struct {
-	// watcher that the events are for; nil for other responses.
+	// watcher is the recipient of the response's events, or nil if the response has no events.
 	watcher  *watcher
 	response Response
 	size     int

@@ -5,13 +5,14 @@ import "github.com/castaway-kv/castaway/kv"
 // Rules holds the checks that watch guarantees depend on, such as when a progress notification may be sent, as
 // replaceable functions. Production uses StandardRules. A simulation replaces a function to inject a bug.
 type Rules struct {
-	// MayReportProgress reports whether a watcher may be told that it has all events up to revision current. It must
-	// be up to date, and must not start in the future.
+	// MayReportProgress reports whether a watcher may be told that it has all events up to the current revision. The
+	// watcher must have caught up, and its start revision must not be in the future.
 	MayReportProgress func(upToDate bool, start, current kv.Revision) bool
-	// IsCompacted reports whether a watcher that needs revision next has lost events to compaction. Events at the
-	// compacted revision itself are retained.
+	// IsCompacted reports whether compaction has removed the next revision that a watcher needs. The correct test is
+	// next < compacted, because events at the compacted revision are retained.
 	IsCompacted func(next, compacted kv.Revision) bool
-	// MayEndBatch reports whether a response may end between events of revisions last and next: only if they differ.
+	// MayEndBatch reports whether a watch response may end between two consecutive events, given their revisions. The
+	// revisions must differ, so that a transaction's events arrive together.
 	MayEndBatch func(last, next kv.Revision) bool
 }
 

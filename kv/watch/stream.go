@@ -14,14 +14,14 @@ type Stream struct {
 	watchers map[ID]*watcher
 	// nextID is the next watch ID to try when a client leaves the choice to the server.
 	nextID ID
-	// index contains the stream's watchers that are not canceled.
+	// index finds this stream's active watchers of a key.
 	index index
 
 	queue queue
 	// lagging lists the watchers that must catch up from the store's history (etcd's "unsynced"; invariant 2).
 	lagging []*watcher
-	// full is set when the queue overflows. New events are then not queued until all lagging watchers have caught
-	// up from history, so that they are not starved.
+	// full is set when the stream's response queue overflows. New events are then not queued until all lagging
+	// watchers have caught up, so that those watchers are not starved.
 	full bool
 	// inReadyList is set while the stream is in Hub.ready, the list of streams that may have responses to read.
 	inReadyList bool
@@ -45,9 +45,10 @@ type watcher struct {
 
 	prevKV, fragment bool
 	noPut, noDelete  bool
-	// progressNotify means that the client requested progress notifications, and notifyOnTick that the next Tick
-	// sends one.
-	progressNotify, notifyOnTick bool
+	// progressNotify is set if the client requested periodic progress notifications.
+	progressNotify bool
+	// notifyOnTick is set if the next Stream.Tick should send this watcher a progress notification.
+	notifyOnTick bool
 	// batch collects the events for the watcher's next response.
 	batch []kv.Event
 }
@@ -150,7 +151,7 @@ func (s *Stream) RequestProgress() {
 	if len(s.watchers) == 0 || s.queue.size > s.hub.config.Buffer {
 		return
 	}
-	//castaway:unordered the order does not matter
+	//castaway:unordered every watcher must pass the same check, in any order
 	for _, w := range s.watchers {
 		if !w.mayReportProgress() {
 			return
@@ -250,7 +251,7 @@ func (s *Stream) clone(h *Hub, watcherCopies map[*watcher]*watcher) *Stream {
 		hub: h, id: s.id, nextID: s.nextID, full: s.full, inReadyList: s.inReadyList,
 		watchers: make(map[ID]*watcher, len(s.watchers)), index: newIndex(),
 	}
-	//castaway:unordered it fills maps
+	//castaway:unordered the loop only fills maps, so iteration order has no effect
 	for id, w := range s.watchers {
 		c.watchers[id] = w.copyTo(c, watcherCopies)
 	}

@@ -51,7 +51,7 @@ type memberState struct {
 	term        raft.Term
 	vote        raft.ID
 	last        raft.Position
-	// lost is where the log ended before the disk lost entries, or zero; see raft.Loss.
+	// lost is where the Raft log used to end if the disk has lost entries. It is zero if none are missing.
 	lost raft.Position
 }
 

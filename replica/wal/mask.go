@@ -34,7 +34,7 @@ func chooseMask(payload []byte) uint32 {
 	taken := make([]uint64, windows/64+1)
 	want := binary.LittleEndian.Uint32(magicBytes)
 	for i := range windows {
-		// The window at offset i is XORed with the mask rotated by i bytes.
+		// Compute the mask that would turn the four payload bytes at offset i into the record magic.
 		m := bits.RotateLeft32(binary.LittleEndian.Uint32(payload[i:])^want, 8*(i%4))
 		if uint64(m) <= uint64(windows) {
 			taken[m/64] |= 1 << (m % 64)

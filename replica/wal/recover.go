@@ -13,7 +13,7 @@ type Recovery struct {
 	// Tail lists the records after the checkpoint, oldest first. If synced records were lost, it ends with the last
 	// known raft.TermVote and a raft.Loss.
 	Tail []raft.Record
-	// Incarnation is the highest incarnation in any record.
+	// Incarnation is the member's highest start count in any intact WAL record.
 	Incarnation raft.Incarnation
 
 	// Loss is non-nil if synced records are provably missing. The caller must then write a new checkpoint (raft.Base)
@@ -22,11 +22,11 @@ type Recovery struct {
 	// Lost is where the Raft log ended before the disk lost synced records. It is zero if no entries are missing.
 	Lost raft.Position
 
-	// Torn is set if a torn write left bytes after End. The driver must durably remove them before it appends.
+	// Torn is set if a torn write left bytes after End. The caller must durably remove them before it appends.
 	Torn bool
-	// End is the end of the log. If Torn is set, the driver must truncate it there.
+	// End is where the intact records end. After a torn write, the caller must truncate the WAL there.
 	End LogEnd
-	// Writer continues the log at its end.
+	// Writer encodes new records so that they follow the recovered ones.
 	Writer Writer
 }
 
@@ -83,9 +83,10 @@ func findLossProof(records []record, missingNumber uint64, rules Rules) *record 
 
 // chain replays the WAL from its newest checkpoint (raft.Base), for as long as record numbers and CRCs link up.
 type chain struct {
-	// records holds all intact records. base is the index of the newest checkpoint (raft.Base) among them.
+	// records holds all intact WAL records, in file order.
 	records []record
-	base    int
+	// base is the index of the newest checkpoint (raft.Base) in the records slice.
+	base int
 	// last is the newest record that has been replayed.
 	last *record
 

@@ -9,7 +9,7 @@ import (
 
 // Salvage is the readable part of a damaged log.
 type Salvage struct {
-	// Entries lists the entries by index. Some may be missing between them.
+	// Entries lists the readable Raft entries in index order. Damaged records may leave gaps in the indexes.
 	Entries []raft.Entry
 	// TermVote and Last are the term, vote and last log position in the newest readable record.
 	TermVote raft.TermVote

@@ -27,7 +27,7 @@ var (
 type waiter struct {
 	key   string
 	lease kv.LeaseID
-	// created is the revision that created the key.
+	// created is the create revision of the waiter's key, which determines its place in the queue.
 	created kv.Revision
 }
 
@@ -63,7 +63,7 @@ func (s *service) acquire(ctx context.Context, queueName string, c waiter) error
 	if err == nil {
 		return nil
 	}
-	// If the deletion fails, the key expires with its lease.
+	// Leave the queue by deleting the waiter's key. If that fails, the key still expires with its lease.
 	_, _ = s.backend.Do(context.WithoutCancel(ctx), kv.DeleteRangeRequest{Span: kv.Span{Key: c.key}})
 	return err
 }

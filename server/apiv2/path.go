@@ -123,7 +123,7 @@ func (v *pathView) checkReachable(mustExist bool) error {
 func (v *pathView) unchangedGuards() (all []kv.Compare) {
 	for _, e := range append(slices.Clip(v.parents), v.target) {
 		same := kv.Compare{Key: cmp.Or(e.pair.Key, e.path), Target: kv.TargetMod, Number: int64(e.pair.ModRevision)}
-		// A directory only has to exist; its first key may change.
+		// Require only that the first key in the directory still exists, so that updating it causes no conflict.
 		if e.isDir() && e.pair.Key != markerKey(v.target.path) {
 			same = kv.Compare{Key: e.pair.Key, Target: kv.TargetMod, Operator: kv.Greater}
 		}

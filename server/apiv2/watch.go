@@ -118,8 +118,8 @@ func (q *request) watchesPath(path string) bool {
 // eventsForWatcher converts the changes of one revision to the events that watcher q receives.
 func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (events []*event, err error) {
 	at := changes[0].KV.ModRevision
-	// All deletions are relevant: a directory that v3 created has no key of its own, so only its contents get
-	// deleted.
+	// Consider every deletion, because it may remove a watched directory. A directory created through the v3 API has
+	// no key of its own, so only the keys inside it produce events.
 	relevant := func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.watchesPath(pathOf(c.KV.Key)) }
 	if !slices.ContainsFunc(changes, relevant) {
 		return nil, nil

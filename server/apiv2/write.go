@@ -42,7 +42,8 @@ func (t *pathLocks) lock(q *request) (release func()) {
 func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, error) {
 	defer h.locks.lock(q)()
 	for ctx.Err() == nil {
-		// An attempt holds the lock until it completes, even if the client disconnects.
+		// Ignore cancellation, so that the path stays locked until the write completes even if the client
+		// disconnects.
 		switch e, err := h.tryWrite(context.WithoutCancel(ctx), q); {
 		case err == nil:
 			return e, e.Node.Modified, nil

@@ -20,19 +20,22 @@ const segmentSize = 1 << 20
 // volumeLog is the write side of the WAL, which is a sequence of tidwall/wal logs (volumes), each in its own
 // directory.
 type volumeLog struct {
-	// loaded contains the paths of the files that Load returned.
+	// loaded lists the paths of the WAL files that Dir.Load read at startup.
 	loaded []string
 	// current is the tidwall/wal log (volume) to which records are appended, or nil before the first append.
 	current *tidwall.Log
 	path    string
-	// next is the record number that the current volume expects next.
+	// next is the number that the next record must have to be appended to the open tidwall/wal log.
 	next uint64
 	// batch is reused for every write, to avoid allocations.
 	batch tidwall.Batch
-	// numFiles counts the current volume's files, and size is the length of the newest in bytes. numDurable counts
-	// the files whose directory entries are synced, and is -1 until the volume's own entry is.
-	numFiles, numDurable int
-	size                 int
+	// numFiles counts the files of the open tidwall/wal log.
+	numFiles int
+	// numDurable counts the open log's files whose directory entries are synced. It is -1 until the entry of the log's
+	// own directory is synced.
+	numDurable int
+	// size is the length of the newest WAL file, in bytes.
+	size int
 }
 
 // volumeName returns the name of the WAL directory (volume) or file whose first record has the given number. It
@@ -223,7 +226,7 @@ func (d *Dir) startVolume(number uint64) error {
 	}{
 		{"remove", func() error { return os.RemoveAll(v.path) }},
 		{"make", func() error { return os.Mkdir(v.path, dirMode) }},
-		// tidwall/wal starts a new log at index 1. An empty file named after number makes it start there instead.
+		// tidwall/wal starts a new log at index 1, unless it finds a file that is named after another first index.
 		{"create", func() error { return os.WriteFile(filepath.Join(v.path, volumeName(number)), nil, fileMode) }},
 	} {
 		if err := d.step(s.name, s.do); err != nil {
