@@ -8,7 +8,10 @@ export class Axis {
   readonly #left: number;
   readonly #width: number;
 
-  /** `moments` are the simulated times of the steps, in ascending order. `left` and `width` are in pixels. */
+  /**
+   * Creates a time axis that starts at x = `left` and is `width` pixels wide. `moments` holds the simulated
+   * time of each step of a bug's explanation, in ascending order.
+   */
   constructor(moments: readonly number[], left: number, width: number) {
     const [first = 0, last = 0] = [moments[0], moments.at(-1)];
     const margin = Math.max((last - first) / 8, 1e6);
@@ -27,7 +30,9 @@ export class Axis {
     return this.#times.at(-1) ?? 0;
   }
 
-  /** Returns the x coordinate of breakpoint i: the start, each step, or the end. */
+  /**
+   * Returns the x coordinate of breakpoint `i` of this piecewise linear axis. Breakpoint 0 is the left end.
+   */
   #breakpointX(i: number): number {
     const shares = [0, 0.1, 0.4, 0.85, 1];
     return this.#left + this.#width * (shares[i] ?? 1);

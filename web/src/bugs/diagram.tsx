@@ -7,11 +7,11 @@ import { Axis, fitLabel, roleBars, selectArrows } from "./diagram-layout";
 
 /** The run that RunDiagram draws, and the steps of the bug's explanation to mark in it. */
 interface DiagramProps {
-  /** The last frame of the run, including all past messages. */
+  /** The simulation state at the end of the run, including all past messages. */
   frame: Frame;
   /** The time of each step of the bug's explanation, in simulated nanoseconds. */
   moments: readonly number[];
-  /** The index in moments of the selected step. */
+  /** The index of the step that the user has selected in the bug's explanation. */
   current: number;
 }
 

@@ -42,7 +42,8 @@ export function BugPage({ narrative, player }: { narrative: Narrative; player: P
   }, [narrative, player]);
 
   const go = async (to: number) => {
-    // Selecting the current step again returns to the violation.
+    // Clicking the already selected step of the explanation jumps to the last step, which shows the
+    // violation.
     const next = to === step ? last : to;
     setStep(next);
     if (!player) return;

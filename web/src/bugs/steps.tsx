@@ -3,7 +3,7 @@ import type { Step } from "../engine/narratives";
 /** The steps of a bug's explanation. onPick receives the index of the clicked step. */
 interface StepsProps {
   steps: readonly Step[];
-  /** The index of the selected step, -1 for none. */
+  /** The index of the selected step of the bug's explanation, or -1 if none is selected. */
   current: number;
   onPick: (step: number) => void;
 }

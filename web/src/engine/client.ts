@@ -48,7 +48,9 @@ export class WorkerEngine implements Engine {
     this.#fail("it was stopped");
   }
 
-  /** Handles a message from the worker: its compiled module, a response, or a fatal error. */
+  /**
+   * Handles a message from the simulator's Web Worker: compiled WebAssembly, a response, or a fatal error.
+   */
   #onMessage(message: WorkerMessage): void {
     switch (message.kind) {
       case "compiled":
@@ -63,7 +65,7 @@ export class WorkerEngine implements Engine {
     }
   }
 
-  /** Resolves the oldest pending call with the frame encoded in `json`. */
+  /** Resolves the oldest pending simulator call with the response encoded in `json`. */
   #resolveNext(json: string): void {
     const call = this.#pending.shift();
     try {

@@ -24,7 +24,7 @@ export function cacheModule(module: WebAssembly.Module): void {
   cachedModule = module;
 }
 
-/** The worker that an inline script started before the bundle loaded; see build/preload-engine.ts. */
+/** Holds the simulator's Web Worker if an inline script started it early, while this bundle was loading. */
 const preloaded = globalThis as { engine?: Worker | undefined };
 
 /** Returns a Web Worker that runs the simulator, reusing the worker started during page load if possible. */
@@ -43,7 +43,7 @@ export function startWorker(): Worker {
 function newWorker(): Worker {
   const code = inlinedAsset("engine-worker");
   if (code === null) return new Worker(trustedScriptUrl(worker), { type: "module", name: "engine" });
-  // Browsers do not start module workers from local files.
+  // Run the script as a classic worker from a blob URL, because file: pages can't start module workers.
   const url = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
   return new Worker(trustedScriptUrl(url), { name: "engine" });
 }

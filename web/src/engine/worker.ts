@@ -1,4 +1,5 @@
-// The worker in which the engine runs. It responds to each command with a frame.
+// The Web Worker that runs the Go simulator (engine). It answers each command with the new simulation
+// state.
 import "../../engine/wasm_exec.js";
 import type { StartMessage, WorkerMessage } from "./protocol";
 
@@ -23,9 +24,9 @@ function reportFatal(error: unknown): void {
   postToMainThread({ kind: "dead", reason: error instanceof Error ? error.message : String(error) });
 }
 
-/** Settles when the engine runs, or when it can't be started. */
+/** Settles once the WebAssembly simulator has started, or has failed to start. */
 let engineStarted: Promise<void> = Promise.resolve();
-/** The module that this worker compiled, until it has been sent to the main thread. */
+/** The WebAssembly module that this worker compiled. It is cleared once sent to the main thread. */
 let unsentModule: WebAssembly.Module | undefined;
 
 /** Compiles the engine's WebAssembly if necessary, and starts its Go program. */

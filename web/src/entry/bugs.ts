@@ -1,4 +1,4 @@
-// The gallery of bugs and their narratives: bugs.html.
+// The entry point of bugs.html, which lists and explains the known bugs that the simulator can inject.
 import { startBugs } from "../bugs/start";
 import { rootElement } from "../shared/site";
 

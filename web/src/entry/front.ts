@@ -1,4 +1,4 @@
-// The front page: index.html.
+// The entry point of index.html, the site's front page.
 import { startFront } from "../front/start";
 import { currentPage, rootElement } from "../shared/site";
 

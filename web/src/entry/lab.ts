@@ -1,4 +1,4 @@
-// The lab: lab.html.
+// The entry point of lab.html, the full simulator UI (lab).
 import { startLab } from "../lab/start";
 import { rootElement } from "../shared/site";
 

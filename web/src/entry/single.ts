@@ -1,4 +1,5 @@
-// All pages in one file: castaway.html. The URL's fragment selects one.
+// The entry point of castaway.html, which bundles all pages in one file. The URL's fragment selects the
+// page.
 import { startBugs } from "../bugs/start";
 import { startFront } from "../front/start";
 import { startLab } from "../lab/start";

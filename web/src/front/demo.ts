@@ -29,7 +29,7 @@ export class Demo {
     this.#playback = new SlowMotion(player, reducedMotion, () => this.#onFrame());
   }
 
-  /** Opens the scenario and reports whether that succeeded. */
+  /** Loads the text `scenario` into the front page's simulator, and reports whether that succeeded. */
   start(scenario: string): Promise<boolean> {
     this.#started = this.#open(scenario);
     return this.#started;
@@ -51,7 +51,10 @@ export class Demo {
     this.#playback.tick(milliseconds);
   }
 
-  /** Isolates or reconnects a member; 0 reconnects all. */
+  /**
+   * Partitions the member with ID `member` from all others, or reconnects it if it is already isolated. An
+   * ID of 0 reconnects all members.
+   */
   async toggleIsolation(member: number): Promise<void> {
     if (!(await this.#started)) return; // a click may come before the engine has loaded
     const { isolated } = this.scene.value;
@@ -60,7 +63,10 @@ export class Demo {
     await this.#playback.update(() => this.#player.act(action));
   }
 
-  /** Publishes the state of the new frame, and returns for how many milliseconds to freeze playback. */
+  /**
+   * Publishes the newest simulation state for rendering. Returns how many milliseconds playback should
+   * freeze, so that the visitor can read about an event such as an election.
+   */
   #onFrame(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;

@@ -14,7 +14,7 @@ import { SiteLinks } from "./site-links";
 /** The state that the front page renders, and the callback that isolates or reconnects a member. */
 interface FrontProps {
   scene: ReadonlySignal<Scene>;
-  /** Isolates or reconnects a member; 0 reconnects all. */
+  /** Toggles the network isolation of the member with ID `member`. An ID of 0 reconnects all members. */
   onToggle: (member: number) => void;
 }
 
@@ -96,7 +96,7 @@ function IsolateButton({ scene, onToggle, onPreview }: IsolateButtonProps) {
 interface ClusterProps {
   scene: Scene;
   onToggle: (member: number) => void;
-  /** Whether to preview the partition around the leader. */
+  /** Whether to outline the partition that the "Isolate the leader" button would create. */
   preview: boolean;
 }
 

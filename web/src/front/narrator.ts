@@ -35,7 +35,7 @@ export function viableCandidates(frame: FigureFrame, isolatedIds: readonly numbe
 export interface StrandedEntry {
   member: number;
   entry: Entry;
-  /** Whether another leader's entry has replaced it. */
+  /** Whether a later leader has overwritten this uncommitted log entry. */
   replaced: boolean;
 }
 
@@ -106,7 +106,10 @@ export class Narrator {
   /** The client whose compare-and-swap failed last, and when. */
   #lastFailure = { name: "", at: Number.NEGATIVE_INFINITY };
 
-  /** Processes the next frame, and returns the most important event since the previous frame, if any. */
+  /**
+   * Compares the simulation state `frame` with the previous state, and returns the most important change,
+   * such as a new leader. Returns undefined if nothing notable happened.
+   */
   observe(frame: FigureFrame): Milestone | undefined {
     const isolated = isolatedMembers(frame);
     const leader = connectedLeader(frame, isolated);

@@ -25,7 +25,8 @@ export function App({ player }: { player: Player }) {
   const [help, setHelp] = useState(false);
   const openHelp = useCallback(() => setHelp(true), []);
   const closeHelp = useCallback(() => setHelp(false), []);
-  // Subscribe only to whether a run is open, so that the whole lab does not re-render on every frame.
+  // Subscribe only to whether a simulation is loaded, so that the whole UI does not re-render on every
+  // update.
   const hasRun = useComputed(() => player.frame.value !== null).value;
   useFirstFrameMark(hasRun);
   useShortcuts(player, openHelp);

@@ -21,7 +21,7 @@ export function startLab(root: HTMLElement): void {
   applyTheme();
   render(<App player={player} />, root);
   startAnimationLoop((elapsedMs) => player.tick(elapsedMs));
-  // Opens a link that is pasted into the address bar of the open page.
+  // Pasting a shared run's URL into the address bar changes only the fragment, so the page does not reload.
   addEventListener("hashchange", () => {
     const { link, live } = parseUrlParams(location.search, location.hash);
     if (link !== "") void openLink(player, link);

@@ -160,12 +160,12 @@ function Clients({ frame, layout, lessonClients, offers }: ClientsProps) {
 /** The state and position of one client in a lesson's diagram. */
 interface ClientProps {
   lessonClient: LessonClient;
-  /** Undefined until the client has sent a request. */
+  /** The client's state in the simulation, or undefined until the client has sent a request. */
   client: ClientState | undefined;
   at: Point;
   layout: FigureLayout;
   now: number;
-  /** Set if an action button occupies the position of the response. */
+  /** Whether to hide the client's last response, because a button is drawn in the same place. */
   hideResponse: boolean;
 }
 

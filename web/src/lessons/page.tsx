@@ -26,7 +26,7 @@ export function LessonPage({ text, run }: LessonPageProps) {
   const step: LessonStep = run?.step.value ?? { at: "question" };
   const ended = step.at === "end";
   useShortcuts(run);
-  // Save progress before painting, in case the user leaves immediately.
+  // Record a completed lesson before the browser paints, in case the user leaves the page immediately.
   useLayoutEffect(() => {
     if (ended) markCompleted(text.name);
   }, [ended, text]);

@@ -45,19 +45,19 @@ export class LessonRun {
   readonly player: Player;
   /** The user's answer to the lesson's opening quiz question, or null if there is none yet. */
   readonly guess = signal<string | null>(null);
-  /** The actions performed so far, as returned by actionKey. */
+  /** The actions that the user has performed, each prefixed with the index of its task: "0 isolate S1". */
   readonly #performed = signal<readonly string[]>([]);
   readonly paused = signal(false);
-  /** Whether the explanation stays hidden until the user advances to it, as in a lecture. */
+  /** Whether the lesson's closing explanation stays hidden until the user asks for it, as in a lecture. */
   readonly #defersExplanation: () => boolean;
   readonly #explanationRevealed = signal(false);
-  /** Why the last action was rejected, "" if it was not. */
+  /** The simulator's error message for the user's last action, or "" if the action succeeded. */
   readonly problem = signal("");
   readonly #playback: SlowMotion;
   readonly #reducedMotion: boolean;
   readonly #scenario: string;
   #previousFrame: Frame | null = null;
-  /** The simulated time of the last action. */
+  /** The simulated time of the user's last action, such as isolating a member, in nanoseconds. */
   #lastActionAt = Number.NEGATIVE_INFINITY;
   /** Whether next() is running. Further calls are ignored until it returns. */
   #stepping = false;
@@ -71,8 +71,8 @@ export class LessonRun {
   }
 
   /**
-   * The frame to show. Null until the run is open, because the player may still hold another lesson's
-   * frame.
+   * The simulation state to display. It is null until this lesson's scenario is loaded, so that another
+   * lesson's state is never shown.
    */
   readonly frame = computed(() => (this.#isOpen.value ? this.player.frame.value : null));
   readonly #isOpen = signal(false);
@@ -91,7 +91,10 @@ export class LessonRun {
       : { at: "end" };
   });
 
-  /** The actions to suggest for the current goal: for each client and member, its first remaining action. */
+  /**
+   * The actions, such as "isolate S1", to offer as buttons for the lesson's current task. Each client or
+   * member gets at most one button at a time.
+   */
   readonly offers = computed((): readonly Offer[] => {
     const goal = this.#currentGoal();
     if (!goal || goal.reached) return [];
@@ -110,7 +113,8 @@ export class LessonRun {
     for (const c of this.frame.value?.clients ?? []) add(known, c.name, c.member);
     for (const o of this.offers.value) add(known, o.client, o.member);
     this.#clientMembers = known;
-    // Reserve room for the clients of later goals, so that the layout stays stable.
+    // Include clients that only appear in the lesson's later tasks, so that the diagram's layout stays
+    // stable.
     const all = new Map(known);
     for (const o of this.lesson.value?.goals.flatMap((g) => g.offers) ?? []) add(all, o.client, o.member);
     return [...all].map(([name, member]) => ({ name, member })).slice(0, maxClients);
@@ -124,13 +128,16 @@ export class LessonRun {
     return step.at === "goal" ? this.lesson.value?.goals[step.goal] : undefined;
   }
 
-  /** Qualifies an action with the current goal, because another goal may need the same action again. */
+  /**
+   * Returns `action` prefixed with the index of the lesson's current task, so that the same action is
+   * tracked separately for each task.
+   */
   #actionKey(action: string): string {
     const step = this.step.value;
     return `${step.at === "goal" ? step.goal : ""} ${action}`;
   }
 
-  /** Whether actionTimeout has elapsed since the last action. */
+  /** Whether the user's last action was more than actionTimeout ago, in simulated time. */
   #actionTimedOut(): boolean {
     return this.#now() > this.#lastActionAt + actionTimeout;
   }
@@ -154,7 +161,7 @@ export class LessonRun {
     });
   }
 
-  /** Records the answer to the quiz question, which advances to the first goal. */
+  /** Records the user's answer to the opening quiz question, which starts the lesson's first task. */
   submitGuess(choice: string): void {
     this.guess.value = choice;
   }
@@ -168,13 +175,13 @@ export class LessonRun {
     else if (!this.#reducedMotion) this.#playback.tick(milliseconds, waitingSpeed);
   }
 
-  /** Performs an action, given in scenario syntax, and resumes playback. */
+  /** Applies `action`, such as "crash S2", to the simulated cluster, and resumes playback. */
   async act(action: string): Promise<void> {
     await this.#playback.update(() => this.#perform(action));
     this.paused.value = false;
   }
 
-  /** Sends `action` to the engine, and records it as performed, or records why it was rejected. */
+  /** Applies `action` to the simulated cluster. Records it in #performed, or its error in this.problem. */
   async #perform(action: string): Promise<void> {
     const name = this.#actionKey(action);
     const problem = await this.player.act(action);
@@ -185,7 +192,8 @@ export class LessonRun {
   }
 
   /**
-   * Advances by one step: skips the question, performs the next action, runs to its effect, or reveals the
+   * Moves the lesson forward by one step. Depending on the user's progress, it skips the opening quiz,
+   * performs the next suggested action, simulates until an action takes effect, or reveals the closing
    * explanation.
    */
   async next(): Promise<void> {
@@ -196,7 +204,8 @@ export class LessonRun {
     else if (this.#currentGoal()?.reached) this.#explanationRevealed.value = true;
     else if (this.step.value.at === "goal") {
       await this.#playback.update(async () => {
-        // Let the previous action take effect first. That alone may reach the goal.
+        // Simulate a while before performing another action, because the previous action may yet complete
+        // the lesson's current task.
         const before = this.step.value;
         if (offer)
           await this.#advanceUntil(
@@ -214,7 +223,10 @@ export class LessonRun {
     this.#stepping = false;
   }
 
-  /** Advances to the simulated time `until`, or until shouldStop(starting frame, current frame) is true. */
+  /**
+   * Advances to the simulated time `until`. Stops early once `shouldStop`, given the initial and the
+   * current simulation state, returns true.
+   */
   async #advanceUntil(until: number, shouldStop: (before: Frame, after: Frame) => boolean): Promise<void> {
     const before = this.player.frame.value;
     while (before && this.#now() < until) {

@@ -27,13 +27,13 @@ export interface LessonText {
   number: number;
   title: string;
   minutes: number;
-  /** What the reader can do after the lesson. */
+  /** The lesson's learning objective. */
   objective: string;
   intro: Block[];
-  /** The instructions for each goal. */
+  /** The instructions for each task (goal) of the lesson, in order. */
   goals: Section[];
-  /** Shown when all goals are reached. */
+  /** The lesson's closing explanation, shown once the user has completed all tasks. */
   explanation: Section;
-  /** The notes for the lecturer. */
+  /** Teaching notes for a lecturer who presents this lesson. */
   notes: { label: string; text: Span[] }[];
 }

@@ -13,13 +13,16 @@ export interface Point {
 export interface Ring {
   width: number;
   height: number;
-  /** The outer radius of a member, timer ring included. */
+  /** The radius of a member's circle in pixels, including the timer countdown arc around it. */
   radius: number;
   /** The member IDs, clockwise from the top. positions and stripOffsets have the same order. */
   ids: number[];
   positions: Point[];
   center: Point;
-  /** The top center of each member's log strip, relative to the member's center. */
+  /**
+   * For each member, the offset from its center to the top center of the row of log entries drawn next to
+   * it.
+   */
   stripOffsets: Point[];
   /** The maximum width of the strip of log entries next to a member; 0 if there is no room for strips. */
   stripWidth: number;

@@ -1,6 +1,6 @@
 import { type Page, pageUrl } from "./site";
 
-/** The site's navigation header. The lab has its own. */
+/** The navigation header of all pages except the full simulator UI (lab). */
 export function SiteHeader({ current }: { current?: Page }) {
   return (
     <header class="site-header">

@@ -1,6 +1,6 @@
 // Package check implements castaway check, which checks recorded histories for linearizability.
 //
-// A fileChecker reads one history and selects its model. A short history is checked in memory, which gives the best
-// explanations. Once maxInMemoryOps operations have been read, it switches to a streaming checker. With --checker
-// porcupine the whole history is always loaded. All three paths end in reportVerdict.
+// A fileChecker reads one history and selects the sequential model to check it against. A short history is checked in
+// memory, which gives the best explanations. After maxInMemoryOps operations, the fileChecker switches to a streaming
+// checker. With --checker porcupine the whole history is always loaded.
 package check

@@ -35,10 +35,11 @@ type fileChecker struct {
 	// multipleFiles is set if several files are checked. Each verdict then begins with the file's name.
 	multipleFiles bool
 
-	// model is the name of the model in use, and guessReason explains the choice if it was inferred. keyedValues
-	// is set if the history's values are [key value] pairs.
-	model, guessReason string
-	keyedValues        bool
+	model string // name of the sequential model, such as a register, that the history is checked against
+	// guessReason tells the user why the model was inferred from the operations. It is "" if a model was specified.
+	guessReason string
+	// keyedValues is set if each operation's value in the history is a [key value] pair.
+	keyedValues bool
 
 	reader   *history.Reader
 	entries  []history.Entry

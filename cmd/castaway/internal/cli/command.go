@@ -14,11 +14,11 @@ import (
 // Exit statuses of all commands.
 const (
 	StatusOK = 0
-	// StatusFailed means that a check failed, or that the environment kept the command from doing its work.
+	// StatusFailed is the exit status after a failed check, or after a runtime failure such as an I/O error.
 	StatusFailed = 1
 	// StatusBadInput means that a flag, an argument or an input file is invalid.
 	StatusBadInput = 2
-	// StatusUndecided means that a check ended without a verdict.
+	// StatusUndecided is the exit status when a checker gives up without a verdict, for example on a timeout.
 	StatusUndecided = 3
 )
 
@@ -28,7 +28,7 @@ var (
 	ErrUndecided   = errors.New("undecided")
 )
 
-// failureError wraps an error that should exit with StatusFailed instead of StatusBadInput; see Failure.
+// failureError wraps an error that is not caused by invalid input, so that the process exits with StatusFailed.
 type failureError struct{ error }
 
 func (f failureError) Unwrap() error { return f.error }

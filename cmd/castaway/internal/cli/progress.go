@@ -19,7 +19,7 @@ type Progress struct {
 	out     io.Writer
 	started time.Time
 	bar     *progressbar.ProgressBar
-	// phase says what the current bar shows: "reading", "searching" or "status".
+	// phase identifies the activity that the progress bar currently shows: "reading", "searching" or "status".
 	phase string
 }
 

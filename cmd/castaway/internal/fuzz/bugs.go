@@ -25,7 +25,7 @@ each one violates. The line "bug NAME" in a scenario injects one.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, b := range bugs.All() {
-				//nolint:errcheck // Flush returns the error
+				//nolint:errcheck // table.Flush below reports write errors
 				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Violates, b.Summary)
 			}
 			if err := table.Flush(); err != nil {

@@ -67,7 +67,7 @@ const fuzzGCPercent = 400
 type bugScore struct {
 	searches    int
 	runs, lines []int
-	// violations counts the successful searches by the property that was violated.
+	// violations maps the name of a correctness property to the number of fuzzer searches that found it violated.
 	violations    map[string]int
 	seconds       []float64
 	shrinkSeconds []float64

@@ -23,19 +23,17 @@ type search struct {
 	out, stderr io.Writer
 	progress    *cli.Progress
 	started     time.Time
-	// interrupted reports whether a signal stopped the search, as opposed to the --for time limit.
+	// interrupted reports whether fuzzing was stopped by a signal, rather than by the --for time limit.
 	interrupted func() bool
 
-	mu sync.Mutex
-	// runs and simulated are the run count and simulated time of all jobs in this process. features is the largest
-	// Coverage.Size of any job.
-	runs, features int
-	simulated      unit.Time
-	// found counts the runs that violated a property. reported lists the violations that were shrunk and printed.
-	found    int
-	reported []reportedFinding
-	// castawayBug is set after a panic or a checker disagreement, which fails the command even if a bug was
-	// injected.
+	mu        sync.Mutex
+	runs      int               // simulations finished by all jobs in this process
+	features  int               // most coverage features that any one job has reached
+	simulated unit.Time         // total simulated time of the finished simulations
+	found     int               // simulations that violated a correctness property
+	reported  []reportedFinding // violations that were minimized and printed
+	// castawayBug is set if a run exposed a defect in castaway itself: a panic, or two checkers that disagree. The
+	// command then fails, even if it was expected to find a violation.
 	castawayBug bool
 }
 
@@ -48,14 +46,15 @@ type reportedFinding struct {
 	Shards   int    `json:"shards"`
 	Lines    int    `json:"lines"`
 	Scenario string `json:"scenario"`
-	// File is the path of the shrunk scenario, if --out is set.
+	// File is the path at which the minimized failing scenario was saved. It is empty unless --out is set.
 	File string `json:"file,omitempty"`
 }
 
 const (
-	// For each violated property, a shard saves the first maxSaved failing runs, and shrinks the first maxShrunk.
+	// maxShrunk is the number of failing runs that a fuzzing shard minimizes for each violated property.
 	maxShrunk = 3
-	maxSaved  = 20
+	// maxSaved is the number of failing runs that a fuzzing shard saves for each violated property.
+	maxSaved = 20
 )
 
 // run runs each campaign shard in its own goroutine, until --seeds runs are done or ctx is canceled. An error in any

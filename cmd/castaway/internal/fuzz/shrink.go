@@ -72,7 +72,7 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	s.Progress = func(s *shrink.Shrinker) {
 		if name != "" && time.Since(saved) > time.Second {
 			saved = time.Now()
-			// This checkpoint is best effort. writeShrunk writes the same file at the end, and reports any error.
+			// Saving the smallest scenario so far is best effort. The final write of this file reports any error.
 			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated()))
 		}
 	}

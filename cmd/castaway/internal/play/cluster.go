@@ -18,15 +18,14 @@ import (
 
 // clusterOptions are the flags of castaway cluster.
 type clusterOptions struct {
-	members  int
-	port     uint16
-	seed     string
-	duration time.Duration
-	// save is the output file for the run's scenario, and record is the output file for the client history. Either
-	// may be "".
-	save, record string
-	// playground is set to also serve the browser UI. noOpen suppresses opening it in a browser.
-	playground, noOpen bool
+	members    int
+	port       uint16
+	seed       string
+	duration   time.Duration
+	save       string // output file for a scenario that reproduces the run, or "" for none
+	record     string // output file for the history of client operations, or "" for none
+	playground bool   // whether to also serve the browser UI
+	noOpen     bool   // whether to skip launching a browser for the UI
 	// bug names the bug that the scenario file injects into the cluster, or is "".
 	bug string
 }
@@ -88,7 +87,8 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 			action.MaxMembers, o.members)
 	}
 	c := raftsim.DefaultConfig(o.members)
-	// Parsing a scenario always adds the console client, so add it here too, or a saved run would replay differently.
+	// Every parsed scenario has a client for interactively typed commands. Add that client here too, so that a run
+	// saved as a scenario replays identically.
 	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}}
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)

@@ -33,7 +33,7 @@ type servedCluster struct {
 	serving sync.WaitGroup
 
 	mu sync.Mutex
-	// out is the standard output. mu serializes writes from the simulator, console and main goroutines.
+	// out is the standard output. Writers must hold mu, because several goroutines print.
 	out io.Writer
 	// clients is the number of client connections accepted so far, including closed connections.
 	clients int

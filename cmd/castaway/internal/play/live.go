@@ -31,10 +31,11 @@ type liveAPI struct {
 // liveUpdate is the response to GET /live: the actions since the last poll, which the browser replays in its own
 // simulator.
 type liveUpdate struct {
-	// Run is a scenario with the actions applied to the cluster. It ends at Until, in simulated nanoseconds.
-	Run   string `json:"run"`
-	Until int64  `json:"until"`
-	// Hash is the hash of all events up to Until. The browser compares it with the hash of its own replay.
+	// Run is the text of a scenario with the actions, such as crashes, applied to the cluster since the last poll.
+	Run string `json:"run"`
+	// Until is the cluster's current simulated time, in nanoseconds.
+	Until int64 `json:"until"`
+	// Hash is the hash of all simulator events so far. The browser uses it to verify its replay of the cluster.
 	Hash string `json:"hash"`
 }
 
@@ -58,7 +59,7 @@ func (s *servedCluster) servePlayground(ctx context.Context, assets fs.FS, port 
 	if err != nil {
 		return "", err
 	}
-	// The error can be ignored, because the playground reports a lost connection.
+	// An HTTP server error can be ignored here, because the browser UI tells the user that it lost its connection.
 	s.serving.Go(func() { _ = serveHTTP(ctx, listener, requireLocalHost(mux)) })
 	return fmt.Sprintf("http://%s/lab.html#live=%s", listener.Addr(), l.token), nil
 }

@@ -34,9 +34,8 @@ type playgroundServer struct {
 	addr   string
 	port   uint16
 	noOpen bool
-	// assets contains the built playground. run is the scenario to open, or nil.
-	assets fs.FS
-	run    *scenario.Scenario
+	assets fs.FS              // static files of the browser UI
+	run    *scenario.Scenario // scenario for the UI to open at startup, or nil for none
 	out    io.Writer
 }
 

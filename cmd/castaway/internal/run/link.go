@@ -101,8 +101,8 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 	return l, nil
 }
 
-// replayLink runs and prints the scenario in l, and returns cli.ErrCheckFailed if a check fails or the run's hashes
-// differ from the hashes in l. It writes an HTML report if reportPath is not "".
+// replayLink runs and prints the scenario from the shared playground URL l. It returns cli.ErrCheckFailed if a check
+// fails or the replay diverges from the original run. It writes an HTML report if reportPath is not "".
 func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	marks := link.NewReplay(l)
 	r := &runOutput{
@@ -121,13 +121,14 @@ func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	return nil
 }
 
-// replayPrinter is a textPrinter that also reports whether the run matched the hashes stored in its playground link.
+// replayPrinter prints the replay of a run that was shared as a playground URL. The URL holds hashes of the original
+// run's events, so the printer can also report whether the replay diverged.
 type replayPrinter struct {
 	textPrinter
 	marks *link.Replay
 }
 
-// end prints the verdict, followed by whether the run matched the hashes in the link.
+// end prints the verdict of a run replayed from a shared URL, and whether the replay reproduced the original run.
 func (r *replayPrinter) end(result *scenario.Result) error {
 	err := r.textPrinter.end(result)
 	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Describe("castaway "+cli.Version()))

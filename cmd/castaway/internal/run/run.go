@@ -21,7 +21,7 @@ import (
 type printer interface {
 	begin(*scenario.Scenario)
 	event(*trace.Event)
-	// end prints the result of the run. It returns the first write error since begin.
+	// end prints the run's verdict. It returns the first write error that occurred while printing the run.
 	end(*scenario.Result) error
 }
 
@@ -77,9 +77,9 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 // runOutput holds the destinations of a run's output: the printed trace, and optionally an HTML report.
 type runOutput struct {
 	printer
-	out *cli.Output
-	// name is the scenario's file name. reportPath is the value of --report.
-	name, reportPath string
+	out        *cli.Output
+	name       string // display name of the scenario, usually its file name
+	reportPath string // output file for the HTML report, or "" for none
 	// observers are called after every step of the simulator.
 	observers []func(*raftsim.World)
 }

@@ -53,12 +53,14 @@ type repeatFolder struct {
 	out io.Writer
 	// printed holds the most recently printed lines, newest first.
 	printed []traceLine
-	// period is the number of lines in the group that is currently repeating, or 0 if nothing repeats. repetitions
-	// counts the complete repeats. lastComplete and partial buffer the last complete repeat and the unfinished
-	// repeat.
-	period                int
-	repetitions           int
-	lastComplete, partial []traceLine
+	// period is the number of output lines in the group that is currently repeating, or 0 if nothing repeats.
+	period int
+	// repetitions counts how often a group of output lines has recurred in full since it was printed.
+	repetitions int
+	// lastComplete buffers the latest full repetition of a repeating group of output lines.
+	lastComplete []traceLine
+	// partial buffers the output lines of a repetition that is not complete yet.
+	partial []traceLine
 }
 
 // traceLine is one line of the trace with its simulated time.
@@ -103,7 +105,7 @@ func (f *repeatFolder) flush() {
 			what = fmt.Sprintf("these %d lines ", f.period)
 		}
 		end := last[len(last)-1].at
-		//nolint:errcheck // Flush returns the error
+		//nolint:errcheck // write errors are reported when the output is flushed
 		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n",
 			"", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond)
 		f.printed = nil

@@ -146,7 +146,7 @@ function useCompletions(player: Player) {
       latestRequest.current++;
       show([]);
     },
-    /** Moves the highlight by `by` completions, wrapping around through "none highlighted". */
+    /** Moves the highlight in the completion list by the given offset. Moving past either end clears it. */
     move: (by: number) => {
       const places = choices.length + 1;
       setActive(((active + 1 + by + places) % places) - 1);

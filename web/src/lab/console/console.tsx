@@ -28,7 +28,7 @@ const examples: readonly { label: string; text: string }[] = [
 /** The props of the etcdctl console: the simulation's controller, and the member that receives commands. */
 interface ConsoleProps {
   player: Player;
-  /** The member that receives the commands, 0 for the leader. */
+  /** The ID of the member that receives console commands, or 0 to send them to the leader. */
   member: number;
   onMember: (member: number) => void;
 }
@@ -50,7 +50,7 @@ export function Console({ player, member, onMember }: ConsoleProps) {
     const rejection = await player.act(`client ${client}@${name} ${command}`);
     setProblem(rejection ?? null);
     if (rejection) return;
-    // The user may have typed the next command while the engine was busy.
+    // Clear the input line, unless the user has already started typing the next command.
     setText((current) => (current === text ? "" : current));
     player.play();
   };
@@ -186,7 +186,7 @@ interface TranscriptProps {
   ops: Op[];
   client: string;
   frame: Frame;
-  /** The transaction that is being typed, or "". */
+  /** A formatted preview of the etcdctl txn command being typed, or "" if there is none. */
   txnPreview: string;
 }
 

@@ -20,7 +20,7 @@ export function ScenarioEditor({ player }: ScenarioEditorProps) {
   const submit = async (send: (text: string) => Promise<Problem | undefined>) => {
     const rejection = await send(edited?.text ?? text);
     if (!rejection && edited) currentExample.value = "";
-    // Keep what the user has typed while the engine was busy.
+    // If the user kept typing while the simulator processed the submitted text, leave the newer text alone.
     if (draft.peek()?.text !== edited?.text) return;
     if (!rejection) {
       draft.value = null;

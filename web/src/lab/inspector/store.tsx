@@ -9,7 +9,10 @@ import { Leases, Watchers } from "./leases";
 interface StoreProps {
   store: Store;
   members: Member[];
-  /** The member (0 for the leader) and the revision (0 for the newest) that the user selected. */
+  /**
+   * Selects whose key-value store is shown (member 0 is the leader), and at which revision (0 is the
+   * newest).
+   */
   options: Pick<ViewOptions, "member" | "revision">;
   onOptions: (change: Partial<ViewOptions>) => void;
 }

@@ -16,7 +16,7 @@ import { ShareButton } from "./share";
 
 /** The props of the top bar. `player` controls the simulation, and `onHelp` opens the help dialog. */
 interface HeaderProps {
-  /** Whether the engine has opened a run. Until then, the controls that need one are hidden. */
+  /** Whether a simulation is loaded. Controls that act on the simulation are hidden until then. */
   hasRun: boolean;
   player: Player;
   onHelp: () => void;

@@ -77,7 +77,7 @@ async function setTimers(player: Player, members: Member[], expiry: (i: number) 
   const playing = player.playing.value;
   player.pause();
   for (const [i, member] of members.entries()) {
-    // When a clock jumps ahead, its timers expire earlier by the same time.
+    // Stepping a clock forward makes its timers fire earlier. Scale the step by the clock's drift (in ppm).
     const jump = Math.round((member.timerUntil - expiry(i)) * (1 + member.clockRate / 1e6));
     if (jump !== 0) await player.act(`clock ${member.name} jump ${jump > 0 ? "+" : ""}${jump}ns`);
   }

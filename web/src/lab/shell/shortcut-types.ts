@@ -9,9 +9,9 @@ export interface ShortcutContext {
 
 /** A keyboard shortcut. The help dialog is generated from the same data. */
 export interface Shortcut {
-  /** The key's name in the help dialog. A shortcut without one is not listed. */
+  /** The key's name in the help dialog. If it is "", the dialog omits the shortcut. */
   label: string;
-  /** The key combinations that trigger the shortcut, such as "Ctrl+Shift+z"; see keyCombination. */
+  /** The key combinations that trigger the shortcut, such as "Ctrl+Shift+z". */
   combinations: readonly string[];
   description: string;
   run: (context: ShortcutContext) => void;

@@ -32,7 +32,7 @@ export function Workspace({ player }: WorkspaceProps) {
   useViewOptionsSync(player);
   const compared = useFrameSelector(player, (f) => f.comparison !== undefined);
   return (
-    // An embedded lab shows all its selected panels at once, even if it is narrow.
+    // When embedded in another page, the UI shows all requested panels at once, even in a narrow frame.
     <main
       class={compared ? "workspace compared" : "workspace"}
       data-pane={urlParams.embed ? "timeline" : activePane.value}
@@ -45,8 +45,8 @@ export function Workspace({ player }: WorkspaceProps) {
 }
 
 /**
- * The side column: event log, inspector, store and console. In single-pane mode, MainPanel has the event
- * log.
+ * The side column, with the event log, member inspector, key-value store and console. It omits the event
+ * log when only one pane fits on the screen.
  */
 function SidePanels({ player }: WorkspaceProps) {
   const eventLog = !urlParams.embed && !singlePane.value;
@@ -87,7 +87,8 @@ function setConsoleMember(id: number): void {
 
 /** The panel with tabs for the cluster diagram, the space-time diagram and the scenario editor. */
 function MainPanel({ player }: WorkspaceProps) {
-  // In single-pane mode, the editor replaces the diagram, and the event log goes below the diagram.
+  // When only one pane fits on the screen, the scenario editor replaces the cluster diagram, and the event
+  // log moves below the diagram.
   const stage = (view: StageProps["view"], editor?: ComponentChildren) => (
     <>
       {editor}
@@ -149,7 +150,8 @@ function useViewOptionsSync(player: Player): void {
     const existing = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
     const { revision, window, ...selected } = viewOptions.value;
     const member = existing(selected.member);
-    // 0 requests timeline data up to the growing end of the run, for a viewport that includes that end.
+    // Request timeline data up to the end of the visible time range. 0 means up to the latest simulated
+    // time.
     const until = viewport.value && viewport.value.until < frame.head ? viewport.value.until : 0;
     const inspect =
       (activeTab("inspector") ?? "logs") === "logs" ? 0 : existing(selected.inspect) || leaderOrFirst(frame);

@@ -6,7 +6,7 @@ import { memberAt, type Point, type Ring } from "../../shared/geometry";
 export interface Drag {
   from: number;
   to: Point;
-  /** The member under the pointer, 0 for none. */
+  /** The ID of the member under the pointer, or 0 if there is none. */
   hovered: number;
 }
 

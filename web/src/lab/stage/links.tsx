@@ -16,7 +16,7 @@ export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMe
         const [p, q] = [memberPosition(r, a), memberPosition(r, b)];
         const d = `M${px(p.x)} ${px(p.y)}L${px(q.x)} ${px(q.y)}`;
         return (
-          // biome-ignore lint/a11y/noStaticElementInteractions: the same is offered by keyboard in the members' menus.
+          // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users reach a network link through a member's context menu.
           <g
             key={`${a}-${b}`}
             class="link"
@@ -52,7 +52,8 @@ export function LinkStates({ links, ring: r }: { links: LinkState[]; ring: Ring 
 /** Draws a slow, lossy or flapping link with its label. `both` is set if both directions are affected. */
 function DegradedLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring: Ring }) {
   const [p, q] = [memberPosition(r, link.from), memberPosition(r, link.to)];
-  // The label is not in the middle, where many links cross.
+  // Place the label a third of the way along the network link, because many links cross near their
+  // midpoints.
   const at = pointAlong({ from: p, to: q }, both ? 0.34 : 0.3);
   const text = both ? link.text : `→ ${link.text}`;
   const width = 12 + text.length * 6.7;

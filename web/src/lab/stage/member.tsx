@@ -18,7 +18,7 @@ interface MemberProps {
 /** Draws a member with its name, role and term. A click opens its context menu. */
 export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
   const at = memberPosition(ring, member.id);
-  // Memoize on these fields, which seldom change, because `member` changes with every log entry.
+  // Memoize the drawing on these rarely changing fields. The `member` object changes with every log entry.
   const { name, term, role, kind, isolated, paused, fatalError } = member;
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
@@ -188,9 +188,9 @@ function PausedMark({ radius }: { radius: number }) {
 export function Badges({ member, ring }: { member: Member; ring: Ring }) {
   const at = memberPosition(ring, member.id);
   const down = isStripAbove(ring, member.id);
-  // Badges must not cover the clients at the edges.
+  // Keep a member's status labels out of the diagram's side margins, where clients are drawn.
   const side = clientMargin(ring.width) - 4;
-  // Above a leader, there must be room for its crown.
+  // Status labels above a leader start further out, to leave room for its crown icon.
   const first = ring.radius + (member.role === "leader" && !down ? 22 : 12);
   return (
     <g class="badges">

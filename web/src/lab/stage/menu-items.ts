@@ -12,7 +12,10 @@ export interface MenuItem {
   action?: string;
   navigate?: Destination;
   submenu?: MenuItem[];
-  /** Prompts for a value, prefilled with `example`. `action` turns the input into a scenario action. */
+  /**
+   * If set, the menu item opens a text input, prefilled with `example`. The `action` callback converts the
+   * entered value to the simulator command to execute.
+   */
   field?: { label: string; example: string; action: (value: string) => string };
   /** Whether a separator precedes the item. */
   separator?: boolean;

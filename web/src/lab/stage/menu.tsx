@@ -19,7 +19,7 @@ interface MenuProps {
  */
 export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
   const box = useRef<HTMLDivElement>(null);
-  // Open submenus are tracked by label, because the items are rebuilt for every frame.
+  // Track open submenus by label, because the menu item objects are rebuilt on every simulation update.
   const [path, setPath] = useState<string[]>([]);
   const shown = submenuAt(items, path);
   const field = itemAt(items, path)?.field;

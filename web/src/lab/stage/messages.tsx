@@ -20,7 +20,7 @@ interface MessagesProps {
   latest: LatestFrame;
   ring: Ring;
   positions: Map<string, ClientPosition>;
-  /** Whether to merge messages into a few SVG paths, because playback is too fast to click on one. */
+  /** Whether to draw all messages as a few unclickable SVG paths, which is cheaper during fast playback. */
   batched: boolean;
   onOpen: OpenMenu;
 }
@@ -103,7 +103,7 @@ interface InFlightMessageProps {
 function InFlightMessage({ message, path, now, onOpen }: InFlightMessageProps) {
   const at = pointAlong(path, messageProgress(message, now));
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: the list of messages offers the same by keyboard.
+    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a message's menu from the list below the diagram.
     <g
       class={`message ${message.kind}${message.lost ? " lost" : ""}`}
       data-id={message.id}

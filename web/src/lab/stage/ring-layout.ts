@@ -82,7 +82,7 @@ function candidateParams(count: number, width: number, height: number): LayoutPa
       }
     }
   }
-  // Prefer the aspect ratio of the area that remains after margins for members, logs and clients.
+  // Favour ellipses shaped like the usable area: the diagram minus margins for members, logs and clients.
   const flat = (width - 250) / Math.max(1, height - 140);
   const score = (p: LayoutParams) => p.radius + entryWeight * p.entries - Math.abs(p.aspect - flat) / 10;
   return list.sort((a, b) => score(b) - score(a));
@@ -141,7 +141,8 @@ function uncheckedLayout(ids: number[], width: number, height: number, params: L
 function fitEllipse(count: number, width: number, height: number, aspect: number): Point[] {
   let [rx, ry] = [width / 2, height / 2];
   let points = ellipsePoints(count, rx, ry);
-  // A few points don't reach all sides of the rectangle, so the ellipse grows until they do.
+  // With few points, their bounding box is smaller than the ellipse. Enlarge the ellipse iteratively, so
+  // that the points fill the available area.
   for (let i = 0; i < 4; i++) {
     const box = bounds(points);
     if (box.width > 0) rx *= width / box.width;
@@ -154,7 +155,8 @@ function fitEllipse(count: number, width: number, height: number, aspect: number
 
 /** Returns `count` points at equal arc lengths on the ellipse with radii `rx` and `ry` around the origin. */
 function ellipsePoints(count: number, rx: number, ry: number): Point[] {
-  // Two members are side by side. Otherwise the first one is at the top.
+  // Start at the top of the ellipse. With only two members, start at the left, so that they sit side by
+  // side.
   const start = count === 2 ? -Math.PI : -Math.PI / 2;
   const steps = 360;
   const samples = Array.from({ length: steps + 1 }, (_, i) => {

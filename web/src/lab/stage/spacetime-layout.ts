@@ -23,14 +23,14 @@ export interface SpaceTimeLayout {
   height: number;
   top: number;
   bottom: number;
-  /** The simulated times at the top and bottom edges. Early in a run, `until` is still in the future. */
+  /** The simulated time at the top edge of the diagram, in nanoseconds. */
   from: number;
   until: number;
   /** The playback position, in simulated nanoseconds. */
   now: number;
   /**
-   * The simulated time relative to which elements are positioned, at or before `from`. It seldom changes,
-   * so scrolling only updates one transform.
+   * The simulated time that maps to y = 0 in the diagram's scrolling content. It seldom changes, so
+   * scrolling updates one SVG transform instead of every element.
    */
   origin: number;
   /** The horizontal distance between the vertical lines (tracks) of adjacent members, in pixels. */

@@ -293,7 +293,7 @@ function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
   const at = { x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction };
   const state = arrow.dropped ? " dropped" : arrow.inFlight ? " in-flight" : "";
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage offers the same by keyboard.
+    // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a message's menu from the list below the diagram.
     <g
       class={`arrow ${arrow.kind}${state}`}
       data-id={arrow.id}
@@ -357,7 +357,7 @@ function EventMarks({
         const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && maxChars >= 6;
         if (free) lowest.set(point.member, y);
         return (
-          // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage leads to the same moments by keyboard.
+          // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users select an event from the list below the diagram.
           <g
             key={`${point.time} ${point.member} ${i}`}
             class="point"

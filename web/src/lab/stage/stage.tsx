@@ -43,7 +43,7 @@ export interface StageProps {
   onConsole: (member: number) => void;
 }
 
-/** The stage: the lab's main diagram of the cluster, with its menus, lists and legend. */
+/** The simulator UI's main diagram of the cluster, with its context menus, message lists and legend. */
 export function Stage({ player, view, onConsole }: StageProps) {
   const container = useRef<HTMLDivElement>(null);
   const available = useSize(container, { width: 640, height: 470 });
@@ -227,9 +227,12 @@ function TimeWindowPicker() {
 /** The state and layout that ClusterDiagram draws, and its optional pointer and menu handlers. */
 interface ClusterDiagramProps {
   frame: Frame;
-  /** The unthrottled frame, for animating messages and timers. Defaults to `frame`. */
+  /**
+   * The newest simulation state, updated without throttling so that messages and timers move smoothly.
+   * Defaults to the `frame` prop.
+   */
   latest?: LatestFrame;
-  /** Whether to merge messages into a few SVG paths, because playback is too fast to click on one. */
+  /** Whether to draw all messages as a few unclickable SVG paths, which is cheaper during fast playback. */
   batched?: boolean;
   ring: Ring;
   /** The factor from diagram coordinates to CSS pixels. */
@@ -268,7 +271,7 @@ export function ClusterDiagram(props: ClusterDiagramProps) {
   const sides = partitionSides(r.ids, links);
   const positions = layOutClients(r, clients);
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a fieldset would have a frame and a legend.
+    // biome-ignore lint/a11y/useSemanticElements: this group is a diagram, so a form's <fieldset> does not fit.
     <div
       ref={box ?? null}
       class="diagram"
@@ -325,7 +328,7 @@ export function ClusterDiagram(props: ClusterDiagramProps) {
  */
 function Layer({ ring: r, scale, children }: { ring: Ring; scale: number; children: ComponentChildren }) {
   return (
-    // biome-ignore lint/a11y/noSvgWithoutTitle: the members and clients in it have names of their own.
+    // biome-ignore lint/a11y/noSvgWithoutTitle: each member and client in this SVG has its own accessible name.
     <svg
       width={px(r.width * scale)}
       height={px(r.height * scale)}

@@ -73,7 +73,7 @@ function arc(ring: Ring, memberId: number, fraction: number): string {
   if (fraction === 0) return "";
   const { x, y } = memberPosition(ring, memberId);
   const radius = timerRadius(ring);
-  // An arc that ends where it starts would be invisible.
+  // Stop just short of a full circle, because SVG does not draw an arc whose endpoints coincide.
   const angle = 2 * Math.PI * Math.min(fraction, 0.9999);
   const to = `${px(x + radius * Math.sin(angle))} ${px(y - radius * Math.cos(angle))}`;
   return `M${px(x)} ${px(y - radius)}A${px(radius)} ${px(radius)} 0 ${fraction > 0.5 ? 1 : 0} 1 ${to}`;

@@ -8,11 +8,11 @@ import { showNotice } from "./notice";
  * previous poll, which the browser replays.
  */
 interface LiveUpdate {
-  /** A scenario with the cluster's inputs since the previous update. */
+  /** The cluster's inputs, such as client requests and faults, since the previous poll, as scenario text. */
   run: string;
   /** The simulated time, in nanoseconds, at which this update ends. */
   until: number;
-  /** The hash of all the cluster's events up to `until`, which the replay must reproduce. */
+  /** The hash of all the cluster's events so far. The browser's replay must produce the same hash. */
   hash: string;
 }
 
@@ -38,8 +38,8 @@ export class LiveCluster implements LiveSource {
   }
 
   /**
-   * Opens the live run and polls until the cluster stops or another run is opened. Returns false on
-   * failure.
+   * Starts replaying the `castaway cluster` process in the browser, and polls it for updates until it stops
+   * or the user opens another run. Returns false on failure.
    */
   async open(): Promise<boolean> {
     this.endReason.value = "";
@@ -70,7 +70,7 @@ export class LiveCluster implements LiveSource {
     }
   }
 
-  /** Sends the scenario action `text` to the cluster. Fails while the user is viewing the past. */
+  /** Sends the action `text`, such as "crash S2", to the running cluster. Fails while playback is rewound. */
   async act(text: string): Promise<Problem | undefined> {
     const rejection = this.#player.atLiveEdge.peek()
       ? await this.#postAction(text)

@@ -16,16 +16,16 @@ const version = 2;
  */
 export interface SavedVisit extends SavedRun {
   version: number;
-  /** The name of the bundled scenario, "" for none. */
+  /** The name of the bundled example scenario that was open, or "" if the run is not an example. */
   chosen: string;
   /** The share link in the URL at the time of saving; "" for none. */
   link: string;
   /** The playback speed in simulated seconds per second; null for Infinity, which JSON can't encode. */
   speed: number | null;
-  /** Whether idle time is skipped. Visits saved by older versions don't have it. */
+  /** Whether playback fast-forwards while the cluster is idle. Absent in data saved by older versions. */
   hurry?: boolean;
   view: ViewState;
-  /** The text in the editor that was not applied yet, "" for none. */
+  /** The user's unapplied text in the scenario editor, or "" if there is none. */
   edited: string;
 }
 
@@ -85,7 +85,7 @@ function writeStorage(text: string): void {
     sessionStorage.setItem(storageKey, text);
     localStorage.setItem(storageKey, text);
   } catch {
-    // Storage is full or forbidden: this visit is not saved.
+    // Autosave is best effort, so ignore browser storage that is full or disabled.
   }
 }
 
@@ -95,7 +95,7 @@ export function deleteVisit(): void {
     sessionStorage.removeItem(storageKey);
     localStorage.removeItem(storageKey);
   } catch {
-    // Without storage, nothing was saved.
+    // Browser storage is unavailable, so there is nothing to delete.
   }
 }
 

@@ -1,15 +1,15 @@
 import { second } from "../../shared/time";
 import { type EmbeddableView, embeddableViews } from "./tabs";
 
-/** The lab's URL parameters. */
+/** The URL parameters of the full simulator UI (lab). */
 interface UrlParams {
-  /** A link to a run, starting with "#"; "" for none. */
+  /** The URL fragment that encodes a shared simulation run, including the "#", or "" if there is none. */
   link: string;
   /** Whether to open the scenario of `castaway play FILE`. */
   file: boolean;
-  /** The token of the live cluster to follow, "" for none. */
+  /** The bearer token for connecting to a running `castaway cluster` process, or "" if there is none. */
   live: string;
-  /** The views to show when embedded in a slide; null for the whole lab. */
+  /** The panels and tabs to show when the UI is embedded in another page, or null to show all of them. */
   embed: ReadonlySet<EmbeddableView> | null;
   /** The time to start at, in simulated nanoseconds; null for none. */
   at: number | null;

@@ -4,7 +4,10 @@ import { formatTime } from "../../shared/time";
 /** A branch (an alternative continuation of the run) with its title and its depth in the tree of forks. */
 interface TreeItem {
   branch: Branch;
-  /** The number of ancestors of the branch; 0 for a root. */
+  /**
+   * How deeply this branch (alternative continuation of a run) is nested in the tree of forks; 0 for a
+   * root.
+   */
   depth: number;
   title: string;
 }

@@ -42,7 +42,7 @@ interface ComparisonViewProps extends BranchComparisonProps {
 function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewProps) {
   const currentTitle = branchTitleById(frame, frame.branch);
   const otherTitle = branchTitleById(frame, comparison.branch);
-  // The other branch is simulated at least up to the playhead.
+  // Find how far the compared branch of the run has been simulated: at least up to the playback position.
   const head = Math.max(frame.time, frame.branches.find((b) => b.id === comparison.branch)?.head ?? 0);
   const minAxisEnd = Math.max(frame.head, head);
   useFirstDifference(frame, comparison, player);

@@ -10,7 +10,10 @@ interface OpBarProps {
   op: Op;
   scale: Scale;
   y: number;
-  /** The simulated time at which the bar ends: the operation's return, unless it is still pending. */
+  /**
+   * The simulated time at which the operation's bar ends. For a completed operation, this is its return
+   * time.
+   */
   until: number;
   highlighted: boolean;
 }

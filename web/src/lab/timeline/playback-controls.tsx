@@ -109,8 +109,8 @@ const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
 ];
 
 /**
- * Buttons that seek to the next or previous election, commit, response or fault. `marked` adds a pair for
- * the scenario's named moments.
+ * Buttons that seek to the next or previous election, commit, response or fault. If `marked` is set, there
+ * are also buttons for the bookmarks that the scenario defines.
  */
 const FindButtons = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
   return (
@@ -118,7 +118,7 @@ const FindButtons = memoized(({ player, marked }: { player: Player; marked: bool
       {findTargets
         .filter((f) => f.mark !== "caption" || marked)
         .map(({ mark, label, key }) => (
-          // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
+          // biome-ignore lint/a11y/useSemanticElements: these are toolbar buttons, not form fields for a <fieldset>.
           <div key={mark} class="find-button" role="group" aria-label={label}>
             <button
               type="button"

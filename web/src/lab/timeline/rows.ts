@@ -30,13 +30,13 @@ const pitches = {
 
 /** The options that determine the timeline's vertical layout. */
 interface RowsOptions {
-  /** Whether to use less space, for a short window. */
+  /** Whether to pack the timeline's rows more tightly, as in a short browser window. */
   dense?: boolean;
   /** Whether the axis has no tick labels. */
   hideLabels?: boolean;
   /** Whether to reserve room at the top for the scenario's captions and the violation marker. */
   marks?: boolean;
-  /** Whether the members share one track. */
+  /** Whether the timeline draws all members in a single row, instead of one row each. */
   collapsed?: boolean;
 }
 

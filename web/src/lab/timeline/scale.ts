@@ -2,10 +2,10 @@ import { millisecond, second } from "../../shared/time";
 
 /** The time axis: converts between simulated nanoseconds and pixels. */
 export interface Scale {
-  /** The ends of the axis, in pixels. */
+  /** The x coordinate of the left end of the time axis, in pixels. */
   left: number;
   right: number;
-  /** The times at the left and right ends of the axis, in simulated nanoseconds. */
+  /** The simulated time at the left end of the time axis, in nanoseconds. */
   from: number;
   until: number;
 }

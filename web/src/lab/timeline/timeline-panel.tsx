@@ -50,7 +50,7 @@ export function TimelinePanel({ player }: { player: Player }) {
 /** The props of BranchTimeline. `player` controls the simulation, and `onSeek` seeks to a simulated time. */
 interface BranchTimelineProps {
   player: Player;
-  /** Whether to show only a single track with the leaders. */
+  /** Whether to reduce the timeline to a single row that shows which member leads over time. */
   collapsed: boolean;
   onSeek: (time: number) => void;
 }

@@ -19,21 +19,24 @@ import type { TimeRange } from "./zoom";
 /** The roles, faults and operations that a timeline draws (`tracks`), and its display options. */
 interface TimelineProps {
   tracks: Tracks;
-  /** The IDs of the current members. Former members that appear in `tracks` also get a row. */
+  /** The IDs of the cluster's current members. The timeline also adds rows for former members. */
   members: readonly number[];
-  /** The latest simulated time that `tracks` covers, in nanoseconds. */
+  /** The simulated time up to which the timeline has data, in nanoseconds. */
   head: number;
-  /** Supplies the playback position. */
+  /** The simulation's playback controller, which supplies the current time. */
   player: Player;
   /** The axis extends at least to this simulated time, so that two compared timelines share a scale. */
   minAxisEnd?: number;
-  /** Whether to omit the tick labels, because the timeline below shows them. */
+  /** Whether to omit the time axis labels, as in the upper of two stacked timelines. */
   hideLabels?: boolean;
-  /** The time of the first difference between two branches. */
+  /**
+   * When comparing two branches (alternative continuations) of a run, the simulated time at which they
+   * diverge.
+   */
   difference?: number;
-  /** Whether the members share one track, which shows who leads. */
+  /** Whether to reduce the timeline to a single row that shows which member leads over time. */
   collapsed?: boolean;
-  /** Whether this is the second timeline of a branch comparison, which has no slider or highlights. */
+  /** Whether this is the second of two compared timelines. If so, it has no seek slider or highlights. */
   secondary?: boolean;
   onSeek: (time: number) => void;
 }
@@ -63,7 +66,8 @@ export function Timeline(props: TimelineProps) {
   const { width } = useSize(box, { width: 1000, height: 190 });
   const dense = useMediaQuery("(max-height: 780px) and (min-width: 901px)") || comparing;
   const ids = trackMembers(tracks, props.members).join(" ");
-  // The axis length bypasses render throttling, so that the playhead never runs off its end.
+  // Update the length of the time axis without throttling, so that the current-time marker stays on the
+  // axis.
   const span = useFrameSelector(player, (f) => niceSpan(Math.max(f.head, props.minAxisEnd ?? 0)));
   const shown = viewport.value;
   const scale = useMemo(() => axisScale(width, shown, span), [width, shown, span]);
@@ -75,8 +79,9 @@ export function Timeline(props: TimelineProps) {
       layOutRows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, hideLabels, collapsed }),
     [ids, tracks.clients.length, dense, marks, hideLabels, collapsed],
   );
-  // While the run grows, unfinished bars are drawn to the end of the axis, and a mask attached to the
-  // playhead hides the excess. They thus appear to grow smoothly, although they are seldom re-rendered.
+  // While new time is being simulated, bars for ongoing roles and operations are drawn to the end of the
+  // axis, and a moving mask hides the part in the future. The bars thus grow smoothly without being
+  // re-rendered.
   const grows = useFrameSelector(player, (f) => f.time === f.head) && player.playing.value && !comparing;
   const openEnd = grows ? scale.until : head;
   const highlighted = (!props.secondary && highlightedViolation.value?.ops) || noOps;
@@ -85,8 +90,8 @@ export function Timeline(props: TimelineProps) {
     onSeek(toTime(scale, x, head));
   };
   return (
-    // This element handles only the pointer. Keyboard and screen reader users have the slider and the event
-    // log.
+    // This element handles only pointer input. Keyboard and screen reader users seek with the Slider
+    // component.
     <div
       class="timeline"
       ref={box}

@@ -19,7 +19,7 @@ interface TracksProps {
   /** The simulated time up to which ongoing roles, faults and operations are drawn. */
   openEnd: number;
   hideLabels: boolean | undefined;
-  /** The IDs of the operations that are highlighted because they contradict each other. */
+  /** The IDs of the client operations to highlight, because they are involved in a consistency violation. */
   highlighted: readonly number[];
 }
 
@@ -182,14 +182,14 @@ function OpGroup({ ops, clients, scale, rows, openEnd, highlighted }: OpGroupPro
 
 /** The content to clip, and the time axis and height in pixels that bound it. */
 interface ClipProps {
-  /** The CSS class for use as a standalone overlay. Omit it when nesting inside another SVG. */
+  /** The CSS class of the clipping <svg> element. Omit it when the element is nested inside another SVG. */
   class?: string;
   scale: Scale;
   height: number;
   children: ComponentChildren;
 }
 
-/** Clips its children to the part of the run that the axis shows. */
+/** Clips `children` to the timeline's visible time range. */
 function ClipToAxis({ class: kind, scale, height, children }: ClipProps) {
   const [x, width] = [scale.left - 8, Math.max(0, scale.right - scale.left + 16)];
   return (
@@ -262,9 +262,7 @@ function Axis({ scale, y, hideLabels }: { scale: Scale; y: number; hideLabels: b
   );
 }
 
-/**
- * Draws flags above the timeline for the scenario's captions and named moments, and for the first violation.
- */
+/** Draws flags above the timeline for the scenario's captions and bookmarks, and for the first violation. */
 function Marks({ tracks, scale, rows }: Pick<TracksProps, "tracks" | "scale" | "rows">) {
   const shown = tracks.marks.filter((m) => m.time >= scale.from && m.time <= scale.until);
   return (
@@ -366,7 +364,7 @@ function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultBandProps
   const width = Math.max(3, toPixel(scale, spanEnd(span.until, head)) - x);
   const first = span.members[0];
   const room = (text: string) => text.length * 6.4 + 60 < width / 2;
-  // If there is little room, only the kind of fault is shown: the track has the member's name.
+  // To shorten a fault's label, drop the member name (such as "S1"), which the timeline row already shows.
   const bare = span.label.replace(/^S\d+ /, "");
   const label = room(span.label) ? span.label : (bare.split(/[ :]/, 1)[0] ?? "");
   return (

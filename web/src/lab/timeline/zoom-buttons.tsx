@@ -7,7 +7,7 @@ export function ZoomButtons({ player }: { player: Player }) {
   const shown = viewport.value;
   const handlerFor = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
+    // biome-ignore lint/a11y/useSemanticElements: these are toolbar buttons, not form fields for a <fieldset>.
     <div class="zoom" role="group" aria-label="Visible range">
       <span>{shown ? `${formatTick(shown.until - shown.from)} of the run` : "the whole run"}</span>
       <button

@@ -4,9 +4,9 @@ import type { Player } from "../../shared/playback/player";
 /** The content whose rendering is delayed during playback, and the length of the delay. */
 interface DeferredProps {
   player: Player;
-  /** The delay in animation frames. */
+  /** How many animation frames to wait before rendering the children during playback. */
   frames: number;
-  /** When this value changes, the content is rendered at once. */
+  /** When this value changes, the children are rendered immediately instead of after a delay. */
   flushKey?: unknown;
   /** Renders the content. Passing an element instead would keep earlier render trees in memory. */
   children: () => ComponentChildren;

@@ -67,8 +67,8 @@ export function useDiagramFrame(player: Player, ...fields: (keyof Frame)[]): Fra
  */
 function useThrottledFrame(player: Player, interval: number, fields: (keyof Frame)[]): Frame {
   const newest = player.frame.peek() as Frame;
-  // Read the throttled signal only to subscribe. Its value may be stale if something else caused this
-  // render.
+  // Reading .value subscribes this component to throttled updates. The value itself is discarded, because
+  // it may lag behind the newest simulation state.
   void player.scheduler.subscribe(newest, interval, fields).value;
   return newest;
 }

@@ -2,7 +2,7 @@ import { Component, type ComponentChildren } from "preact";
 
 /** A render function, and the dependencies whose change makes Memo call it again. */
 interface MemoProps {
-  /** The values on which the content depends. */
+  /** The children are re-rendered only when one of these values changes, as with useMemo. */
   deps: readonly unknown[];
   children: () => ComponentChildren;
 }
@@ -13,7 +13,8 @@ interface MemoProps {
  */
 export class Memo extends Component<MemoProps> {
   override shouldComponentUpdate(next: MemoProps): boolean {
-    // Identical props mean that a signal read by the content triggered this update, so it must render.
+    // If the props object is unchanged, the update comes from a Preact signal that the children read, and
+    // must not be skipped.
     return next === this.props || next.deps.some((x, i) => x !== this.props.deps[i]);
   }
 

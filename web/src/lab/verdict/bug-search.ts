@@ -13,9 +13,9 @@ export class BugSearch {
   readonly running = signal(false);
   /** The fuzzer's throughput, as an exponential moving average. */
   readonly runsPerSecond = signal(0);
-  /** Whether the search has a result that the user has not seen yet. */
+  /** Whether the fuzzer has a result that the user has not seen yet. */
   readonly hasUnseenResult = signal(false);
-  /** The error that ended the search, "" for none. */
+  /** The error that stopped the fuzzer, or "" if there is none. */
   readonly problem = signal("");
 
   #engine: Engine | null = null;
@@ -39,7 +39,7 @@ export class BugSearch {
     if (engine === this.#engine) this.stop();
   }
 
-  /** Ends the search at once. */
+  /** Stops the fuzzer immediately. */
   stop(): void {
     this.#engine?.stop();
     this.#engine = null;
@@ -75,7 +75,7 @@ export class BugSearch {
     }
   }
 
-  /** Adds a batch of `runs` that took elapsedMs to the moving average runsPerSecond. */
+  /** Updates the fuzzer's average throughput with a batch of `runs` simulations that took `elapsedMs`. */
   #updateRate(runs: number, elapsedMs: number): void {
     const now = (runs * 1000) / Math.max(1, elapsedMs);
     this.runsPerSecond.value =

@@ -42,10 +42,10 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
   const scenario = useFrameSelector(player, (f) => f.scenario ?? "");
   const found = useNarrative(bug);
   useEffect(() => {
-    // The run or branch has changed, and the new one has no violation.
+    // Dismiss this banner if the user has switched to a run that violates no property.
     if (violation < 0) highlightedViolation.value = null;
   }, [violation]);
-  // A bug's written explanation applies only to its unmodified example scenario.
+  // Use a known bug's hand-written explanation only if the open scenario is that bug's unmodified example.
   const narrative = found?.run === scenario ? found.narrative : undefined;
   return (
     <section class="cause" aria-label="Cause">

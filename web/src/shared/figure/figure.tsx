@@ -13,15 +13,15 @@ interface FigureProps {
   layout: FigureLayout;
   /** The members that are isolated from all others. */
   isolated: readonly number[];
-  /** The ID of a member around which to preview a partition boundary; 0 for none. */
+  /** The ID of a member to outline as about to be partitioned from the others, or 0 if there is none. */
   previewed?: number;
   /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
-  /** How members are labelled: with the value that they store, or with their role and term. */
+  /** Whether each member is labelled with its stored value ("number"), or with its role and term ("term"). */
   labels?: "number" | "term";
   /** The members involved in a violation. They get a red ring. */
   highlighted?: readonly number[];
-  /** The names of the clients, parallel to layout.clients. Defaults to their order in the frame. */
+  /** The name of the client at each position in layout.clients. Defaults to the order of frame.clients. */
   clients?: readonly string[];
   /** Content drawn behind the members. */
   background?: ComponentChildren;
@@ -227,7 +227,7 @@ interface NoteProps {
   at: Point;
   lines: readonly string[];
   size: number;
-  /** CSS classes: bad, good or vote for the colour, f-start or f-end for the text anchor. */
+  /** The annotation's CSS classes: "bad", "good" or "vote" for colour, "f-start" or "f-end" for alignment. */
   kind?: string;
 }
 

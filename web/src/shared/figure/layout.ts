@@ -8,7 +8,7 @@ export interface FigureLayout {
   compact: boolean;
   /** The magnification on large screens, at least 1. */
   scale: number;
-  /** The outer radius of a member. */
+  /** The outer radius of the circle that represents a member, in pixels. */
   radius: number;
   /** The centers of the members, indexed by ID - 1. On a ring they run clockwise from the top. */
   members: Point[];

@@ -66,7 +66,7 @@ interface LabelProps {
 
 /** The text inside a member: its name, the value that it stores, and its role unless it is a follower. */
 function ValueLabel({ member, radius, isolated }: LabelProps) {
-  // "candidate" does not fit into a small hexagon. The shape and the note below it convey the role.
+  // Candidates get no role label: the word does not fit, and their hexagonal shape already shows the role.
   const candidate = roleLabel(member, isolated) === "candidate";
   return (
     <>
@@ -87,7 +87,7 @@ function ValueLabel({ member, radius, isolated }: LabelProps) {
 
 /** The text inside a member: its name, role and term. */
 function TermLabel({ member, radius, isolated }: LabelProps) {
-  // A small member has no room for the role, but its shape shows it.
+  // A member drawn this small has no room for a role label. Its shape still shows the role.
   const small = radius < 40;
   return (
     <>

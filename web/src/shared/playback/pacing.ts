@@ -23,7 +23,7 @@ const maxTickMs = 100;
  * flight, accelerates while the cluster is idle, and can freeze playback to give the user time to read.
  */
 export class Pacer {
-  /** How long the cluster has been idle, in real time. */
+  /** How long the simulated cluster has been idle, in real milliseconds. */
   #idleMs = 0;
   /** How much longer playback stays frozen, in real time. */
   #holdMs = 0;
@@ -34,8 +34,8 @@ export class Pacer {
   }
 
   /**
-   * Returns how far to advance after `tick` real milliseconds, given the `messages` in flight. Both speeds
-   * are in simulated seconds per real second.
+   * Returns how much simulated time to play for `tick` milliseconds of real time. The in-flight `messages`
+   * determine whether the cluster is idle. Speeds are in simulated seconds per real second.
    */
   step(
     messages: readonly Pick<Message, "significant">[],
@@ -83,7 +83,7 @@ export class AdaptiveStep {
   /** The duration of the fastest recent engine call, which estimates the fixed cost of a call. */
   #minCallMs = targetCallMs;
 
-  /** Adjusts the step length, given that the last engine call took `elapsedMs`. */
+  /** Adjusts how much time to simulate per simulator call, given that the last call took `elapsedMs`. */
   adapt(elapsedMs: number): void {
     this.#minCallMs = Math.min(elapsedMs, this.#minCallMs * 1.05);
     const factor = Math.max(targetCallMs, 3 * this.#minCallMs) / Math.max(1, elapsedMs);

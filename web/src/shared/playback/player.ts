@@ -8,15 +8,18 @@ import { RenderScheduler } from "./scheduler";
 
 /** A serialized simulation run and its playback position, from which the engine can restore both. */
 export interface SavedRun {
-  /** The run with all its branches, in the engine's own format. */
+  /** The run and all its branches (alternative continuations), serialized by the simulator. */
   run: string;
   /** The playback position, in simulated nanoseconds. */
   time: number;
-  /** The number of events up to the playback position. */
+  /** The number of simulator events executed up to the playback position. */
   events: number;
-  /** How far each branch was simulated, in nanoseconds. */
+  /** For each branch (alternative continuation) of the run, the latest time simulated, in nanoseconds. */
   heads: number[];
-  /** The number of events of each branch. Runs saved by older versions don't have it. */
+  /**
+   * The number of simulator events in each branch (alternative continuation) of the run. Absent in data
+   * saved by older versions.
+   */
   counts?: number[];
 }
 
@@ -24,11 +27,11 @@ export interface SavedRun {
 export interface LiveSource {
   /** Why the connection ended, "" while it is open. */
   readonly endReason: ReadonlySignal<string>;
-  /** Loads the cluster's run into the player, and reports whether that succeeded. */
+  /** Starts replaying the running cluster in the browser, and reports whether that succeeded. */
   open(): Promise<boolean>;
-  /** Sends an action, in scenario syntax, to the cluster. */
+  /** Sends the action `text`, such as "crash S2", to the running cluster. Resolves with the error, if any. */
   act(text: string): Promise<Problem | undefined>;
-  /** Disconnects, and turns the run so far into an editable scenario. */
+  /** Disconnects from the running cluster, and opens its history so far as an editable scenario. */
   detach(): Promise<void>;
 }
 
@@ -90,16 +93,16 @@ export class Player {
   readonly restoring = signal(false);
   /** The `castaway cluster` process whose run is being replayed, or null if the run is local. */
   readonly live = signal<LiveSource | null>(null);
-  /** Whether the playhead tracks the live cluster's current time. */
+  /** Whether playback follows a connected `castaway cluster` process in real time. */
   readonly atLiveEdge = signal(false);
   /** Throttles the rendering of panels during playback. */
   readonly scheduler = new RenderScheduler();
-  /** Why the engine has stopped, "" while it runs. */
+  /** The error that terminated the simulator, or "" while the simulator is running. */
   readonly fatalError = signal("");
-  /** The link to the run in which the engine has panicked, starting with "#"; "" if there is none. */
+  /** After a simulator panic, a URL fragment ("#…") that encodes the run for a bug report. Otherwise "". */
   readonly panicLink = signal("");
 
-  /** Creates a separate engine, for background work such as the bug search. */
+  /** Creates a separate simulator instance, for background work such as fuzzing. */
   readonly newEngine: () => Engine;
   readonly #pacer = new Pacer();
   readonly #fastestStep = new AdaptiveStep();
@@ -110,12 +113,12 @@ export class Player {
   #viewOptions: ViewOptions | null = null;
   /** Counts user commands, so that a long seek can detect that it has been superseded. */
   #userCommandCount = 0;
-  /** The performance.now() at which the pending command was sent; null if there is none. */
+  /** When the pending simulator command was sent, per performance.now(); null if none is pending. */
   #sentAt: number | null = null;
-  /** The simulated times at which playback of the scenario starts and stops. */
+  /** The simulated time at which the scenario suggests starting playback, in nanoseconds. */
   #startTime = 0;
   #endTime = Number.POSITIVE_INFINITY;
-  /** The simulated time at which playTo pauses. */
+  /** The simulated time at which playback pauses automatically, or Infinity if there is none. */
   #pauseAt = Number.POSITIVE_INFINITY;
 
   constructor(newEngine: () => Engine) {
@@ -143,8 +146,8 @@ export class Player {
   }
 
   /**
-   * Starts mirroring the cluster `live`. `text` is a scenario with the cluster's inputs so far, and `hash`
-   * the event hash that replaying them must produce.
+   * Starts replaying the `castaway cluster` process behind the connection `live`. `text` is a scenario with
+   * the cluster's inputs so far. Replaying them must produce the event hash `hash`.
    */
   async openLive(live: LiveSource, text: string, hash: string): Promise<Problem | undefined> {
     const problem = await this.#openRun({ kind: "follow", text, hash, seekToEnd: true });
@@ -155,8 +158,8 @@ export class Player {
   }
 
   /**
-   * Replays the live cluster's new inputs in `text`, which must produce the event hash `hash`. The playhead
-   * advances if it is tracking the cluster's current time.
+   * Replays `text`, the newest inputs of the connected `castaway cluster` process. The replay must produce
+   * the event hash `hash`. The playback position advances if it is following the cluster in real time.
    */
   async extendLive(text: string, hash: string): Promise<Problem | undefined> {
     let { frame, problem } = await this.request({
@@ -171,7 +174,7 @@ export class Player {
     return problem;
   }
 
-  /** Sends a command that replaces the run, and resets the playback state if it succeeds. */
+  /** Sends `command`, which loads a new run into the simulator, and resets the playback state on success. */
   async #openRun(command: Command): Promise<Problem | undefined> {
     if (this.fatalError.value !== "") this.#replaceEngine();
     let { frame, problem } = await this.request(command);
@@ -187,7 +190,7 @@ export class Player {
     this.#startTime = frame?.start ?? 0;
     this.#endTime = frame?.end ?? Number.POSITIVE_INFINITY;
     this.#lastScenario = (command.kind === "open" ? command.text : frame?.scenario) ?? "";
-    // Carry the view options over to the new run.
+    // Resend the UI's selection of member, revision and time window, so that it applies to the new run.
     if (this.#viewOptions) void this.setView(this.#viewOptions);
     return undefined;
   }
@@ -198,8 +201,8 @@ export class Player {
   }
 
   /**
-   * Seeks to a time that may not be simulated yet, using as many commands as necessary. Another user
-   * command cancels it.
+   * Seeks to `time`, in simulated nanoseconds, simulating further if the run has not reached that time yet.
+   * A later user command cancels the seek.
    */
   async simulateTo(time: number): Promise<void> {
     const request = ++this.#userCommandCount;
@@ -210,14 +213,15 @@ export class Player {
   }
 
   /**
-   * Starts a new engine after the old one has stopped, and opens the live cluster or the last scenario again.
+   * Restarts the simulator after a fatal error. Reconnects to the `castaway cluster` process if there is
+   * one, and otherwise reopens the last scenario.
    */
   async restart(): Promise<Problem | undefined> {
     if (await this.live.value?.open()) return undefined;
     return this.open(this.#lastScenario);
   }
 
-  /** The performance.now() at which the pending command was sent; null if there is none. */
+  /** When the pending simulator command was sent, per performance.now(); null if none is pending. */
   get pendingSince(): number | null {
     return this.#sentAt;
   }
@@ -234,7 +238,8 @@ export class Player {
   }
 
   /**
-   * Performs an action, given in scenario syntax, at the playhead. In a live run, the cluster performs it.
+   * Applies the action `text`, such as "crash S2", at the playback position. If a `castaway cluster`
+   * process is connected, the action is sent to that process instead.
    */
   act(text: string): Promise<Problem | undefined> {
     return this.live.value?.act(text) ?? this.#send({ kind: "act", text });
@@ -277,19 +282,19 @@ export class Player {
       const before = this.frame.value?.events ?? 0;
       const problem = await this.#send({ kind: "find", mark, events: direction });
       const simulated = (this.frame.value?.events ?? 0) - before;
-      // If the engine stopped short of its event limit, it found the event.
+      // A "find" command simulates at most findBudget events. If it simulated fewer, the search is over.
       if (problem || simulated < findBudget || this.playing.value || this.#queue.length > 0) return problem;
     }
     return undefined;
   }
 
-  /** Moves to the first violation and pauses. */
+  /** Pauses, and seeks to the run's first violation of a correctness property. */
   showViolation(): Promise<Problem | undefined> {
     this.pause();
     return this.#send({ kind: "showViolation" });
   }
 
-  /** Switches to the branch with ID `branch`, at the same simulated time. */
+  /** Switches to the run's alternative continuation with ID `branch`, keeping the playback position. */
   switchTo(branch: number): Promise<Problem | undefined> {
     return this.#send({ kind: "switch", branch });
   }
@@ -304,7 +309,10 @@ export class Player {
     return this.#send({ kind: "compare", branch });
   }
 
-  /** Selects the optional data in future frames. Replaces any selection that is still queued. */
+  /**
+   * Tells the simulator which details to include in its updates, such as which member's key-value store.
+   * Supersedes any earlier call that is still queued.
+   */
   setView(options: ViewOptions): Promise<Problem | undefined> {
     this.#viewOptions = options;
     this.#dropQueued("setView");
@@ -331,13 +339,13 @@ export class Player {
     this.playing.value = true;
   }
 
-  /** Jumps to the live cluster's current time and keeps tracking it. */
+  /** Jumps to the current time of the connected `castaway cluster` process, and follows it in real time. */
   goLive(): void {
     this.play();
     this.atLiveEdge.value = true;
   }
 
-  /** Whether playTo(time) is in progress. */
+  /** Whether playback is running and set to pause at the simulated `time`. */
   isPlayingTo(time: number): boolean {
     return this.playing.value && this.#pauseAt === time;
   }
@@ -359,7 +367,9 @@ export class Player {
     else this.play();
   }
 
-  /** Whether idle time is being skipped. playTo always skips it. */
+  /**
+   * Whether playback fast-forwards through idle periods: by user choice, or while playing to a target time.
+   */
   get #skipsIdle(): boolean {
     return this.skipIdle.value || this.#pauseAt < Number.POSITIVE_INFINITY;
   }
@@ -378,8 +388,9 @@ export class Player {
   }
 
   /**
-   * Advances by one step. Pauses at the target of playTo, at the end of the scenario, or if the simulation
-   * can't advance. If measured is set, the duration of the call tunes the next step.
+   * Advances the simulation by up to `time` nanoseconds. Pauses playback at #pauseAt, at the end of the
+   * scenario, or if the simulation is stuck. If `measured` is set, the real time taken tunes the step size
+   * for maximum speed.
    */
   async #advance(from: Frame, { time, idle }: PlaybackStep, measured: boolean): Promise<void> {
     const stop = Math.min(...[this.#pauseAt, this.#endTime].filter((t) => t > from.time));
@@ -414,7 +425,9 @@ export class Player {
     for (const queued of dropped) queued.done({ frame: this.frame.value, problem: undefined });
   }
 
-  /** Queues a user command, which cancels a simulateTo in progress unless it only changes the view. */
+  /**
+   * Queues a user's `command` for the simulator. Any command but "setView" cancels a long seek in progress.
+   */
   async #send(command: Command): Promise<Problem | undefined> {
     if (command.kind !== "setView") {
       this.#userCommandCount++;
@@ -433,7 +446,9 @@ export class Player {
     this.#busy = false;
   }
 
-  /** Sends `command` to the engine and publishes the new frame. Errors are returned, never thrown. */
+  /**
+   * Sends `command` to the simulator and publishes the resulting state. Errors are returned, never thrown.
+   */
   async #execute(command: Command): Promise<CommandResult> {
     const engine = this.#engine;
     this.#sentAt = performance.now();
@@ -446,7 +461,8 @@ export class Player {
       }
       const frame = merge(this.frame.value, response);
       if (frame.problem) this.#onRejected(command, frame.problem);
-      // If the first scenario has an error, there is nothing to show.
+      // A state without members means that no scenario has loaded successfully yet, so there is nothing to
+      // show.
       if (frame.members.length > 0) this.#publish(frame, command);
       return { frame, problem: frame.problem };
     } catch (error) {
@@ -458,7 +474,7 @@ export class Player {
     }
   }
 
-  /** Makes `frame` current, and renders it: throttled during playback, and otherwise at once. */
+  /** Publishes the simulation state `frame` to the UI. Rendering is throttled during playback. */
   #publish(frame: Frame, { kind }: Command): void {
     batch(() => {
       this.frame.value = frame;

@@ -4,11 +4,11 @@ import type { Frame } from "../../engine/types";
 /** A group of UI panels that read the same fields of the simulation state and re-render at the same rate. */
 interface Subscriber {
   readonly frame: Signal<Frame>;
-  /** The fields of the frame that the panels read. They re-render only when one of these changes. */
+  /** The fields of the simulation state that this group of UI panels reads. Other changes cause no render. */
   readonly fields: readonly (keyof Frame)[];
-  /** The minimum time between two updates, in animation frames. */
+  /** The minimum number of animation frames between two renders of this group of UI panels. */
   readonly interval: number;
-  /** The number of the animation frame in which the panels were last updated. */
+  /** The sequence number of the animation frame in which this group of UI panels was last rendered. */
   updatedAt: number;
 }
 
@@ -24,8 +24,9 @@ export class RenderScheduler {
   #deferred: (() => void)[][] = [];
 
   /**
-   * Returns a signal, initially `frame`, that during playback updates at most every `interval` animation
-   * frames, and only if one of `fields` changed. Equal intervals and fields share a signal.
+   * Returns a throttled signal of the simulation state, with the initial value `frame`. During playback, it
+   * updates at most every `interval` animation frames, and only if one of `fields` changed. Callers that
+   * pass the same `interval` and `fields` share one signal.
    */
   subscribe(frame: Frame, interval: number, fields: readonly (keyof Frame)[]): ReadonlySignal<Frame> {
     const key = [interval, ...fields].join();
@@ -42,7 +43,10 @@ export class RenderScheduler {
     this.#deferred[frames - 1]?.push(render);
   }
 
-  /** Runs this animation frame's deferred renders, or else passes `frame` to the most overdue panels. */
+  /**
+   * Does one animation frame's rendering: runs the deferred callbacks that are due or, if there are none,
+   * passes the simulation state `frame` to the UI panels whose update is most overdue.
+   */
   renderNext(frame: Frame): void {
     this.#frameCount++;
     const deferred = this.#deferred.shift() ?? [];

@@ -19,21 +19,24 @@ export class SlowMotion {
   readonly #pacer = new Pacer();
   #busy = true;
 
-  /** onFrame is called for each new frame, and returns how many milliseconds to hold it. */
+  /**
+   * `onFrame` is called after each simulation update, and returns how many milliseconds to freeze playback.
+   */
   constructor(player: Player, reducedMotion: boolean, onFrame: () => number) {
     this.#player = player;
     this.#reducedMotion = reducedMotion;
     this.#onFrame = onFrame;
   }
 
-  /** Advances playback by `milliseconds` of real time. Does nothing until update has been called once. */
+  /** Advances playback by `milliseconds` of real time. Does nothing before the first call of update(). */
   tick(milliseconds: number, maxIdleSpeed = Number.POSITIVE_INFINITY): void {
     if (this.#busy) return;
     const messages = this.#player.frame.peek()?.messages ?? [];
     const { time, idle } = this.#pacer.step(messages, milliseconds, slowSpeed, maxIdleSpeed);
     if (time === 0) return;
     void this.update(async () => {
-      // After a long idle period, an uncapped step would overflow the engine's clock.
+      // Cap each step at one second. Steps keep growing while the cluster is idle, and would otherwise
+      // overflow the simulator's clock.
       if (!this.#reducedMotion)
         await this.#player.request({ kind: "advance", time: Math.min(time, second), stopAtActivity: idle });
       else await this.#jumpToNextMessages();
