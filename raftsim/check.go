@@ -36,11 +36,11 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 // applied what the leader's log held at its start. A request that arrives in one round is in that log by the end of the
 // next, is applied in the third, and the fourth leaves time for a message from the leader.
 type responseCheck struct {
-	// disabled turns the check off: from the first fault on, or always if the network is lossy or rate-limited.
+	// disabled is set if requests may rightly go unanswered: after any fault, or on a lossy or rate-limited network.
 	disabled bool
 	// pending are the requests without a response, oldest first.
 	pending []pendingRequest
-	// round numbers the current round, which began at roundStart, when the leader's log ended at roundIndex.
+	// round counts the scans for unanswered requests. The last ran at roundStart, with the leader's log at roundIndex.
 	round      int
 	roundStart unit.Time
 	roundIndex raft.Index
@@ -96,7 +96,6 @@ func (c *Config) responseRound() unit.Time {
 }
 
 // checkResponses reports a violation if a client request has stayed unanswered for too long in a fault-free cluster.
-// See responseCheck for how that time is measured.
 func (w *World) checkResponses() {
 	c := &w.responses
 	if len(c.pending) == 0 || w.now < c.roundStart+w.config.responseRound() {

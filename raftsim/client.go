@@ -24,18 +24,18 @@ type client struct {
 	// workload generates the client's requests. It is nil if the client has none, or once the workload has finished.
 	workload Workload
 	source   turnSource
-	// lastResult is the outcome of the workload's last request, kept for the next call of Workload.Next. nextRequest
-	// is a request that Next has returned, but that waits for Turn.Pause to elapse.
-	lastResult  *LastResult
+	// lastResult is the outcome of the workload's last request, kept for the next call of Workload.Next.
+	lastResult *LastResult
+	// nextRequest holds a request from the workload until the delay that the workload asked for has elapsed.
 	nextRequest kv.Request
-	// turnScheduled is set while a doTurn event, which gets the workload's next request, is in the event queue.
+	// turnScheduled is set while the event queue holds a wake-up for the client to send its next workload request.
 	turnScheduled bool
-	// lockHold is the index in record.Log.LockHolds of the lock that the client believes it holds, or −1 if there is
-	// none.
+	// lockHold is the index in record.Log.LockHolds of the lock that the client believes it holds, or −1 if none.
 	lockHold int
 
-	// op is the history index of the operation in progress, or −1. target selects the member that gets its request.
-	op     int
+	// op is the index in the run's history of the client's operation in progress, or −1 if the client is idle.
+	op int
+	// target selects the member to which the client sends its current request.
 	target action.Target
 	// isManual is set if the current operation comes from an Invoke action. arrived is set once its request has
 	// reached the member.
@@ -55,9 +55,9 @@ type client struct {
 
 	// endpoint is the member to which requests for AnyMember go.
 	endpoint raft.ID
-	// connections is indexed by member ID minus one.
+	// connections holds the client's connection to each member, indexed by member ID minus one.
 	connections []connection
-	// choices counts the client's random choices (not its workload's), so that each choice gets a distinct key.
+	// choices counts the client's random draws, such as latencies. The count seeds the next draw.
 	choices uint64
 	pause   clientPause
 	watcher watcher
@@ -72,8 +72,7 @@ type connection struct {
 const (
 	// maxQueuedRequests limits the Invoke actions that wait for one busy or paused client. Further ones are skipped.
 	maxQueuedRequests = 100
-	// minBackoff is the minimum pause of a client after a refusal. maxBackoff limits the pause
-	// between two attempts of the same request.
+	// minBackoff and maxBackoff bound a client's exponential backoff after a failed request.
 	minBackoff = 10 * unit.Millisecond
 	maxBackoff = 500 * unit.Millisecond
 )

@@ -15,8 +15,8 @@ import (
 // Partitions between members do not affect clients: they can reach every member. A connection
 // preserves the order of messages in each direction. It breaks only when the member crashes.
 type Client struct {
-	// Name of the client in the history; unique, without spaces. A/2, A/3 and so on are further
-	// connections of client A: a Pattern for A also matches them.
+	// Name identifies the client. It must be unique and have no spaces. A name such as "A/2" denotes an additional
+	// connection of client "A", so event filters for "A" also match it.
 	Name string
 	// Workload generates the client's requests, one at a time.
 	Workload Workload
@@ -31,8 +31,7 @@ type Client struct {
 	// Think is the range of the random think time between a reply and the client's next request. For a watching
 	// client, it is the time to process one watch response.
 	Think unit.Range
-	// Timeout is how long the client waits for a reply. After that, the outcome is unknown. For a
-	// watch, see Watch.Progress.
+	// Timeout is how long the client waits for a reply before it treats the request's outcome as unknown.
 	Timeout unit.Time
 	// Retries is how often the client repeats a request after a timeout, a broken connection or a temporary refusal, as
 	// client libraries do. Each attempt has its own timeout, and the pauses between them become longer. The client

@@ -10,11 +10,11 @@ import (
 // clock is a member's monotonic clock. It has its own rate, continues while the member is down
 // or paused, and never runs backward.
 type clock struct {
-	// reading is the value that the clock had when the simulation time was since. From then on, the clock runs fast
-	// by rate parts per million.
+	// At simulation time c.since, the clock showed c.reading. Later values are extrapolated from this pair.
 	reading, since unit.Time
-	rate           int64
-	// latest is the highest value that read has returned. After a backward jump, read returns it until it is passed.
+	// rate is the clock's drift in parts per million. A positive rate means a fast clock.
+	rate int64
+	// latest is the highest time that the clock has reported. It keeps the clock monotonic after a backward jump.
 	latest time.Duration
 }
 

@@ -35,13 +35,13 @@ type Config struct {
 	Members int
 	// Seed of all random choices.
 	Seed uint64
-	// Choices overrides individual random choices with fixed values. Each key may occur at most once.
+	// Choices fixes the outcomes of individual random draws, such as one message's latency. Keys must be unique.
 	Choices []random.Choice
-	// Benign ignores the seed: every choice that is not in Choices is 0, which means the shortest delay and no loss.
+	// Benign turns randomness off: unless overridden, each random draw yields the shortest delay and no loss.
 	Benign bool
-	// Choose, if set, makes the choices that are not in Choices, for example from a fuzzer's
-	// input. It returns a number below n, or false to leave the choice to Seed and Benign. It
-	// must always return the same value for the same key, also in clones of the world.
+	// Choose, if set, supplies the random draws that Choices does not fix, for example from a fuzzer's input. It
+	// returns a value below n for the draw that k identifies, or false to keep the default. It must always return the
+	// same value for the same k, even in clones of the simulation.
 	Choose func(k random.Key, n uint64) (value uint64, ok bool)
 	// OnChoice, if set, is called for each random choice whose value is not 0 (the harmless default). It can be
 	// called more than once for the same choice.
@@ -56,26 +56,24 @@ type Config struct {
 	Core   replica.RestoreFunc
 	Timing Timing
 	Clocks Clocks
-	// Network describes all links between members, except those that SetLink has changed.
+	// Network sets the default latency, loss and bandwidth between any two members.
 	Network   action.Link
 	Disk      Disk
 	Snapshots Snapshots
 	// Quota limits the store of each member, in bytes. 0 means machine.DefaultQuota.
 	Quota int64
-	// CorruptCheckTime is the time between two comparisons of each member's store with the leader's.
-	// 0 means no comparisons.
+	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
 	// addition to the store, and clients access it with kv.CommandRequest.
 	Machine  machine.StateMachine
 	Clients  []Client
 	Schedule []action.Scheduled
-	// BeyondModel permits faults that no replication can survive, such as a disk that loses synced data without leaving
-	// a trace. Violations after such a fault are excused, see Violation.Excuse.
+	// BeyondModel permits faults that Raft is not designed to survive, such as a disk that silently loses synced
+	// data. Violations after such a fault are still reported, but are marked as not indicating a bug.
 	BeyondModel bool
-	// SkipInvariants disables the Raft core's internal assertions, which often catch a replaced rule long before data
-	// is lost. Without them, the run continues to the failure that the rule prevents. Cluster-wide properties are
-	// always checked.
+	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
+	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.
 	SkipInvariants bool
 }
 

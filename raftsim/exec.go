@@ -173,8 +173,9 @@ func (w *World) execWhen(a action.When) (skipReason trace.Cause) {
 // trigger is an armed action.When: a conditional action that waits for trace events that match its pattern.
 type trigger struct {
 	action.When
-	// matches counts the matching events. disarmed is set once the trigger has fired or was canceled.
-	matches  int
+	// matches counts the trace events that have matched the conditional action's pattern so far.
+	matches int
+	// disarmed is set once the conditional action has fired or was canceled.
 	disarmed bool
 }
 

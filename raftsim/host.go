@@ -30,7 +30,7 @@ func trustsDisk(err error) bool { return err == nil }
 // host is the simulated machine of one member: its disk, its clock and, while the member is up, its replica.
 type host struct {
 	id raft.ID
-	// cluster is the generation of the member's cluster. Each disaster recovery starts a new one; see World.cluster.
+	// cluster identifies the member's cluster: 0 for the original, n for the one created by the nth disaster recovery.
 	cluster int
 	// absent reports that the member does not exist yet.
 	absent bool
@@ -40,7 +40,7 @@ type host struct {
 	clock   clock
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
-	// stalled reports that the process is blocked on a slow sync; see World.stall.
+	// stalled is set while a slow WAL fsync blocks the member from handling messages and timers.
 	stalled bool
 	inbox   []scheduledEvent
 	// fatalErr is the reason why the member can never start again, or nil.
@@ -51,7 +51,7 @@ type host struct {
 	offlineCore replica.Core
 	// incarnation is the number of times that the member's process has started.
 	incarnation int
-	// timer wakes the replica for its next timeout. Its deadline is wakeAt, converted to simulation time.
+	// timer wakes the replica for its next timeout, such as an election or heartbeat timeout.
 	timer timer
 	// role and term are the member's most recently traced role and term, kept to detect changes.
 	role raft.Role
@@ -62,7 +62,7 @@ type host struct {
 	diskSlowdown int64
 	// logSyncs counts the WAL syncs since the member last started, so that each gets its own random latency.
 	logSyncs uint64
-	// damageChoices counts the random offsets chosen for disk damage, so that each has its own key.
+	// damageChoices counts the random file offsets drawn for injected disk corruption. The count seeds the next draw.
 	damageChoices uint64
 }
 

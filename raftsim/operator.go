@@ -16,24 +16,25 @@ import (
 // the leader has accepted it, and then waits until the change is complete.
 type operator struct {
 	changes []action.Reconfigure
-	// running reports whether the operator's next step is scheduled.
+	// running is set while the simulated operator has a wake-up scheduled to work on a membership change.
 	running bool
-	// requests is the number of requests sent so far. ticket identifies the one in flight, or is 0.
+	// The number of membership requests sent so far, and the ID (ticket) of the one in flight, or 0 if there is none.
 	requests, ticket uint64
 	// retryAt is the time at which the request in flight times out.
 	retryAt unit.Time
-	// startedAt is when work on changes[0] began. lastObstacle is the last traced reason why that change is blocked.
-	startedAt    unit.Time
+	// startedAt is when the simulated operator began the current membership change.
+	startedAt unit.Time
+	// lastObstacle is the last reported reason why a membership change is blocked, kept to avoid repeating it.
 	lastObstacle string
 }
 
 const (
 	// operatorTicket is the bit that distinguishes the operator's request IDs (tickets) from those of clients.
 	operatorTicket = uint64(1) << 63
-	// operatorInterval is the time between two steps of the operator. operatorTimeout is its request timeout, and
-	// also how long a change may take before the trace explains the delay.
+	// operatorInterval is how often the simulated operator checks on a pending membership change.
 	operatorInterval = 100 * unit.Millisecond
-	operatorTimeout  = unit.Second
+	// operatorTimeout is how long a membership request may take before it is retried and reported as overdue.
+	operatorTimeout = unit.Second
 )
 
 func (o *operator) clone() operator {
@@ -59,7 +60,7 @@ func (o *operator) hasPendingRemoval(id raft.ID) bool {
 // committedMembers returns the members of the newest committed configuration.
 func (w *World) committedMembers() []raft.ID { return w.safety.Config().Members() }
 
-// clusterSizeAfter returns the number of members once all pending membership changes, and then change, are applied.
+// clusterSizeAfter predicts the number of members if the given membership change ran after all those already queued.
 func (w *World) clusterSizeAfter(change action.Reconfigure) int {
 	members := slices.Clone(w.committedMembers())
 	for _, x := range append(slices.Clone(w.operator.changes), change) {

@@ -18,7 +18,7 @@ type queue struct {
 	heap  []heapKey
 	arena []scheduledEvent
 	free  []uint32
-	// sequence counts all events that were ever added.
+	// sequence counts the events added so far, so that simultaneous events can run in insertion order.
 	sequence uint64
 }
 
@@ -227,9 +227,10 @@ type scheduledEvent struct {
 	kind   scheduledKind
 	member raft.ID
 	from   raft.ID
-	// incarnation is the member's start count when the event was scheduled. It exposes events from before a restart.
+	// incarnation is how often the member had started when the event was queued, to detect events from before a
+	// restart.
 	incarnation int
-	// number identifies a request attempt, message, watch stream, flapping partition or When, depending on kind.
+	// number is the ID of the event's subject, such as a client request, a Raft message or a watch stream.
 	number  uint64
 	client  int
 	sent    unit.Time
@@ -237,12 +238,13 @@ type scheduledEvent struct {
 	// name identifies the Raft message, so that an action.MessageFault can select it.
 	name  action.MessageName
 	reply *reply
-	// response is the payload of a doWatchResponse event. cause says why the stream of a doStreamLost event ended.
+	// response is the watch response in flight to a client, in a doWatchResponse event.
 	response *watch.Response
-	cause    trace.Cause
-	// snapshot is the snapshot being synced. syncEnded is set if the sync has ended but the member, being suspended,
-	// has not been notified yet.
-	snapshot  *raft.Snapshot
+	// cause says why a watch stream broke, in a doStreamLost event.
+	cause trace.Cause
+	// snapshot is the Raft snapshot whose fsync this event completes, if any.
+	snapshot *raft.Snapshot
+	// syncEnded is set if the disk has completed this event's fsync, but the suspended member has not been told yet.
 	syncEnded bool
 }
 
@@ -267,7 +269,7 @@ const (
 	doWatchCredit
 	doWatchProgress
 	doWatchClose
-	// The remaining kinds are messages to clients and client timers; see World.handleClientEvent.
+	// The event kinds from here on are handled by clients: their timers, and the messages that they receive.
 	doTurn
 	doReply
 	doConnectionLost

@@ -76,7 +76,7 @@ func (w *World) committedPrefix(h *host) raft.Index {
 type backup struct {
 	name string
 	last raft.Position
-	// digest is the digest of the committed log up to last.
+	// digest is a hash of the committed log entries that the backup covers.
 	digest uint64
 	state  string
 }

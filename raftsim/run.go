@@ -123,8 +123,8 @@ func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.skipEarlyTimers()
 }
 
-// Schedule adds a future action to the schedule, after existing ones of the same time. As with Do,
-// Config then contains it.
+// Schedule arranges for s.Action to run at the future time s.At, after any actions already due at that time. It also
+// adds s to the run's configuration, so that the run stays reproducible.
 func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be scheduled only for the future")

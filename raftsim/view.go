@@ -110,7 +110,7 @@ func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(fr
 // LinkView describes a network link between two members that flaps, or has its own latency or loss settings.
 type LinkView struct {
 	From, To raft.ID
-	// Link is nil if the link has the default settings.
+	// Link holds the latency, loss and bandwidth between the two members, or is nil if the defaults apply.
 	Link *action.Link
 	// FlapPeriod is the period of a flapping partition, or 0.
 	FlapPeriod unit.Time
@@ -136,21 +136,20 @@ func (w *World) Links() []LinkView {
 type MessageView struct {
 	// ID is unique in the run.
 	ID int64
-	// From and To are members, or 0 for the client.
+	// From and To are the sender's and receiver's member IDs. 0 stands for a client.
 	From, To raft.ID
-	// Message and Name are set for a message between members.
+	// Message is the Raft message in flight, or nil for traffic between a client and a member.
 	Message raft.Message
 	Name    action.MessageName
-	// Op is the index of the operation in the history. It is −1 for messages between members
-	// and for those of a watch stream, whose number is Stream.
-	Op     int
+	// Op is the history index of the client operation that the message belongs to, or −1 for Raft and watch messages.
+	Op int
+	// Stream is the ID of the watch stream that carries the message, if any.
 	Stream uint64
-	// Retry is the number of previous attempts of the operation. Response and Err are the contents of a reply.
+	// Retry is how many times the client had already sent the same request.
 	Retry    int
 	Response kv.Response
 	Err      error
-	// Client is the name of the client, if any. StreamKind is the kind of a watch stream's message,
-	// and WatchResponse its contents.
+	// Client is the name of the client that sends or receives the message, or "" for a Raft message.
 	Client        string
 	StreamKind    StreamMessageKind
 	WatchResponse *watch.Response
@@ -168,7 +167,7 @@ const (
 	NoStream StreamMessageKind = iota
 	// StreamOpen: the client opens the stream.
 	StreamOpen
-	// StreamCredit: the client is ready for one more response.
+	// StreamCredit is a flow-control message with which a client allows the member to send one more watch response.
 	StreamCredit
 	// StreamProgress: the client requests a progress notification.
 	StreamProgress
@@ -269,9 +268,9 @@ const (
 	SectorDirty = disk.Dirty
 	// SectorSyncing means that an fsync of the sector is in progress.
 	SectorSyncing = disk.Syncing
-	// SectorDiffers: reported as durable, but not on the medium, because of a lost or failed sync or a flipped bit.
+	// SectorDiffers means that the sector's persisted contents are wrong, because of a faulty fsync or a flipped bit.
 	SectorDiffers = disk.Differs
-	// SectorUnreadable: the medium can't read the sector.
+	// SectorUnreadable means that reading the sector from stable storage fails.
 	SectorUnreadable = disk.Unreadable
 )
 

@@ -19,7 +19,7 @@ type ClientView struct {
 	Name string
 	// Member is the member that the client uses, or will use next.
 	Member raft.ID
-	// Op is the history index of the pending operation, or −1. Queued counts the Invoke actions that wait behind it.
+	// Op is the history index of the pending operation, or −1 if idle. Queued counts the requests waiting behind it.
 	Op, Queued int
 	// LastOp is the history index of the client's last finished operation, or −1 if there is none.
 	LastOp int
@@ -27,10 +27,10 @@ type ClientView struct {
 	PausedUntil unit.Time
 	// Claim is the lock that the client believes it holds.
 	Claim trace.Claim
-	// Stream is the number of the client's open watch stream, or 0. Next is the first revision
-	// whose events it has not received completely.
+	// Stream is the ID of the client's open watch stream, or 0 if there is none.
 	Stream uint64
-	Next   kv.Revision
+	// Next is the first revision whose watch events the client has not received completely.
+	Next kv.Revision
 	// Workload is the client's workload formatted with %v, or "" if there is none or it has finished.
 	Workload string
 }
@@ -102,8 +102,8 @@ type WatcherView struct {
 	Member raft.ID
 	Span   kv.Span
 	// Next is the first revision whose events the client has not received completely, or 0 if that is not known yet.
-	// Received counts the events so far.
-	Next     kv.Revision
+	Next kv.Revision
+	// Received counts the watch events that the client has received so far.
 	Received int64
 }
 

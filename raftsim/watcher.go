@@ -21,23 +21,24 @@ import (
 //	open ─► created ─► events … ─┬─ crash, no response ─► open at the next member
 //	                             └─ compacted ────────► read the keys, then open
 type watcher struct {
-	// watch holds the watched key range and options, or is nil. target selects the member that serves the watch.
+	// watch holds the watched key range and options, or is nil if the client is not watching.
 	watch  *action.Watch
 	target action.Target
 	// next is the revision at which the watch would resume: the first not fully received, or 0 if not yet known.
 	next kv.Revision
-	// compactRevision is the oldest available revision if next is compacted, and otherwise 0. The client then resyncs
-	// by reading the keys; resyncOpPlusOne is the index of that operation plus one, or 0.
+	// compactRevision is the oldest available revision if compaction keeps the watch from resuming, and otherwise 0.
 	compactRevision kv.Revision
+	// resyncOpPlusOne is 1 + the history index of the read that recovers from a compacted watch, or 0 if there is none.
 	resyncOpPlusOne int
 	// failures counts the failed attempts to resume the watch since the last response. It determines the backoff.
 	failures int
-	// stream is the ID of the open watch stream, or 0. arrived is set once its create request has reached the member.
-	stream  uint64
+	// stream is the ID of the client's open watch stream, or 0 if there is none.
+	stream uint64
+	// arrived is set once the request that creates the watch has reached the member.
 	arrived bool
-	// lastResponseAt is the time of the last response. progressRequested reports whether the client has requested a
-	// progress notification since then.
-	lastResponseAt    unit.Time
+	// lastResponseAt is when the client last heard from the member on its watch stream.
+	lastResponseAt unit.Time
+	// progressRequested is set if the client has asked for a progress notification since the last watch response.
 	progressRequested bool
 	// events counts the watch events that the client has received, across reconnections.
 	events int64

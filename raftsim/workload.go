@@ -37,11 +37,10 @@ type Turn struct {
 	// Next. Requests from Invoke actions do not appear here.
 	Last *LastResult
 
-	// Pause, if set, delays the returned request, for example to simulate work. The client can
-	// be paused during that time.
+	// Pause, if set by Workload.Next, delays the request that Next returns, for example to simulate work.
 	Pause unit.Time
-	// Claim is the lock that the client believes it holds from now on, or the zero Claim. It
-	// persists until it is changed.
+	// Claim is the distributed lock that the client believes it holds, or zero if there is none. Workload.Next sets
+	// it, and the value carries over to later calls.
 	Claim trace.Claim
 
 	source *turnSource

@@ -23,7 +23,7 @@ type World struct {
 	config Config
 	rng    *random.Source
 	now    unit.Time
-	// steps counts the scheduled events that have run, and actionsDone the actions of the schedule among them.
+	// steps counts the events that the simulator has taken from its queue and run.
 	steps       int64
 	actionsDone int
 	queue       queue
@@ -31,42 +31,42 @@ type World struct {
 	actionTimer timer
 
 	hosts []host
-	// cluster numbers the current cluster: it starts at 0, and each disaster recovery increments it and sets
-	// clusterCreatedAt. inheritedIndexes[i] is the last log index that cluster i+1 kept from its predecessor.
+	// cluster identifies the current cluster. It starts at 0, and each disaster recovery increments it.
 	cluster          int
 	clusterCreatedAt unit.Time
+	// inheritedIndexes holds, for each disaster recovery, the last log index that the new cluster kept.
 	inheritedIndexes []raft.Index
 	backups          []backup
 
 	network  network.Network
 	operator operator
-	// triggers lists all conditional (When) actions that were ever armed, including those that have fired.
+	// triggers lists every action that was set to run after some trace event, including those that have already run.
 	triggers  []trigger
 	clients   []client
 	record    record.Log
 	safety    safety.Checker
 	responses responseCheck
-	// settleDeadline is the time by which the cluster must have recovered after action.Settle, or 0.
+	// settleDeadline is when the cluster must have recovered after all faults were ended, or 0 if there is no deadline.
 	settleDeadline unit.Time
-	// quorumDeadline is when action.Settle stops waiting if no quorum of voters still has all its acknowledged data.
+	// quorumDeadline is when to stop waiting for recovery if too many voters have lost data to form a quorum.
 	quorumDeadline unit.Time
-	// draining is set by Settle: workloads send no new requests.
+	// draining stops workloads from sending new requests, so that the cluster can quiesce after all faults end.
 	draining bool
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
 	lastStepped raft.ID
-	// excuse describes the first fault outside the fault model, after which violations are not bugs, or is "".
+	// excuse describes the first injected fault that Raft is not designed to survive, or is "" if there was none.
 	excuse string
 
-	// ownsSchedule reports that no clone shares the schedule, so that it can be extended in place.
+	// ownsSchedule is set if no clone of this World shares config.Schedule, so that it can be modified in place.
 	ownsSchedule bool
 	// lastSnapshot is the most recently saved snapshot file, kept so that identical snapshots share memory.
 	lastSnapshot string
-	// copiedBytes is the number of bytes of whole files that the last step read or wrote.
+	// copiedBytes is the size of the whole files that the last step read or wrote, for estimating its CPU cost.
 	copiedBytes int64
 	events      []trace.Event
 	hash        mix.Hash
 	violation   *trace.Violation
-	// derive is the function passed to Derive, and derived its latest result.
+	// derive is an optional callback that updates w.derived, a caller-defined value, after each simulation step.
 	derive  func(*World, any) any
 	derived any
 }

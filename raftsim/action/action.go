@@ -15,7 +15,7 @@ import (
 type Action interface {
 	// String returns the action in scenario syntax, which scenario.ParseAction reads.
 	String() string
-	// validate returns an error if the action is malformed or names something outside the Scope; see [Validate].
+	// validate returns an error if the action is malformed, or names a member, client or event that the run lacks.
 	validate(Scope) error
 	// retarget returns a copy of the action in which each member t is replaced by rename(t); see [Retarget].
 	retarget(rename func(Target) Target) Action
@@ -30,9 +30,9 @@ type Scope interface {
 	Joins(member Target) bool
 	// HasClient reports whether a client with that name exists.
 	HasClient(name string) bool
-	// IsManual reports whether the client exists and has neither a workload nor a watch.
+	// IsManual reports whether the named client exists and is driven only by scheduled actions.
 	IsManual(name string) bool
-	// HasEvent reports whether name is valid for Pattern.Event.
+	// HasEvent reports whether name is a trace event that an action can wait for, such as "becomes-leader".
 	HasEvent(name string) bool
 }
 
@@ -42,7 +42,7 @@ const (
 	MaxMembers = 9
 	// MaxIDs limits the number of members during a whole run, including removed ones.
 	MaxIDs = 32
-	// MinLatency is the shortest latency of a link. It guarantees that virtual time advances.
+	// MinLatency is the shortest valid network latency. It is positive so that virtual time always advances.
 	MinLatency = unit.Microsecond
 )
 

@@ -15,14 +15,14 @@ type Invoke struct {
 	Client  string
 	Member  Target
 	Request kv.Request
-	// Then is an optional follow-up to Request. A kv.CompactRequest is sent if Request is a transaction that
-	// succeeds; its revision 0 means the transaction's revision. A kv.DisarmAlarm request is sent once for each alarm
-	// in the response to Request.
+	// Then is an optional second request, sent after the response to Request. A compaction is sent only if Request
+	// was a successful transaction, and defaults to that transaction's revision. A request to disarm an alarm is sent
+	// once for each alarm that the response lists.
 	Then kv.Request
 	// Ranged is set if the user wrote the keys as "start end" rather than with --prefix. It affects only how the
 	// request is printed.
 	Ranged bool
-	// JSON shows the whole response with its revisions, like etcdctl's -w json.
+	// JSON selects printing of the whole response, including revisions, like etcdctl's -w json.
 	JSON bool
 }
 
@@ -148,7 +148,7 @@ func (a PauseClient) retarget(func(Target) Target) Action { return a }
 // RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
 // is notified.
 type RequestFault struct {
-	// Fault is Drop or Delay.
+	// Fault says what happens to the request or response. Only Drop and Delay are valid.
 	Fault DeliveryFault
 	// Response, if true, applies the fault to the response, even if the member has not sent it yet. If false, the
 	// fault applies to the request, which must still be in flight.

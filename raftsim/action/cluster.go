@@ -22,7 +22,7 @@ type Reconfigure struct {
 	Promote []Target
 	// Remove lists members to remove.
 	Remove []Target
-	// NotStarted leaves the new members down until Restart.
+	// NotStarted adds the new members without starting their processes. A later Restart action starts them.
 	NotStarted bool
 }
 
@@ -111,7 +111,7 @@ func (a SaveSnapshot) retarget(rename func(Target) Target) Action {
 type RestoreSnapshot struct {
 	Name    string
 	Members []Target
-	// Bump, if not 0, is added to the revision, like etcd's --bump-revision with --mark-compacted.
+	// Bump, if not 0, is added to the restored store's revision, like etcdutl's --bump-revision --mark-compacted.
 	Bump kv.Revision
 }
 

@@ -81,8 +81,9 @@ func Innermost(a Action) Action {
 type Pattern struct {
 	// Event is the name of the event to match, such as "becomes-leader"; see trace.EventNames.
 	Event string
-	// Member and Client restrict the pattern to events at that member or of that client.
+	// Member, if not 0, restricts the pattern to events at that member.
 	Member raft.ID
+	// Client, if not empty, restricts the pattern to events of the client with that name.
 	Client string
 	// Of restricts the pattern to one Raft message type ("RequestVote") or one etcdctl command ("put").
 	Of string
@@ -112,7 +113,7 @@ func (p Pattern) String() string {
 // Each executes an action on several members at the same moment, for example the crash of a
 // whole site.
 type Each struct {
-	// Action is written for Members[0]. For each other member, a copy with that member substituted is executed.
+	// Action is the action to repeat. Each copy targets one of Members instead of the member that Action names.
 	Action  Action
 	Members []Target
 }

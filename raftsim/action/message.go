@@ -12,8 +12,8 @@ import (
 type MessageName struct {
 	From, To raft.ID
 	Kind     raft.MessageKind
-	// Term is the highest term of any message of this Kind on the link so far, which is usually the message's own
-	// term.
+	// Term is usually the message's Raft term. If the sender has already sent the receiver a message of this type
+	// with a higher term, Term is the highest such term.
 	Term raft.Term
 	// Ordinal is the message's position, from 1, among those with the same From, To, Kind and Term.
 	Ordinal uint64
@@ -26,9 +26,9 @@ func (n MessageName) String() string {
 // DeliveryFault is a way to interfere with a message in flight.
 type DeliveryFault uint8
 
-// The delivery faults.
+// The ways in which an injected fault can affect a message in flight.
 const (
-	// Drop: the message never arrives.
+	// Drop discards the message, so that it never arrives.
 	Drop DeliveryFault = iota
 	// Duplicate delivers a second copy of the message, MessageFault.By after the original.
 	Duplicate

@@ -14,9 +14,9 @@ type Target int
 const (
 	// Leader selects the leader of the highest term.
 	Leader Target = -1
-	// AllMembers selects all members to which Restart or Resume can be applied.
+	// AllMembers makes a Restart action apply to every stopped member, and a Resume action to every paused member.
 	AllMembers Target = 0
-	// AnyMember lets a client choose the member, see raftsim.Client.Endpoint.
+	// AnyMember lets a client pick the member for its requests, and fail over to another member after an error.
 	AnyMember Target = 0
 )
 

@@ -79,11 +79,11 @@ type Watch struct {
 	// RequireLeader makes a member that has been without a leader for some time cancel or refuse the watch, like
 	// clientv3.WithRequireLeader.
 	RequireLeader bool
-	// Once disables resuming: the watch ends with its first stream. It is for real client libraries, which open the
-	// next stream themselves.
+	// Once keeps the simulated client from reopening the watch after its stream breaks. Set it when a real client
+	// library drives the watch, because the library reconnects by itself.
 	Once bool
-	// Window is the maximum number of responses in flight to the client; 0 means DefaultWindow.
-	// With a long Client.Think, the client is a slow reader.
+	// Window is the flow-control limit: how many watch responses a member may send before the client has processed
+	// them. 0 means DefaultWindow.
 	Window int
 	// Progress makes the client request a progress notification after half of its Timeout
 	// without a response. If the member does not react within the other half, the client moves to

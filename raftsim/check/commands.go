@@ -22,8 +22,8 @@ type commandChecker struct {
 	machine machine.StateMachine
 	// commands holds the history indexes of the applied commands, in Raft log order.
 	commands []int
-	// queries holds the read-only queries that the replay has not reached yet, in call order. waiting holds the
-	// queries that it has reached, but for which no state has given the observed response yet.
+	// Both lists hold read-only requests that still need a linearization point. A request moves from c.queries to
+	// c.waiting once the replay of the log reaches the earliest point that real-time order allows for it.
 	queries, waiting []boundedQuery
 }
 

@@ -15,15 +15,17 @@ type Incremental struct {
 	// OnOpEnd, if set, is called for each finished client operation, in the order in which the operations ended.
 	OnOpEnd func(op *record.Op)
 
-	// history checks responses and watch events against the applied log. At the first suspected violation it is set
-	// to nil, suspicion to a description, and suspectedAt to the logical time.
-	history     *guarantee.Incremental
-	suspicion   string
+	// history checks responses and watch events against the applied log. It is nil once a violation is suspected.
+	history *guarantee.Incremental
+	// suspicion describes the first suspected violation, or is "" if there is none.
+	suspicion string
+	// suspectedAt is the number of client events (the logical time) at which a violation was first suspected.
 	suspectedAt int64
 	invariants  *invariantChecker
-	// logicalTime is the logical time up to which the run has been processed.
+	// logicalTime is the number of client events (calls, returns, watch and lock events) checked so far.
 	logicalTime int64
-	// These are cursors into the lists of the run's record.Log: the number of elements of each already processed.
+	// Each counter says how many of the run's records of one kind have been checked: client operations, applied
+	// entries, watch streams, watch responses and lock acquisitions.
 	ops, applied, streams, deliveries, lockHolds int
 	// pendingOps are the operations in flight, and openStreams the open watch streams.
 	pendingOps, openStreams []int

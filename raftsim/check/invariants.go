@@ -50,8 +50,9 @@ type invariantChecker struct {
 	keepAlives map[kv.LeaseID]keepAlive
 	// grantedAt maps each lease ID to the time of its latest grant, because an ID can be reused.
 	grantedAt map[kv.LeaseID]unit.Time
-	// expirations contains the expirations of each lease. numExpirations counts those processed so far.
-	expirations    map[kv.LeaseID][]record.LeaseExpiry
+	// expirations maps each lease ID to the log entries that revoked the lease because its TTL ran out.
+	expirations map[kv.LeaseID][]record.LeaseExpiry
+	// numExpirations counts the lease expirations checked so far.
 	numExpirations int
 }
 

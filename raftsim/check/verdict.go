@@ -16,10 +16,10 @@ import (
 // Verdict is the result of a run so far: the violation of a cluster property, if any, and
 // whether the clients' observations are linearizable.
 type Verdict struct {
-	// Result is Violation if a property was violated or the history is not linearizable, even
-	// if a fault beyond the model excuses it.
+	// Result is the overall outcome. It is Violation if any check failed, even after a fault that Raft is not
+	// designed to survive.
 	Result linearize.Result
-	// Violation is the violated property of the cluster, or nil.
+	// Violation is the failed cluster-wide check, such as ElectionSafety, that ended the run, or nil if none failed.
 	Violation *trace.Violation
 	// History contains everything that clients observed. Verdicts refer to operations by their
 	// index in it.

@@ -18,8 +18,8 @@ type Key struct {
 	// From and To are the sender and receiver of a message. For other choices, From is a member's ID or a client's
 	// index.
 	From, To uint16
-	// Term is, for a message, the highest term that the link has carried in messages of this Kind. For an election
-	// timeout it is the member's term, and for a disk operation the number of times that the member has started.
+	// Term separates the random draws of different periods. It is a Raft term for a message (the highest so far for
+	// that sender, receiver and type) or an election timeout, and the member's start count for a disk operation.
 	Term uint64
 	// Ordinal is a sequence number that distinguishes keys that are equal in all other fields.
 	Ordinal uint64
@@ -30,11 +30,11 @@ type Purpose uint8
 
 // The purposes of random choices. Their numeric values are hashed with the seed, so add new ones at the end.
 const (
-	// Latency: the latency of a message, beyond the minimum.
+	// Latency is the random draw of a Raft message's network delay.
 	Latency Purpose = iota
-	// Drop: whether a message is lost.
+	// Drop is the random draw that decides whether the network loses a message.
 	Drop
-	// ElectionTimeout: the election timeout, beyond the minimum.
+	// ElectionTimeout is the random draw of a member's election timeout.
 	ElectionTimeout
 	// DiskWrite and DiskSync: the duration of a write and of a sync.
 	DiskWrite
@@ -48,19 +48,20 @@ const (
 	// RequestLatency and ResponseLatency: the latency between a client and a member.
 	RequestLatency
 	ResponseLatency
-	// Duplicate: whether a message is duplicated; Reorder: whether it may overtake
-	// earlier ones; DuplicateLatency: the latency of the duplicate.
+	// Duplicate is the random draw that decides whether the network delivers a message twice.
 	Duplicate
+	// Reorder is the random draw that decides whether a message may overtake earlier ones.
 	Reorder
+	// DuplicateLatency is the random draw of the network delay of a duplicated message's second copy.
 	DuplicateLatency
 	// ClockOffset and ClockRate: the initial offset and the rate of a member's clock.
 	ClockOffset
 	ClockRate
 	// TornWrite: how much of a sector a torn write loses.
 	TornWrite
-	// DamageOffset: the position of damage on a disk.
+	// DamageOffset is the random draw of the file offset at which an injected fault corrupts a disk.
 	DamageOffset
-	// Workload: the choices of a client's workload.
+	// Workload covers the random draws with which a client generates its requests.
 	Workload
 )
 
@@ -103,7 +104,7 @@ func (p Purpose) String() string {
 // Scope says whether a random choice is about a link, a member or a client.
 type Scope uint8
 
-// The scopes of random choices.
+// What a random draw can be about: the network between two members, one member, or one client.
 const (
 	PerLink Scope = iota
 	PerMember
@@ -149,12 +150,11 @@ type Choice struct {
 type Options struct {
 	// Pinned fixes the values of individual random choices, regardless of the other options.
 	Pinned []Choice
-	// Override, if set, decides the choice with key k by returning a value below n. It returns false to leave the
-	// choice to Benign and Seed.
+	// Override, if set, supplies a value below n for the random draw that k identifies, or false to keep the default.
 	Override func(k Key, n uint64) (value uint64, ok bool)
-	// Benign makes every choice that Pinned and Override leave open 0: the shortest delay, no loss.
+	// Benign turns randomness off: each draw that is not overridden yields 0, meaning the shortest delay and no loss.
 	Benign bool
-	// Seed is hashed with a choice's key to decide every choice that the options above leave open.
+	// Seed determines every random value that the other options do not fix.
 	Seed uint64
 	// OnChoice, if set, is called for each random choice whose value is not 0, the harmless default.
 	OnChoice func(Choice)

@@ -24,11 +24,12 @@ type appliedEntry struct {
 // lostRange is a range of applied log entries that were discarded by disaster recovery, such as restoring an older
 // snapshot.
 type lostRange struct {
-	// from and to delimit the lost entries, as in applied[from:to].
+	// The discarded entries are Log.applied[from:to].
 	from, to int
-	// logicalTime and at say when disaster recovery discarded the entries, in logical and in virtual time.
+	// logicalTime is the number of client events recorded before disaster recovery discarded the entries.
 	logicalTime int64
-	at          unit.Time
+	// at is the simulated time of the disaster recovery.
+	at unit.Time
 }
 
 // FirstLoss returns when disaster recovery, such as a snapshot restore, first discarded applied entries: as a count of

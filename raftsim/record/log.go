@@ -12,11 +12,11 @@ type Log struct {
 	// logicalTime counts the client observations (calls, returns, watch and lock events) so far, and so orders them.
 	logicalTime int64
 	ops         OpList
-	// effects lists the indexes in ops of the operations that took effect, in log order.
+	// effects holds the history indexes of the client operations that the cluster applied, in Raft log order.
 	effects cow.List[int32]
 	// applied lists the requests that the cluster has applied, in log order.
 	applied cow.Packed[appliedEntry, appliedCodec]
-	// losses lists the parts of applied that disaster recovery has discarded, oldest first.
+	// losses lists the ranges of applied entries that disaster recovery has discarded, oldest first.
 	losses     []lostRange
 	expiries   cow.List[LeaseExpiry]
 	lockHolds  cow.List[LockHold]

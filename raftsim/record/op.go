@@ -16,15 +16,16 @@ import (
 // it.
 type Op struct {
 	linearize.Operation
-	// Name is the client's name. Member is the member to which the request was last sent. Incarnation is how often
-	// that member had started when it responded, or 0 without a response.
-	Name        string
-	Member      raft.ID
+	// Name is the name of the client that issued the operation.
+	Name string
+	// Member is the member to which the client last sent the request.
+	Member raft.ID
+	// Incarnation is how many times the responding member had started, or 0 if there was no response.
 	Incarnation uint64
-	// Called and Returned are the virtual times of the call and the return. Ended reports whether the operation has
-	// returned.
+	// Called and Returned are the virtual times at which the client began and finished the operation.
 	Called, Returned unit.Time
-	Ended            bool
+	// Ended is set once the client has received a reply or given up.
+	Ended bool
 	// Retries is the number of times that the client resent the request.
 	Retries int
 	// Cause says why the outcome is unknown: a timeout or a lost connection.
@@ -36,17 +37,19 @@ type Op struct {
 // Effect records whether, when and with what result the cluster applied an operation. It is known even if the
 // operation's client never got a response.
 type Effect struct {
-	// Applied reports whether the operation was applied, at Index of the log.
+	// Applied is set if the cluster applied the operation to its state machine.
 	Applied bool
-	Index   raft.Index
+	// Index is the Raft log index at which the operation was applied.
+	Index raft.Index
 	// Response is the state machine's result when it applied the operation, or nil if it returned an error.
 	Response kv.Response
-	// At and Step are the time and the simulation step at which the first member applied the operation. Revision is
-	// the store's revision after it.
-	At       unit.Time
-	Step     int64
+	// At is the virtual time at which the first member applied the operation.
+	At unit.Time
+	// Step is the simulation step in which the first member applied the operation.
+	Step int64
+	// Revision is the store's revision right after the operation was applied.
 	Revision kv.Revision
-	// Lost reports that disaster recovery has discarded the entry.
+	// Lost is set if disaster recovery, such as restoring an older snapshot, later discarded the operation's log entry.
 	Lost bool
 	// ReappliedAt is the log index at which a retry of the operation was applied a second time, or 0.
 	ReappliedAt raft.Index

@@ -19,16 +19,16 @@ type WatchStream struct {
 	// Next is the first revision that the client still needed when it opened the stream, or 0 if that was not known
 	// yet.
 	Next kv.Revision
-	// Opened and Closed are the logical times of the stream's start and end. Closed is 0 while the stream is open.
-	// Cause is the reason why it ended.
+	// Opened and Closed are the logical times of the watch stream's start and end. Closed is 0 while it is open.
 	Opened, Closed int64
-	Cause          trace.Cause
+	// Cause is the reason why the watch stream ended.
+	Cause trace.Cause
 }
 
 // Delivery is a response that a client received on a watch stream.
 type Delivery struct {
 	Client int
-	// Stream identifies the watch stream that carried the response; see Log.Stream.
+	// Stream is the ID of the watch stream that carried the response.
 	Stream uint64
 	Member raft.ID
 	// LogicalTime and At are the logical and the virtual time at which the response was received.

@@ -20,12 +20,13 @@ const (
 // Recorder collects the events of a simulation as it runs, and then renders them as an HTML report.
 type Recorder struct {
 	messages []spacetime.Message
-	// inFlight maps the numbers of messages in flight to their indices in messages.
+	// inFlight maps the ID of each Raft message in flight to its index in Recorder.messages.
 	inFlight map[uint64]int
 	// omittedMessages counts the messages that were not recorded because maxMessages was reached.
 	omittedMessages int
 	spans           []spacetime.Span
-	// currentSpans maps a member ID to 1 + the index in spans of the member's current state, or to 0 if it has none.
+	// currentSpans locates, by member ID, the diagram segment that shows the member's current role. Each element is
+	// an index in Recorder.spans plus one, or 0 if the member has no segment yet.
 	currentSpans []int
 	bands        []partitionBand
 	blocked      map[link]bool
@@ -47,9 +48,9 @@ type mark struct {
 	member raft.ID
 	kind   trace.Kind
 	text   string
-	// score weighs the event when choosing which periods of a long run to draw. named is set for a moment that the
-	// scenario labels explicitly.
+	// score is the event's importance. If a run is too long to draw in full, the highest-scoring periods are drawn.
 	score int
+	// named is set if this is not a simulator event, but a point in time that the scenario's author gave a name.
 	named bool
 }
 
@@ -58,7 +59,7 @@ type traceLine struct {
 	at   time.Duration
 	kind trace.Kind
 	text string
-	// isCaption reports whether the line is a caption of the scenario and not an event.
+	// isCaption is set if the row holds commentary by the scenario's author instead of a simulator event.
 	isCaption bool
 }
 

@@ -23,9 +23,9 @@ const (
 // strip is a time interval of the run that is drawn as one row of the space-time diagram.
 type strip struct {
 	from, to time.Duration
-	// title is the heading of a zoomed-in diagram. conflict is set if that diagram shows the operations that violate
-	// linearizability.
-	title    string
+	// title is the heading to print if the interval is drawn as a separate, zoomed-in diagram.
+	title string
+	// conflict is set if the interval shows the client operations that violate linearizability.
 	conflict bool
 }
 

@@ -20,16 +20,17 @@ type branch struct {
 	// checkpoints are saved simulation states to replay from, ordered by step. The first is the start of the run.
 	// Checkpoints from before the branch was forked are shared with its parent.
 	checkpoints []checkpoint
-	// spacing is the target replay cost between two checkpoints, and cost the replay cost accumulated since the last
-	// checkpoint, both in the units of World.StepCost.
+	// A copy of the simulation is saved whenever b.cost, the estimated CPU time simulated since the last copy,
+	// reaches b.spacing. Both are in units of about 250 ns.
 	spacing, cost int64
-	// count and head are the step number and the virtual time of the furthest point simulated so far.
+	// count is the number of steps simulated on this branch so far.
 	count int64
-	head  unit.Time
-	// landmarks holds the run's notable events. marks lists, for each Mark (election, commit, …), the steps at which
-	// such an event occurred.
+	// head is the furthest virtual time to which this branch has been simulated.
+	head unit.Time
+	// landmarks holds the run's notable events, such as elections, faults and client operations.
 	landmarks landmarkList
-	marks     [numMarks]cow.Vector[int64]
+	// marks lists, for each category of event (election, commit, …), the simulation steps at which one occurred.
+	marks [numMarks]cow.Vector[int64]
 	// committed is the cluster's commit index at the furthest point simulated, kept to detect new commits.
 	committed int
 }
@@ -82,13 +83,13 @@ func (c *checkpoint) size(previous *checkpoint) int {
 
 const (
 	initialSpacing = 256
-	// maxCheckpoints is the maximum number of checkpoints of a branch. A long run keeps at
-	// least minCheckpoints, even if they exceed the memory budget.
+	// maxCheckpoints limits the copies of the simulation that are saved for seeking within one run.
 	maxCheckpoints = 256
+	// minCheckpoints is how many saved copies of the simulation a long run keeps even if they exceed memoryBudget.
 	minCheckpoints = 16
-	// memoryBudget limits the checkpoints and notable events (landmarks) of all branches together, in bytes.
-	// landmarkSize is the estimated number of bytes per landmark, including its client operation.
+	// memoryBudget limits the bytes that a timeline spends on saved simulation states and recorded events.
 	memoryBudget = 58 << 20
+	// landmarkSize estimates the bytes needed to record one notable event, including its client operation.
 	landmarkSize = 150
 )
 
@@ -132,7 +133,8 @@ func (b *branch) worldAt(step int64) *raftsim.World {
 	return w
 }
 
-// recordStep extends b by the step that w has just simulated for the first time, and indexes its events.
+// recordStep saves the notable events, such as elections and commits, of simulation w's latest step, so that a user
+// can jump to them. It also makes that step the end of b, so it must not be called for replayed steps.
 func (b *branch) recordStep(w *raftsim.World) {
 	b.count, b.head = w.Steps(), max(b.head, w.Now())
 	var seen [numMarks]bool

@@ -79,9 +79,10 @@ type eventIterator struct {
 	w     *raftsim.World
 	match func(*trace.Event) bool
 	until unit.Time
-	// budget is the number of steps that may still be run. i is the index of the next event in the world's last step.
+	// budget is the number of simulation steps that the iterator may still run.
 	budget int64
-	i      int
+	// i is the index of the next trace event to examine, among those that the last simulation step emitted.
+	i int
 }
 
 // newEventIterator returns an iterator over w's future trace events that pass filter, or all of them if filter is nil.

@@ -25,10 +25,10 @@ type landmarkList struct {
 	list cow.Vector[packedLandmark]
 	// fullEvents holds the events that must be stored whole, because no recorded client operation can reproduce them.
 	fullEvents cow.Vector[trace.Event]
-	// ops is a periodic copy of the run's client operations, from which events are rebuilt. recent holds the events
-	// added since that copy was taken.
+	// recent holds the newest events uncompressed, because l.ops may not include their client operations yet.
 	recent []trace.Event
-	ops    record.OpList
+	// ops is a periodically refreshed copy of the run's client operations, from which compressed events are rebuilt.
+	ops record.OpList
 }
 
 // packedLandmark is the compact form of a notable event (Landmark). ref is the history index of the client operation

@@ -13,20 +13,20 @@ import (
 type Timeline struct {
 	// world is the state of the simulation at the current position (the playhead).
 	world *raftsim.World
-	// branch is the playhead's branch. branches contains all branches by ID, with nil for
-	// dropped ones.
-	branch   *branch
+	// branch is the alternative run that is currently being viewed.
+	branch *branch
+	// branches holds all alternative runs, indexed by BranchID. Deleted ones are nil.
 	branches []*branch
 	// numBranches is the number of branches that have not been dropped.
 	numBranches int
-	// near holds up to maxNearClones copies of the simulation from shortly before the playhead, so that stepping
-	// backward need not replay from the last checkpoint.
+	// near holds a few copies of the simulation from shortly before the current position, so that stepping backward
+	// needs little replay.
 	near []*raftsim.World
-	// nearCost is the replay cost (World.StepCost) accumulated since a copy was last added to near.
+	// nearCost estimates the CPU time spent on replay since a copy of the simulation was last saved in t.near.
 	nearCost int64
-	// sidePlayhead is where the last call of WorldOf stopped, so that the next call can continue from there.
+	// sidePlayhead caches the simulation that WorldOf last returned, so that the next call need not replay up to it.
 	sidePlayhead sidePlayhead
-	// observer, if set, is notified before and after each simulation step that moves the playhead.
+	// observer, if set, is notified before and after each simulation step that advances the timeline's position.
 	observer Observer
 }
 

@@ -22,14 +22,15 @@ const MaxBranches = 32
 // Branch describes one of a timeline's alternative runs: where it forked from its parent, and how far it has been
 // simulated.
 type Branch struct {
-	// ID of the branch and of its parent, which is NoBranch for the first branch.
+	// ID identifies this branch, and Parent the branch that it was forked from. The root's Parent is NoBranch.
 	ID, Parent BranchID
-	// At is the time at which the branch was forked, and Shared the number of steps that it has in common with its
-	// parent.
-	At     unit.Time
+	// At is the virtual time at which the branch was forked from its parent.
+	At unit.Time
+	// Shared is the number of initial simulation steps that the branch has in common with its parent.
 	Shared int64
-	// Head and Events say how far the branch has been simulated, in virtual time and in steps.
-	Head   unit.Time
+	// Head is the furthest virtual time to which the branch has been simulated.
+	Head unit.Time
+	// Events is the number of steps that have been simulated on the branch.
 	Events int64
 	// Schedule lists all of the branch's actions, including those from before the fork.
 	Schedule []action.Scheduled
@@ -138,8 +139,8 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 		}
 	}
 	for i, s := range list[done:] {
-		// The playhead can be between two actions with the same time, so an unchanged action at the current time is
-		// not in the past.
+		// The simulation may have stopped between two simultaneous actions, so an action at the current time is
+		// allowed if the old schedule also had it pending.
 		if s.At <= t.world.Now() && (done+i >= len(old) || !same(s, old[done+i])) {
 			return fmt.Errorf("timeline: %v at %s lies in the past", s.Action, s.At.String())
 		}

@@ -19,7 +19,7 @@ const (
 	CauseLoss
 	// CauseDown: the member is down.
 	CauseDown
-	// CauseUp: the member is already up.
+	// CauseUp means that an action was skipped because its target member is already running.
 	CauseUp
 	// CauseNoLeader: there is no leader.
 	CauseNoLeader
@@ -31,11 +31,11 @@ const (
 	CauseBusy
 	// CauseDuplicate: the network duplicated the message.
 	CauseDuplicate
-	// CauseManualDrop: an action dropped the message.
+	// CauseManualDrop means that an explicitly requested fault, rather than random loss, dropped the message.
 	CauseManualDrop
 	// CauseNotInFlight: the message that a fault should drop or delay is not in flight.
 	CauseNotInFlight
-	// CauseAbsent: the member does not exist yet.
+	// CauseAbsent means that an action targets a member that has not been added to the cluster yet.
 	CauseAbsent
 	// CauseExists: the member that a membership change should add already exists.
 	CauseExists
@@ -49,7 +49,7 @@ const (
 	CauseDead
 	// CauseEmpty: the file, offset or key that a fault should corrupt does not exist.
 	CauseEmpty
-	// CauseBeyondModel: the fault model excludes the fault, because the cluster could not survive it.
+	// CauseBeyondModel means that a fault was not injected, because Raft is not designed to survive it.
 	CauseBeyondModel
 	// CauseNoClient: the client does not exist.
 	CauseNoClient
@@ -72,7 +72,7 @@ const (
 	CauseAlreadyLeader
 	// CauseDiskStalled: the member that would have to act is blocked on a slow WAL fsync.
 	CauseDiskStalled
-	// CauseNoCopy: action.RevertDisk has nothing to revert to, because no action.CopyDisk came before it.
+	// CauseNoCopy means that a disk could not be rolled back, because no backup of it had been made.
 	CauseNoCopy
 	// CauseOtherCluster: a member, message or backup belongs to a cluster that disaster recovery has replaced.
 	CauseOtherCluster

@@ -17,14 +17,15 @@ type Event struct {
 	Member, Peer raft.ID
 	Term         raft.Term
 	Index        raft.Index
-	// Client is the name of a client. Op is the index of its operation in the history.
+	// Client is the name of the client that the event concerns, if any.
 	Client string
-	Op     int
+	// Op is the history index of the client operation that the event concerns.
+	Op int
 	// N depends on Kind: for example a message ID, a number of bytes, or how often the member has started.
 	N uint64
 	// Cause is the reason why a message was dropped or an action skipped.
 	Cause Cause
-	// Role is the new role of a member, Before its previous one.
+	// Role and Before are the member's new and previous Raft roles, in a RoleChanged event.
 	Role, Before raft.Role
 	// Message that was sent, delivered or dropped.
 	Message raft.Message
@@ -34,17 +35,18 @@ type Event struct {
 	Request  kv.Request
 	Response kv.Response
 	Err      error
-	// Manual is set if the operation comes from an action.Invoke rather than a workload. Ranged and JSON are that
-	// action's display options, and FailedCompares lists the false comparisons if its transaction failed.
-	// [Event.Hash] ignores these fields.
+	// Display hints, which do not affect the run's hash: the request was scripted rather than generated (Manual), its
+	// keys were written as "start end" (Ranged), and its response should be printed in full (JSON).
 	Manual, Ranged, JSON bool
-	FailedCompares       []FailedCompare
+	// FailedCompares lists the comparisons that made a scripted transaction fail. It does not affect the run's hash.
+	FailedCompares []FailedCompare
 	// First is set in an EntryApplied event if Member is the first to apply the entry. [Event.Hash] ignores it.
 	First bool
-	// Claim is the lock of a LockClaimed or LockReleased event.
+	// Claim is the distributed lock that a client acquired or gave up, in a LockClaimed or LockReleased event.
 	Claim *Claim
-	// Watch is what a client asked to watch, WatchResponse what it received.
-	Watch         *watch.CreateRequest
+	// Watch is the request with which a client opened a watch stream.
+	Watch *watch.CreateRequest
+	// WatchResponse is the response that a client received on a watch stream.
 	WatchResponse *watch.Response
 	// Action that was executed or skipped.
 	Action action.Action
@@ -57,27 +59,28 @@ type Kind uint8
 
 // The kinds of events.
 const (
-	// MemberStarted: Member started for the Nth time, in Term, with a log that ends at Index.
+	// MemberStarted reports that a member's process started. Event.N counts its starts; Event.Term and Event.Index
+	// are its recovered term and last log index.
 	MemberStarted Kind = iota
 	// StartFailed: Member can't start from its disk, because of Err.
 	StartFailed
-	// DataLossDetected: Member has detected that it has lost a part of its log, which ended at Index
-	// and Term. Err is set if its snapshot is unreadable.
+	// DataLossDetected reports that a restarting member found part of its log missing. Event.Index and Event.Term say
+	// where the log used to end. Event.Err is set if the member's snapshot is unreadable.
 	DataLossDetected
-	// DataLossUndetected: Member has lost acknowledged data up to Index and Term without detecting it.
-	// The other members can tolerate that.
+	// DataLossUndetected reports that a member silently lost acknowledged data, but that the cluster can tolerate the
+	// loss. Event.Index and Event.Term are the log index and term that the member had acknowledged.
 	DataLossUndetected
 	// FaultSkipped: a disk fault of Member was undone, because it would have silently lost data that the cluster
 	// relies on, which is outside the fault model.
 	FaultSkipped
-	// BeyondModel: Member suffered a fault outside the fault model, so later violations do not indicate a bug.
+	// BeyondModel reports a fault that Raft is not designed to survive, so later violations do not indicate a bug.
 	BeyondModel
 	// MemberCrashed: Member lost power.
 	MemberCrashed
 	// TimerFired: a timer of Member expired.
 	TimerFired
-	// RoleChanged: Member changed to Role in Term. For a leader without a no-op entry, N is the number of entries
-	// that it can't commit until a client sends a request.
+	// RoleChanged reports a member's new Raft role or term. If a new leader appends no no-op entry, Event.N counts
+	// the entries that it can't commit until a client sends a request.
 	RoleChanged
 	// MessageSent, MessageDelivered and MessageDropped report the fate of the Raft message with ID N, from Member to
 	// Peer.
@@ -86,54 +89,51 @@ const (
 	MessageDropped
 	// DiskWritten: Member appended N bytes to its log.
 	DiskWritten
-	// DiskSynced: everything that Member wrote before the sync started is durable. N is 1 for a
-	// snapshot, 0 for the log.
+	// DiskSynced reports that a member's fsync completed. Event.N is 1 for a snapshot file, and 0 for the WAL.
 	DiskSynced
 	// DiskFailed: a write or sync of Member failed with Err, and Member stopped.
 	DiskFailed
-	// SnapshotSaved: Member has saved a snapshot of the state after Index, with N bytes.
+	// SnapshotSaved reports that a member saved a snapshot of Event.N bytes, which covers its log up to Event.Index.
 	SnapshotSaved
 	// SnapshotDamaged: Member could not read its snapshot to send it to another member, and
 	// makes a new one.
 	SnapshotDamaged
-	// SnapshotInstalled: Member has installed another member's snapshot of the state after
-	// Index.
+	// SnapshotInstalled reports that a member installed a peer's snapshot, which covers the log up to Event.Index.
 	SnapshotInstalled
-	// LinkFlapped: the flapping partition described by Action has blocked its links (N is 1) or unblocked them (N is
-	// 0).
+	// LinkFlapped reports that an intermittent network partition turned on (Event.N is 1) or off (Event.N is 0).
 	LinkFlapped
-	// MembersChanged: the configuration Members was committed at Index.
+	// MembersChanged reports that a new membership configuration, Event.Members, was committed at Event.Index.
 	MembersChanged
 	// EntryApplied: Member applied the log entry at Index to its state machine.
 	EntryApplied
-	// OpInvoked: Client sent the request of operation Op to Member.
+	// OpInvoked reports that a client began an operation by sending its request to a member.
 	OpInvoked
-	// OpArrived: the request of Client's operation Op reached Member.
+	// OpArrived reports that a client's request reached a member.
 	OpArrived
-	// OpRetried: Client sent the request again, to Member, because of Cause or Err.
+	// OpRetried reports that a client resent a request. Event.Cause or Event.Err says why the previous try failed.
 	OpRetried
-	// OpCompleted: Client received Response.
+	// OpCompleted reports that a client received a successful response, Event.Response.
 	OpCompleted
 	// OpRefused: Client received a definite error: the operation had no effect.
 	OpRefused
 	// OpUnknown: Client stopped waiting or lost its connection: the operation may have taken
 	// effect.
 	OpUnknown
-	// WatchOpened: Client opened the watch stream with ID N at Member. Watch is the create request.
+	// WatchOpened reports that a client opened a watch stream. Event.N is the stream's ID.
 	WatchOpened
-	// WatchDelivered: Client received WatchResponse from Member, on the watch stream with ID N.
+	// WatchDelivered reports that a client received a response on the watch stream whose ID is Event.N.
 	WatchDelivered
-	// WatchClosed: the watch stream with ID N between Client and Member ended because of Cause.
+	// WatchClosed reports that the watch stream whose ID is Event.N ended. Event.Cause says why.
 	WatchClosed
-	// LockClaimed: Client now believes that it holds the lock of Claim.
+	// LockClaimed reports that a client now believes it holds the distributed lock in Event.Claim.
 	LockClaimed
-	// LockReleased: Client no longer believes that it holds the lock.
+	// LockReleased reports that a client no longer believes it holds the distributed lock in Event.Claim.
 	LockReleased
 	// ClientResumed: Client continues after a pause.
 	ClientResumed
-	// ActionDone: Action was executed.
+	// ActionDone reports that the simulator executed Event.Action, such as a crash or a partition.
 	ActionDone
-	// ActionSkipped: Action was impossible because of Cause.
+	// ActionSkipped reports that Event.Action was impossible, like crashing a stopped member. Event.Cause says why.
 	ActionSkipped
 	// Settled: all faults have ended, and the cluster has recovered with Member as its leader.
 	Settled
@@ -142,22 +142,22 @@ const (
 	QuorumLost
 	// PropertyViolated: a check failed; Err is the *Violation.
 	PropertyViolated
-	// ReconfigureBlocked: the membership change Action can't proceed yet. Err says what it is waiting for.
+	// ReconfigureBlocked reports that a membership change is overdue. Event.Err says what it is waiting for.
 	ReconfigureBlocked
-	// ActionWithoutEffect: Action was executed, but Cause keeps it from working, such as a leadership transfer to a
-	// learner. The event is only informational, and is not part of the run's hash.
+	// ActionWithoutEffect reports an action that ran but can't work, such as a leadership transfer to a learner.
+	// Event.Cause says why. The event does not affect the run's hash.
 	ActionWithoutEffect
-	// DiskStalled: the leader Member sends no heartbeats until its disk has synced its log.
+	// DiskStalled reports that a slow WAL fsync blocks the leader, which sends no heartbeats until the fsync ends.
 	DiskStalled
 	// AlarmRaised: Member has raised an alarm, such as NOSPACE. Request is the kv.AlarmRequest.
 	AlarmRaised
 	// MemberRemoved: Member stops permanently, because it was removed from the cluster. It learned that from Peer, or
 	// from its own log if Peer is 0.
 	MemberRemoved
-	// ClusterCreated: disaster recovery made Members a new cluster, which keeps the committed log up to Index. N
-	// acknowledged writes were lost.
+	// ClusterCreated reports that disaster recovery formed a new cluster, which keeps the committed log up to
+	// Event.Index. Event.N counts the acknowledged writes that were lost.
 	ClusterCreated
-	// OpLost: disaster recovery discarded the write of operation Op, which had been acknowledged to Client.
+	// OpLost reports that disaster recovery discarded a write that had been acknowledged to a client.
 	OpLost
 	// ClusterSplit: Member leads a cluster that disaster recovery has replaced (split brain).
 	ClusterSplit
@@ -255,8 +255,8 @@ type Violation struct {
 	// Time and Step identify the simulation step that violated the property.
 	Time unit.Time
 	Step int64
-	// Excuse describes an earlier fault beyond the fault model, or is "". After such a fault, a violation does not
-	// indicate a bug.
+	// Excuse, if not empty, describes an earlier fault that Raft is not designed to survive. The violation then does
+	// not indicate a bug.
 	Excuse string
 }
 

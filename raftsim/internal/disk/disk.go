@@ -50,16 +50,16 @@ type file struct {
 	// durable but not present was removed, and may reappear after a crash.
 	present, durable bool
 	cache, medium    image
-	// dirty holds the sectors written since the last sync began, and syncing the sectors that the sync in progress
-	// persists. Each element has the sector's entire contents.
+	// Both lists hold sector writes that are not durable yet. A write moves from f.dirty to f.syncing when an fsync
+	// of the file begins.
 	dirty, syncing []sectorWrite
 	// inSync reports whether a sync in progress includes the file, or its removal.
 	inSync bool
-	// synced is the file size in bytes that the last sync reported as durable. syncingSize replaces it when the sync
+	// File sizes in bytes: f.synced was reported durable by the last fsync, and f.syncingSize will be when the fsync
 	// in progress completes.
 	synced, syncingSize int64
 
-	// skipped holds the writes that a sync reported as durable without persisting them; see Disk.LoseNextSync.
+	// skipped holds the writes that a faulty fsync reported as durable without persisting them.
 	skipped []sectorWrite
 	// expected holds the correct contents of each sector that a lost sync or a flipped bit has left wrong on stable
 	// storage, sorted by sector index. Disk.Repair restores them.

@@ -71,13 +71,13 @@ func (f *file) sectorStates() []SectorState {
 
 // Faults summarizes the injected faults that currently affect a disk.
 type Faults struct {
-	// Limited reports whether there is a size limit. Free is the number of free bytes.
+	// Limited is set if an injected fault restricts the disk's capacity.
 	Limited bool
-	Free    int64
-	// NextSyncFails and NextSyncLost report a pending FailNextSync or LoseNextSync.
+	// Free is the remaining disk space in bytes.
+	Free int64
+	// The next fsync will return an error (NextSyncFails), or report success without persisting data (NextSyncLost).
 	NextSyncFails, NextSyncLost bool
-	// Unreadable counts sectors that can't be read, Differing those that don't hold what
-	// the disk has reported durable.
+	// Unreadable counts the sectors whose reads fail. Differing counts the sectors whose persisted data is wrong.
 	Unreadable, Differing int
 }
 

@@ -15,9 +15,10 @@ type Network struct {
 	rng *random.Source
 	// defaults holds the latency, loss and bandwidth of every link that SetLink has not changed.
 	defaults action.Link
-	// members is the number of members. links is a members × members matrix, with one row per sender.
+	// members is the number of members attached to the network.
 	members int
-	links   []link
+	// links holds the state of each one-way connection between members, as a square matrix with one row per sender.
+	links []link
 	// lastID is the last ID given to a message or a flapping partition.
 	lastID uint64
 	flaps  []Flap
@@ -27,7 +28,7 @@ type Network struct {
 type link struct {
 	// blocked is set while a partition drops all messages.
 	blocked bool
-	// override replaces the network's defaults if hasOverride is set.
+	// hasOverride is set if this network link has its own latency, loss and bandwidth instead of the defaults.
 	hasOverride bool
 	override    action.Link
 	// lastOrderedArrival is the arrival time of the last message that must not be overtaken. busyUntil is the time at

@@ -14,16 +14,16 @@ import (
 // Checker checks Raft's safety properties across a cluster, by tracking every member's log, term and vote, and the
 // committed log.
 type Checker struct {
-	// members is indexed by ID minus one.
+	// members holds the tracked role, term and log of each member, indexed by member ID minus one.
 	members []member
 	// leaders lists the leader of each term that had one, ordered by term.
 	leaders []termLeader
-	// seen holds, for each log index and each term, the digest of the first log that had such an entry. LogMatching
-	// requires all other logs to agree.
+	// seen holds, for each (index, term) pair, a hash of the first log prefix observed to end in such an entry.
+	// Raft's Log Matching property requires every other log with that entry to have the same prefix.
 	seen cow.List[[]termDigest]
-	// committed[i-1] is the digest of the committed log up to index i. commitTerm is the term in which the last entry
-	// was committed.
-	committed  cow.List[uint64]
+	// committed[i-1] is a hash of the committed log up to index i.
+	committed cow.List[uint64]
+	// commitTerm is the term in which the cluster's commit index last advanced.
 	commitTerm raft.Term
 	// applied holds, for each log index, a digest of the applied entry and its result. The digest is 0 if it is
 	// unknown, because disaster recovery started from a snapshot that covers the entry.
@@ -52,10 +52,10 @@ type member struct {
 	// durableIncarnation identifies the member's latest process start (incarnation) that has synced its log, and so
 	// may have sent messages.
 	durableIncarnation raft.Incarnation
-	// lostLog holds the digests of the log, up to lostIndex, that the member had before it detected a data loss.
-	// These entries still count toward a quorum, because the member votes only for candidates that have them.
-	// lostIndex is 0 if nothing is missing.
-	lostLog   hashChain
+	// lostLog holds the hashes of the log that the member had before it detected a data loss on its disk. The lost
+	// entries still count toward a quorum, because the member votes only for candidates that have them.
+	lostLog hashChain
+	// lostIndex is where the member's log ended before it detected a data loss, or 0 if no entries are missing.
 	lostIndex raft.Index
 }
 

@@ -14,14 +14,15 @@ import (
 type ackedState struct {
 	// hasSynced reports whether any part of the log was ever durable.
 	hasSynced bool
-	// term is the highest term in which the member has sent a message other than a pre-vote. vote is the candidate
-	// that it voted for in that term, or 0 if there is none.
+	// term is the highest term in which the member has sent a message other than a pre-vote.
 	term raft.Term
+	// vote is the candidate that the member voted for in its latest acknowledged term, or 0 if there is none.
 	vote raft.ID
 	// previousVoteTerm is the latest earlier term in which the member voted, or 0 if there is none.
 	previousVoteTerm raft.Term
-	// index is the last durable index of the log, and digest the digest of the log up to it.
-	index  raft.Index
+	// index is the last log index that the member has reported as durable.
+	index raft.Index
+	// digest is a hash of the log entries that the member has reported as durable.
 	digest uint64
 }
 

@@ -14,7 +14,7 @@ import (
 // hashChain holds a cumulative hash (digest) for each entry of a Raft log, so that two logs can be compared up to any
 // index in constant time.
 type hashChain struct {
-	// base is the last compacted log index: digests starts at index base+1. All entries up to base are committed.
+	// base is the last compacted log index. Entries up to it are committed, and only later ones have a hash here.
 	base    raft.Index
 	digests cow.Vector[uint64]
 }

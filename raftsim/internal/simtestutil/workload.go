@@ -81,9 +81,10 @@ func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}
 // Accumulator is a custom state machine for tests. Each command is a number that it adds to a running sum.
 type Accumulator struct {
 	sum int
-	// Poison, if not 0, makes Apply panic on the command with that number. Clones, if set, counts the calls of Clone
-	// and gives each clone a different salt to add to every command, so that members diverge.
+	// Poison, if not 0, makes Apply panic when it is asked to add this number.
 	Poison int
+	// Clones, if not nil, counts the calls of Clone, and makes each clone compute different sums so that members
+	// diverge.
 	Clones *int
 	salt   int
 	// Silent makes Apply return empty results.

@@ -19,8 +19,8 @@ type Storage struct {
 	// segment is the name of the log segment that is being written.
 	segment  string
 	hadFault bool
-	// savedCopy is the backup that SaveCopy made. beforeRevert is the disk as it was before RevertToCopy, kept for
-	// UndoLoss until the member restarts. Neither disk is ever modified.
+	// Read-only copies of the disk, for the fault that rolls a member back to an old backup: savedCopy is the backup,
+	// and beforeRevert is the state just before the rollback, kept so that the rollback can be undone.
 	savedCopy, beforeRevert *disk.Disk
 }
 
