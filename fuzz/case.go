@@ -27,7 +27,8 @@ type Case struct {
 	// Check, if set, replaces the default checks at the end of the run. It returns the name of the violated property
 	// ("" for none) and a description, and must depend only on its argument.
 	Check func(*raftsim.World) (property, detail string)
-	// CrossCheck also checks the history with porcupine. A conflicting verdict violates CheckersAgree.
+	// CrossCheck, if set, double-checks the client history with the porcupine library. The run fails if porcupine
+	// contradicts our own linearizability checker.
 	CrossCheck bool
 }
 

@@ -30,14 +30,15 @@ const (
 
 // Outcome is the result of simulating and checking a Case: the violated property, if any, and statistics.
 type Outcome struct {
-	// Property is the first violated property, "" if there is none, and Detail describes the violation. Excuse
-	// names an earlier fault outside the fault model, if there was one.
+	// Property names the first violated property, or is "" if the run passed. Detail describes the violation. Excuse,
+	// if not empty, names an earlier fault that Raft is not designed to survive, such as a lost fsync.
 	Property, Detail, Excuse string
-	// At is the time of the violation, or else of the end of the run.
+	// At is the simulated time of the violation or, if there is none, the time at which the run ended.
 	At unit.Time
-	// Events counts the events of the run, and Hash is the hash of all of them.
+	// Events is the number of events in the run's trace.
 	Events int64
-	Hash   uint64
+	// Hash is a hash of the run's whole event trace.
+	Hash uint64
 	// Leaders is the number of elections won, and Operations is the number of client requests.
 	Leaders, Operations int
 	// Settled reports whether the cluster recovered after all faults had been repaired.
@@ -46,7 +47,8 @@ type Outcome struct {
 	QuorumLost bool
 	// Undecided is set if the linearizability checker gave up on the history. Detail says why.
 	Undecided bool
-	// Agreement records whether porcupine and the main checker agreed. It is set only with Case.CrossCheck.
+	// Agreement records whether porcupine confirmed the verdict of our own linearizability checker. It is empty
+	// unless Case.CrossCheck is set.
 	Agreement crosscheck.Agreement
 }
 
@@ -62,7 +64,7 @@ func Run(c *Case, coverage *Coverage) (Outcome, error) {
 
 // Observer receives each event of a run, and may react by scheduling further actions in the simulation.
 type Observer interface {
-	// Attach is called once, before the first event.
+	// Attach gives the observer the simulation to watch. It is called once, before the first event.
 	Attach(*raftsim.World)
 	// Observe is called for each event. The event is valid only during the call.
 	Observe(*trace.Event)

@@ -18,19 +18,19 @@ const yieldInterval = 1024
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// historyIndices maps indices in history to indices in the whole history, if history is only the part that a
-	// ModelStream has buffered. Otherwise it is nil.
+	// historyIndices[i] is the original index of history[i], if only an excerpt of a streamed history is being
+	// checked. Otherwise historyIndices is nil.
 	historyIndices []int
-	// maxSteps is the budget in model steps, and steps the number taken so far.
+	// maxSteps limits how often an operation may be applied to the model. steps is the count so far.
 	maxSteps, steps int64
 	poll            func(steps int64) bool
 	// stopped is set when the budget is used up or poll cancels the check.
 	stopped bool
-	// relaxed marks the operations whose responses are ignored, as if their outcome were unknown.
+	// relaxed[i] is set if the response of operation i is ignored, to test whether a violation depends on it.
 	relaxed []bool
-	// resultOnly is set if the caller needs neither the linearization nor the reason.
+	// resultOnly is set if the caller needs only pass or fail, without a linearization or an explanation.
 	resultOnly bool
-	// maxConfigs is the number of possible states (configurations) above which a sweep gives up.
+	// maxConfigs is the most model states to track at once before falling back on a depth-first search.
 	maxConfigs int
 }
 
@@ -54,11 +54,11 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 type segment[S any] struct {
 	start  S
 	before *orderList
-	// ops are indices into the history. Operations without a response come last.
+	// ops holds the history indices of the operations left to linearize. Those without a response come last.
 	ops []int
 	// partitionSize is the number of operations in the whole partition.
 	partitionSize int
-	// feasible is the predicate from Model.Feasible, or nil.
+	// feasible, if not nil, prunes the search by rejecting states that can't lead to the later responses.
 	feasible func(S) bool
 }
 
@@ -73,8 +73,8 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 		feasible := mc.feasibleFunc(part)
 		s := mc.sweepPartition(part, feasible)
 		if s.stuck != nil && feasible != nil {
-			// feasible rejects states because of later responses. Sweep again without it, to blame the right
-			// operation.
+			// Pruning looks ahead at later responses, so the check may have failed at an innocent operation. Check
+			// again without pruning to find the operation to blame.
 			if again := mc.sweepPartition(part, nil); again.stuck != nil {
 				s = again
 			}

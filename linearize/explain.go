@@ -10,26 +10,30 @@ type Explanation struct {
 	Result    string `json:"result"`
 	Algorithm string `json:"judge"`
 	Rationale string `json:"why"`
-	// Operations counts the checked operations. Refused requests and serializable reads are counted, but not checked.
+	// Operations counts the checked operations, which exclude refused requests and serializable reads.
 	Operations   int   `json:"operations"`
 	Refused      int   `json:"refused,omitempty"`
 	Serializable int   `json:"serializable,omitempty"`
 	Steps        int64 `json:"steps"`
-	// Model names the model that was used. GuessReason says why it was chosen, if the user did not name one.
-	Model       string `json:"model,omitempty"`
+	// Model names the sequential specification that the history was checked against, such as "register".
+	Model string `json:"model,omitempty"`
+	// GuessReason says why the model was inferred from the history, if the user did not name a model.
 	GuessReason string `json:"guessed,omitempty"`
-	// Rule is the violated rule. Reason says in one sentence how it is violated, or why the history is undecided.
-	Rule   string `json:"rule,omitempty"`
+	// Rule is the violated consistency condition, for example that revisions never decrease in real time.
+	Rule string `json:"rule,omitempty"`
+	// Reason says in one sentence why the history is not linearizable, or why the checker could not decide.
 	Reason string `json:"reason,omitempty"`
-	// Core lists the operations that contradict each other. See Contradiction for Unconditional and Minimal.
-	Core          []CoreOperation `json:"core,omitempty"`
-	Unconditional bool            `json:"open,omitempty"`
-	Minimal       bool            `json:"minimal,omitempty"`
-	// Hints suggest changes of the input that would make the violation disappear.
+	// Core lists a small set of operations whose responses contradict each other.
+	Core []CoreOperation `json:"core,omitempty"`
+	// Unconditional is set if the violation would remain even if the history were missing some requests.
+	Unconditional bool `json:"open,omitempty"`
+	// Minimal is set if every operation listed in Core is needed to show the violation.
+	Minimal bool `json:"minimal,omitempty"`
+	// Hints suggests recording mistakes, such as a wrong initial value, that would explain the violation.
 	Hints []string `json:"hints,omitempty"`
 	// ValuesResult is the result of rechecking a violating history while ignoring revisions, or "" if not rechecked.
 	ValuesResult string `json:"values,omitempty"`
-	// Guarantees holds the results of guarantee.Check, if it was run.
+	// Guarantees holds the results for etcd's other guarantees, such as durability, if they were checked.
 	Guarantees []Property `json:"beyond,omitempty"`
 	// Order is the linearization, as indices into the history. It is complete if the history is linearizable.
 	Order []int `json:"order"`

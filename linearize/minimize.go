@@ -2,15 +2,15 @@ package linearize
 
 import "slices"
 
-// Limits of FindModelCore.
+// These constants limit the work of reducing a non-linearizable history to a few contradicting operations.
 const (
-	// coreTrialSteps limits the steps for one check of a reduced history, unless the original check took more.
-	// maxCoreSteps limits the total over all reduced histories.
+	// coreTrialSteps is the minimum step budget for each recheck of a history while a violation is being minimized.
 	coreTrialSteps = 20_000
-	maxCoreSteps   = 1_500_000
+	// maxCoreSteps is the total step budget for minimizing one violation.
+	maxCoreSteps = 1_500_000
 	// maxCoreSize is the largest set of contradicting operations that is reported. More would be hard to read.
 	maxCoreSize = 6
-	// maxCoreCandidates is the largest number of responses that are minimized one by one.
+	// maxCoreCandidates limits how many responses are tested one by one for whether a violation depends on them.
 	maxCoreCandidates = 400
 )
 
@@ -85,7 +85,7 @@ type modelMinimizer[S, I, O any] struct {
 	model   Model[S, I, O]
 	ops     []indexedEvent[I, O]
 	relaxed []bool
-	// stepsLeft is the remaining budget, and stepsPerTrial the limit for one check.
+	// stepsLeft is the remaining budget of model steps. Each recheck of the history may use up to stepsPerTrial.
 	stepsLeft, stepsPerTrial int64
 	poll                     func(int64) bool
 	// minimal is set if every remaining response was shown to be necessary, without running out of budget.

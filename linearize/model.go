@@ -5,9 +5,9 @@ import "fmt"
 // Model is a sequential specification: S is the state, I the input of an operation and O
 // its output. Step must return a new state and never change the old one.
 type Model[S, I, O any] struct {
-	// Init is the initial state. With Partition, it is the initial state of every partition, unless InitPartition is
-	// set.
-	Init          S
+	// Init is the model's initial state. If the model is partitioned, each partition starts in this state.
+	Init S
+	// InitPartition, if not nil, overrides Init with a separate initial state for each partition, such as a key.
 	InitPartition func(part string) S
 	// Step returns the state after an operation, and whether the operation can have had the output out. A nil out means
 	// that the outcome is unknown, so that every output is allowed. Step then returns false if the operation can't have
@@ -20,17 +20,18 @@ type Model[S, I, O any] struct {
 	// Partition, if not nil, names the independent part of the state that an operation accesses, such as a key. Each
 	// partition is checked separately, which gives the same verdict much faster.
 	Partition func(I) string
-	// ReadOnly, if not nil, reports whether an operation with the output out never changes
-	// the state; out is nil as for Step. It makes searches shorter.
+	// ReadOnly, if not nil, reports whether an operation with the given input and output never changes the state,
+	// which speeds up the search. The output is nil if the operation's outcome is unknown.
 	ReadOnly func(in I, out *O) bool
 	// Feasible, if not nil, receives all operations of a partition and returns a predicate on states, or nil. The
 	// predicate may reject a state that can't lead to the later responses, which prunes the search.
 	Feasible func([]Event[I, O]) func(S) bool
 	// Access, if not nil, declares the state to be a register, and returns the values that an operation reads and
-	// writes; out is nil as for Step. Value returns the register's value in a state, if known. With both, a history
-	// whose written values are unique needs no search.
+	// writes. The output is nil if the operation's outcome is unknown.
 	Access func(in I, out *O) Access
-	Value  func(S) (value any, known bool)
+	// Value returns the value that a register holds in the given state, if known. If both Access and Value are set, a
+	// history whose written values are unique is checked without a search.
+	Value func(S) (value any, known bool)
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string
 }

@@ -47,7 +47,7 @@ type Property struct {
 	Reason string `json:"reason,omitempty"`
 	// Operations holds the indices in the history of the operations involved in the violation.
 	Operations []int `json:"operations,omitempty"`
-	// Revision is the revision at which the violation occurred, or 0.
+	// Revision is the store revision at which the violation occurred, or 0 if no revision applies.
 	Revision kv.Revision `json:"revision,omitempty"`
 }
 

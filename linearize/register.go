@@ -9,13 +9,13 @@ import (
 
 // Access describes what an operation does to a register.
 type Access struct {
-	// Reads is set if the operation observed the value Read, like a read or a successful compare-and-swap.
+	// Reads is set for a read or a successful compare-and-swap. The field Read then holds the observed value.
 	Reads bool
 	Read  any
-	// Writes is set if the operation stored the value Written.
+	// Writes is set if the operation wrote to the register. The field Written then holds the new value.
 	Writes  bool
 	Written any
-	// Mismatch is set if the operation observed any value except Read, like a failed compare-and-swap.
+	// Mismatch is set for a failed compare-and-swap. The field Read then holds the value that it expected.
 	Mismatch bool
 }
 
@@ -24,8 +24,9 @@ type Access struct {
 type registerChecker struct {
 	ops     []registerOp
 	writers map[any][]*registerOp // by the value written
-	// groups lists each write with the reads of its value. byValue indexes the groups whose value was read.
-	groups      []*valueGroup
+	// groups has one element per write, which also lists the reads that returned the written value.
+	groups []*valueGroup
+	// byValue maps each value that was read to its write and its reads.
 	byValue     map[any]*valueGroup
 	failedSwaps []*registerOp
 	order       []*registerOp
@@ -337,10 +338,12 @@ func (r *registerChecker) insertFailedSwaps() bool {
 // insertionIndex finds the positions at which an operation can be inserted into a linearization without violating
 // real-time order. Position n is before the n-th operation.
 type insertionIndex struct {
-	// values holds the register's value at each position, and nextChange the next position with a different value.
-	values     []any
+	// values holds the register's value at each position in the linearization.
+	values []any
+	// nextChange[n] is the first position after n in the linearization at which the register's value differs.
 	nextChange []int
-	// byReturn holds lower bounds on the insertion position, by return time; byCall holds upper bounds, by call time.
+	// byReturn and byCall say where real-time order allows an operation to be inserted into the linearization.
+	// byReturn holds lower bounds, sorted by return time. byCall holds upper bounds, sorted by call time.
 	byReturn, byCall []positionBound
 }
 

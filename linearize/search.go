@@ -15,8 +15,8 @@ const searchNodeBytes = 256
 // modelSearch is a depth-first search, by porcupine or quickSearch, for a linearization of the unchecked suffix of a
 // partition. Porcupine runs it in one goroutine while the caller waits, so the fields need no lock.
 //
-// The fields searchNode.closed and duplicates, and the method dependsOnLast, prune equivalent orders. See
-// "Depth-first search" in the package documentation.
+// The search skips orders of operations that are equivalent to one that it does try; "Depth-first search" in the
+// package documentation gives the rules.
 type modelSearch[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	segment[S]
@@ -44,16 +44,17 @@ type searchNode[S any] struct {
 	parent *searchNode[S]
 	// linearized counts the operations linearized so far, and completed counts those that have a response.
 	linearized, completed int32
-	// last is the history index of the operation that was linearized last. noEffect is set if that operation has an
-	// unknown outcome and changed nothing.
-	last     int32
+	// last is the history index of the operation that was linearized last.
+	last int32
+	// noEffect is set if the operation linearized last has an unknown outcome and left the state unchanged.
 	noEffect bool
 	// lastUnknown is set if the operation linearized last has an unknown outcome. To prune the search, only
 	// operations that depend on its effect may follow.
 	lastUnknown bool
 	// usedUnknown has a bit for each linearized operation with an unknown outcome.
 	usedUnknown uint64
-	// closed is set once a read-only operation has been accepted as the successor, so that no other need be tried.
+	// closed is set once this node has been extended by a read-only operation. Linearizing a valid read at once is
+	// always safe, so the search tries no other extension.
 	closed bool
 }
 

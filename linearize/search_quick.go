@@ -22,14 +22,17 @@ type quickSearch[S, I, O any] struct {
 	// next and prev form a doubly linked list of calls and returns. Element 2n is the call of ops[n], and 2n+1 its
 	// return. The last element is the list's head.
 	next, prev []int32
-	// linearized is the bit set of linearized operations, and hash is its Zobrist hash. The words before index low
-	// are all ones, and the words from index high on are zero.
+	// linearized is a bit set of the operations that have been linearized.
 	linearized []uint64
-	low, high  int
-	hash       uint64
-	// seen holds the visited states, bits their sets of linearized operations, and table is a hash index into seen.
-	seen  []visitedState[S]
-	bits  []uint64
+	// low and high delimit the mixed words of the bit set: linearized[:low] is all ones, linearized[high:] zero.
+	low, high int
+	// hash is the Zobrist hash of the set of linearized operations.
+	hash uint64
+	// seen memoizes the visited search states, so that none is explored twice.
+	seen []visitedState[S]
+	// bits stores, back to back, each visited state's bit set of linearized operations.
+	bits []uint64
+	// table is a hash table for looking up visited states.
 	table []int32
 }
 

@@ -14,18 +14,19 @@ import (
 type ModelStream[S, I, O any] struct {
 	checker *modelChecker[S, I, O]
 	opts    Options
-	// partitions lists the model's partitions in order of first use, and byName indexes them by Model.Partition.
+	// partitions holds a checker for each independent part of the state, such as a key, in order of first use.
 	partitions []*streamPartition[S, I, O]
 	byName     map[string]*streamPartition[S, I, O]
-	// lastCall is the latest call time, and count the number of operations so far.
+	// lastCall is the call time of the most recently added operation.
 	lastCall int64
 	count    int
-	// buffered counts the operations kept for the search in Finish. windowSize is defaultWindowSize, except in tests.
+	// buffered counts the operations that are saved for a depth-first search at the end of the stream. windowSize is
+	// the minimum size of a batch of recent operations that is kept to explain a violation.
 	buffered, windowSize int
-	// violated is the partition with a violation, or nil.
+	// violated is the partition that was found not to be linearizable, or nil if there is none.
 	violated *streamPartition[S, I, O]
 	verdict  Verdict
-	// lastWindow holds the operations that the last call of checkWindow examined.
+	// lastWindow is the most recently rechecked excerpt of the history. It provides context for a violation.
 	lastWindow []sweepOp[I, O]
 }
 

@@ -16,29 +16,31 @@ type sweep[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	// configs holds the states that are possible at the current time. next is a buffer for their successors.
 	configs, next []configuration[S]
-	// inFlight holds the pending operations that will get a response. usedSlots has a bit for each occupied element
-	// (slot) of inFlight, and readOnlySlots a bit for each slot with a read-only operation.
-	inFlight                 [64]sweepOp[I, O]
+	// inFlight holds the operations that have been called and whose response is still to come.
+	inFlight [64]sweepOp[I, O]
+	// usedSlots has bit i set if inFlight[i] is occupied, and readOnlySlots if that operation is also read-only.
 	usedSlots, readOnlySlots uint64
 	unknown                  []*unknownClass[I, O]
 	unknownByInput           map[any]*unknownClass[I, O]
 	unknownByWritten         map[any][]*unknownClass[I, O]
 
-	// checkpoint is from the last time that only one state was possible. sinceCheckpoint holds the operations with a
-	// response that were not linearized by then. If the sweep gives up, a depth-first search continues from there.
-	checkpoint      configuration[S]
+	// checkpoint is the model's state at the last time when only one state was possible. If there are too many states
+	// to track later, a depth-first search resumes from here.
+	checkpoint configuration[S]
+	// sinceCheckpoint holds the completed operations that the state saved in checkpoint does not include.
 	sinceCheckpoint []sweepOp[I, O]
 	gaveUp          bool
 
 	feasible func(S) bool
-	// stuck is the operation whose response matches no possible state, which is a violation, or nil.
+	// stuck, if not nil, proves a violation: it is an operation whose response matches no possible state.
 	stuck *sweepOp[I, O]
-	// count is the number of operations so far.
+	// count is the number of operations that have been added to this checker.
 	count int
 
-	// probe is the history index of the operation whose violation is being explained, or −1. It is treated as a
-	// no-op, and probeStates collects the states that it could have observed.
-	probe       int
+	// probe is the history index of an operation with an impossible response, or −1 if there is none. That operation
+	// is treated as a no-op, to find out which states it could have observed.
+	probe int
+	// probeStates collects the states that the operation blamed for a violation could have observed.
 	probeStates []S
 }
 
@@ -54,12 +56,14 @@ type sweepOp[I, O any] struct {
 type configuration[S any] struct {
 	state S
 	hash  uint64
-	// linearized has a bit for each element of sweep.inFlight that has taken effect. linearizedUnknown holds the
-	// sorted history indices of the operations with an unknown outcome that have taken effect since sweep.checkpoint.
-	linearized        uint64
+	// linearized has bit i set if the pending operation sweep.inFlight[i] has taken effect in this state.
+	linearized uint64
+	// linearizedUnknown holds the sorted history indices of the operations with an unknown outcome that have taken
+	// effect since sweep.checkpoint was saved.
 	linearizedUnknown []int32
 	last              *orderList
-	// probeState is the 1-based index in sweep.probeStates of the state that operation sweep.probe observed, or 0.
+	// probeState identifies the state that the operation blamed for a violation saw in this linearization. It is a
+	// 1-based index into sweep.probeStates, or 0 if that operation is not linearized.
 	probeState int
 }
 

@@ -33,11 +33,11 @@ func (r Result) String() string {
 
 // Options configure a check. The zero value selects the defaults.
 type Options struct {
-	// Steps is the budget in steps of the model, so that the same history and budget give
-	// the same verdict on every machine. Zero or less means DefaultSteps.
+	// Steps limits how often the checker may apply an operation to the model. Unlike a timeout, this gives the same
+	// verdict on every machine. Zero or less means DefaultSteps.
 	Steps int64
-	// Applied is the log that the members applied, in order of index, if it is known. It
-	// shows which operation created a revision that appears in no response.
+	// Applied optionally holds the Raft log entries that the cluster applied, in order. They tell the checker which
+	// timed-out writes took effect, and at which revisions.
 	Applied []AppliedEntry
 	// WatchEvents are events that watchers received, in any order. They show what changed in
 	// revisions that appear in no response.
@@ -89,7 +89,7 @@ type Verdict struct {
 	// Algorithm is the algorithm that reached the verdict, and Rationale says why it was chosen.
 	Algorithm Algorithm
 	Rationale string
-	// Rule is the violated rule, if Result is Violation.
+	// Rule is the consistency condition that the history breaks. It is set only if Result is Violation.
 	Rule Rule
 	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable reads.
 	Operations int
@@ -109,7 +109,7 @@ type Verdict struct {
 	Conflict []int
 	// Reason is one sentence that says why the result is not Linearizable.
 	Reason string
-	// Err says why the history is malformed.
+	// Err is nil unless the history is malformed, for example if an operation returns before its call.
 	Err error
 	// ValuesOnly is set if revisions and versions in the responses were ignored.
 	ValuesOnly bool

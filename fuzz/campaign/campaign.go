@@ -41,7 +41,7 @@ type Campaign struct {
 	Core *fuzz.Core
 	// Seed determines the sequence of runs, together with Shard.
 	Seed uint64
-	// Stop, if set, is polled during a run. The run is abandoned when it returns true.
+	// Stop, if set, is polled during each simulated run. If Stop returns true, the run is abandoned.
 	Stop func() bool
 	// OnUndecided, if set, is called for each run on which the linearizability checker gave up. Step returns the
 	// callback's error.
@@ -50,12 +50,13 @@ type Campaign struct {
 	// cross-check.
 	CrossCheckEvery int
 
-	// Runs counts the finished runs, and Simulated is their total simulated time. Undecided counts the runs on which
-	// the linearizability checker gave up.
-	Runs      int
+	// Runs counts the simulated runs that have finished.
+	Runs int
+	// Simulated is the total simulated time of all finished runs.
 	Simulated unit.Time
+	// Undecided counts the runs on which the linearizability checker gave up.
 	Undecided int
-	// CrossChecks counts the runs that porcupine checked.
+	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks
 	// Coverage is the union of the coverage of all runs.
 	Coverage fuzz.Coverage

@@ -23,7 +23,7 @@ type State struct {
 	Violations map[string]int `json:"broken"`
 	Reported   map[string]int `json:"told,omitempty"`
 	Features   int            `json:"features"`
-	// CrossChecks counts the runs that porcupine checked.
+	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks `json:"cross_checks"`
 	// Corpus lists the corpus entries. Their order must be preserved, because later runs pick the cases to mutate by
 	// index.
@@ -123,7 +123,7 @@ type Total struct {
 	Undecided  int            `json:"undecided"`
 	Features   int            `json:"features"`
 	Violations map[string]int `json:"broken"`
-	// CrossChecks counts the runs that porcupine checked.
+	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks `json:"cross_checks"`
 
 	coverage fuzz.Coverage

@@ -19,23 +19,25 @@ type adversary struct {
 	w   *raftsim.World
 	// core is the Raft implementation under test, or nil for package raft.
 	core *fuzz.Core
-	// faultsEnd is the end of the run's fault phase. The adversary schedules no actions at or after this time.
+	// faultsEnd is the simulated time at which fault injection stops, so that the cluster can recover.
 	faultsEnd unit.Time
 	sequences []sequence
-	// waiters counts the fault sequences that are waiting for each trace.Kind, so that other events are skipped
-	// cheaply.
+	// waiters counts, for each trace.Kind, the scripted faults that are waiting for an event of that kind. Events
+	// with a count of zero are skipped cheaply.
 	waiters [256]int
 	// terms holds the highest term that was observed at each member.
 	terms [action.MaxIDs + 1]raft.Term
-	// lastExpiryCheck is when the adversary last looked for fault sequences that have timed out.
+	// lastExpiryCheck is the time of the last scan for fault sequences that have waited too long for their next
+	// event.
 	lastExpiryCheck unit.Time
 	// newest is the member that was added last.
 	newest raft.ID
 	// initialMembers is the number of initial members, which is also their highest ID.
 	initialMembers raft.ID
-	// writeCount counts the adversary's writes, so that each has a unique value.
+	// writeCount is the number of client puts injected so far. It gives each put a unique value.
 	writeCount int
-	// canRemove is set if the adversary may remove members, which requires leader stickiness.
+	// canRemove is set if members may be removed from the cluster. That requires leader stickiness, without which a
+	// removed member could disrupt the cluster with elections.
 	canRemove bool
 }
 

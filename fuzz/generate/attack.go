@@ -8,9 +8,9 @@ import (
 
 // attack is a pattern of faults that has exposed bugs in many consensus implementations.
 type attack struct {
-	// requires is the fault type or option that the profile must include for this attack to be used.
+	// requires is the fault type or option that a fuzzing profile must enable for this fault pattern to be chosen.
 	requires feature
-	// setup, if not nil, adjusts the test case's cluster so that the attack is more likely to expose a bug.
+	// setup, if not nil, adjusts the cluster settings in c so that this fault pattern is more likely to expose a bug.
 	setup     func(rng Source, c *fuzz.Case)
 	sequences func(rng Source) []sequence
 }

@@ -18,10 +18,10 @@ type sequence struct {
 	// timeout is how long a step waits for its triggering event before the sequence restarts. Zero means forever.
 	timeout unit.Time
 
-	// lastStepAt is when the latest step ran.
+	// lastStepAt is the simulated time at which a step of this fault sequence last fired.
 	lastStepAt unit.Time
-	// next is the index of the step that is waiting for its event. skipped counts the matching events that this step
-	// has ignored so far; see step.skip.
+	// next is the index of the step that is waiting for its event. A step may ignore its first few matching events,
+	// and skipped counts how many it has ignored so far.
 	next, skipped int
 	bindings      bindings
 }
@@ -38,7 +38,8 @@ type step struct {
 	// maxDelay bounds the random delay between the triggering event and the injected faults.
 	maxDelay unit.Time
 	do       []injection
-	// whileWaiting is an optional second step, which fires on each of its own events until this step fires.
+	// whileWaiting, if not nil, injects additional faults while this step waits for its event. It has its own
+	// trigger, and may fire many times.
 	whileWaiting *step
 }
 
@@ -46,12 +47,14 @@ type step struct {
 // target them. It remembers the members of the first event and of the latest two events.
 type bindings struct {
 	member, peer, previous, first, firstPeer raft.ID
-	// client and term come from the event that fired the latest step. client is "" if no client was involved.
+	// client names the client involved in the most recently matched event, or is "" if there was none.
 	client string
-	term   raft.Term
-	// message identifies the Raft message whose event fired the latest step; see raftsim.World.MessageName.
+	// term is the Raft term of the most recently matched event.
+	term raft.Term
+	// message is the simulator's ID for the Raft message that was sent or received in the most recently matched
+	// event.
 	message uint64
-	// held lists the messages that holdMessage has delayed and that have not been released yet.
+	// held lists the Raft messages that this fault sequence has delayed, so that a later step can deliver them.
 	held []action.MessageName
 }
 
@@ -117,7 +120,7 @@ const (
 	firstPeer                           // the other endpoint of the message that fired the first step
 	leader                              // the current leader
 	other                               // a random member, preferably not involved in this or earlier steps
-	initialMember                       // a random initial member, not involved in this step and not first
+	initialMember                       // a random initial member, other than self, peer and first
 	newest                              // the most recently added member
 	anyOther                            // a random member, except the member that fired the current step
 )

@@ -50,8 +50,8 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.Settle:
 		for _, within := range []unit.Time{5, 10, 20} {
-			// Shorten the deadline only with RequireBug, which verifies that a correct cluster still recovers in
-			// time.
+			// Too short a recovery deadline would make even a correct cluster fail. So shorten it only if RequireBug
+			// is set, which verifies that each candidate passes without the injected bug.
 			if s.RequireBug && within*unit.Second < a.Within {
 				list = append(list, action.Settle{Within: within * unit.Second})
 			}

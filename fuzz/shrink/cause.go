@@ -16,10 +16,11 @@ import (
 type Cause struct {
 	// Property names the violated property, and Detail describes the violation.
 	Property, Detail string
-	// DecisionEvent and DecisionTime identify the event in which the buggy rule returned the decisive wrong result. If
-	// the correct rule is used from that call on, the run passes.
+	// DecisionEvent is the number of the simulator step in which the injected bug doomed the run. If the bug is
+	// disabled from that point on, the run passes.
 	DecisionEvent int64
-	DecisionTime  unit.Time
+	// DecisionTime is the simulated time at which the injected bug doomed the run.
+	DecisionTime unit.Time
 	// Action is the index in the schedule of the last action that the violation requires, or -1 if it requires
 	// none.
 	Action int
@@ -110,8 +111,8 @@ func lastRequiredAction(c *fuzz.Case) int {
 // function after a given number of wrong results. Bisecting that number finds the decisive call.
 type ruleExperiment struct {
 	c fuzz.Case
-	// maxWrongResults is how many wrong results take effect. divergences counts the calls so far in which the two rules
-	// disagreed.
+	// maxWrongResults is how many wrong results the injected bug may return before it is disabled. divergences counts
+	// the calls so far in which the buggy function and the correct function disagreed.
 	maxWrongResults, divergences int
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// maxPins is the maximum number of random choices that a shrunk case may list explicitly (pin) instead of a seed.
+	// maxPins limits how many random outcomes, such as message latencies, a shrunk case may hard-code in place of a
+	// seed.
 	maxPins = 4
 	// maxChoices is the number of random choices in a run above which removeRandomness does not try to minimize them.
 	maxChoices = 20_000

@@ -147,9 +147,9 @@ const (
 	maxInlinedCustomRequests = 12
 )
 
-// holdsForAllRequests reports whether the violated property must hold for any sequence of client requests, so that
-// requests may be removed freely. A user's check may instead assume, for example, that only a lock's holder releases
-// it.
+// holdsForAllRequests reports whether the shrinker may delete individual client requests. That is safe if the failing
+// check is built in, like linearizability, which must hold whatever clients send. A user-defined check could raise a
+// false alarm, for example on an unlock request whose lock request was deleted.
 func (s *Shrinker) holdsForAllRequests() bool {
 	return s.Best.Check == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
 }

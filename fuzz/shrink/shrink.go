@@ -15,10 +15,12 @@ type Shrinker struct {
 	// Best is the smallest failing case found so far, and Outcome is the result of running it.
 	Best    fuzz.Case
 	Outcome fuzz.Outcome
-	// Runs counts the candidate cases that were simulated, and Events is the total number of simulated events.
-	Runs   int
+	// Runs counts the candidate cases that have been simulated.
+	Runs int
+	// Events is the total number of events simulated for all candidate cases.
 	Events int64
-	// RequireBug accepts only cases that pass without the injected bug.
+	// RequireBug, if set, rejects a smaller case if it also fails without the injected bug, and so for another
+	// reason.
 	RequireBug bool
 	// Stop, if set, is called before every run. Shrinking ends when it returns true.
 	Stop func() bool
@@ -27,8 +29,8 @@ type Shrinker struct {
 
 	property string
 	excused  bool
-	// hasCustomCode is set if the case contains user code, and therefore can't be written as a scenario. Its clients
-	// then keep their names, and their workloads are not replaced by simpler ones.
+	// hasCustomCode is set if the test case contains user code, such as a custom workload. The shrinker then neither
+	// renames clients nor substitutes simpler workloads.
 	hasCustomCode bool
 	// tried holds the digests of all candidate cases so far, so that none is simulated twice.
 	tried map[string]bool

@@ -74,15 +74,17 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 // runner holds the settings of one simulation test, and counts how many of its random seeds have run and failed.
 type runner struct {
 	testName string
-	// callSite is the file and line of the call of Run. t.Helper can't find it from the queue's worker goroutines.
+	// callSite is the file and line at which the user's test called Run. It is saved because failures are reported
+	// from other goroutines, where t.Helper can't find it.
 	callSite string
 	seeds    int
 	config   func(uint64) raftsim.Config
 	checks   []func(*raftsim.World) error
 
 	mu sync.Mutex
-	// tested counts the finished seeds. violations counts the failing seeds by violated property.
-	tested     int
+	// tested counts the seeds whose simulation has finished.
+	tested int
+	// violations counts the failing seeds by the name of the violated property.
 	violations map[string]int
 }
 
@@ -139,9 +141,9 @@ func (r *runner) summarize(t *testing.T) {
 const (
 	// faultPhaseLength is how long random faults are injected.
 	faultPhaseLength = 5 * unit.Second
-	// settleAfter is the delay between a schedule's last action and the end of all faults. The cluster must then
-	// recover within settleWithin.
-	settleAfter  = unit.Second
+	// settleAfter is the delay between the last action of a user's schedule and the repair of all faults.
+	settleAfter = unit.Second
+	// settleWithin is how long the cluster may take to recover after all faults have been repaired.
 	settleWithin = 30 * unit.Second
 )
 

@@ -14,15 +14,17 @@ import (
 
 // Checker checks one history with porcupine alone. Create it with ForStore, ForValues or ForModel.
 type Checker struct {
-	// counts is the verdict that Check starts from. It holds the operation counts, or Err for a malformed history.
+	// counts is a partial verdict that holds only the number of operations or, for a malformed history, an error.
 	counts linearize.Verdict
-	// model has states of type *partialLinearization. Its inputs are indices into the history.
+	// model is the sequential specification in porcupine's format. Its states are *partialLinearization, and its
+	// inputs are indices into the history.
 	model porcupine.Model
 	// partitions holds the independent groups of operations, which are checked separately. decided holds the
 	// partitions that prove the last verdict: all of them for a pass, or the violating partition.
 	partitions, decided [][]porcupine.Operation
 
-	// lookAhead prunes the search: a write is rejected while a response with an older revision is not yet linearized.
+	// lookAhead, if set, prunes the search: a write is not linearized until all operations that returned an older
+	// revision have been.
 	lookAhead bool
 
 	budget budget.Budget
@@ -34,12 +36,12 @@ type Checker struct {
 // partialLinearization is the state type of the porcupine model: the operations linearized so far, and the state of
 // the specification after them.
 type partialLinearization struct {
-	// state is the state of the specification.
+	// state is the sequential model's state after the operations linearized so far.
 	state any
 	// pending counts the operations with a response that are not linearized yet.
 	pending int
-	// last is the history index of the operation that was appended to parent, and length the number of operations
-	// linearized. Both ignore operations that never took effect.
+	// last is the history index of this linearization's final operation, and length is its number of operations. Both
+	// ignore operations that never took effect.
 	last, length int
 	parent       *partialLinearization
 }

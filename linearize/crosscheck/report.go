@@ -6,9 +6,10 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// The limits of Run. They count steps and estimated bytes, so that the result is the same on every machine.
+// These constants limit the cost of double-checking a history with porcupine. They count steps and estimated bytes
+// rather than time, so that the result is the same on every machine.
 const (
-	// MaxSteps is the number of steps that porcupine may take.
+	// MaxSteps limits how often porcupine may apply an operation to the model while it checks one history.
 	MaxSteps    = 100_000
 	maxRunBytes = 64 << 20
 )
@@ -18,20 +19,20 @@ const (
 type Agreement string
 
 const (
-	// Agreed means that both checkers decided, with the same result.
+	// Agreed means that porcupine and our own linearizability checker reached the same definite result.
 	Agreed Agreement = "agreed"
-	// Disagreed means that the two checkers reached opposite results, which is a bug in Castaway.
+	// Disagreed means that porcupine contradicted our own linearizability checker, which is a bug in Castaway.
 	Disagreed Agreement = "disagreed"
-	// OutOfBudget means that porcupine ran out of steps or memory. The main verdict stands.
+	// OutOfBudget means that porcupine ran out of steps or memory, so our own checker's verdict is unconfirmed.
 	OutOfBudget Agreement = "out-of-budget"
-	// NotCompared means that the main checker did not decide, or that the history is malformed, so that
-	// porcupine did not run. The main verdict stands.
+	// NotCompared means that porcupine did not run, because our own checker was undecided or the history is
+	// malformed.
 	NotCompared Agreement = "not-compared"
 )
 
 // Report holds the linearizability results of Castaway's own checker and of porcupine for one history.
 type Report struct {
-	// Main is the main checker's result for linearizability alone, without other guarantees.
+	// Main is the result of Castaway's own checker. It covers only linearizability, not etcd's other guarantees.
 	Main linearize.Result
 	// Porcupine is porcupine's verdict on the same history.
 	Porcupine linearize.Verdict

@@ -26,13 +26,15 @@ type storeModel struct {
 	checker    *Checker
 	valuesOnly bool // revisions and versions are ignored
 	readsPast  bool // some operation reads at an explicit revision
-	// revisions holds the header revisions of all responses, sorted. written holds the revisions that acknowledged
-	// writes created.
+	// revisions holds the header revisions of all responses, in ascending order.
 	revisions []kv.Revision
-	written   map[kv.Revision]bool
+	// written is the set of revisions that acknowledged writes created.
+	written map[kv.Revision]bool
 
-	// store is shared by all states of the search. current is the state that it is in, and moveTo switches states.
-	store   *spec.Store
+	// store is the reference key-value store. Rather than copying it, the search switches between states by undoing
+	// and reapplying changes.
+	store *spec.Store
+	// current is the search state whose contents the reference store holds now.
 	current *storeVersion
 }
 
@@ -55,8 +57,7 @@ type storeID struct {
 type storeChange struct {
 	op      *linearize.Operation
 	expired kv.LeaseID
-	// grantsUntil limits the timed-out lease grants that may have taken effect before op to those called by this
-	// time.
+	// grantsUntil is a cutoff time. A timed-out lease grant can precede this change only if it was sent by then.
 	grantsUntil int64
 }
 
@@ -122,8 +123,8 @@ func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.E
 			m.written[op.Response.At()] = true
 		}
 	case isUnknownGrant(op):
-		// The lease's ID may be unknown too, so the specification creates the lease when another operation needs it.
-		// This event only marks the earliest time at which the lease can exist.
+		// A timed-out grant may not reveal its lease ID, so the reference store creates the lease lazily, on first
+		// use. Record the grant as an instantaneous event that marks the earliest time at which the lease can exist.
 		e.Outcome, e.Return = linearize.Completed, e.Call
 	case op.Outcome == linearize.Refused || !spec.MayWrite(op.Request) || spec.IsLeaseRequest(op.Request):
 		// Skip operations that no response can depend on. A revoke without a response is modeled as an expiry.

@@ -9,7 +9,8 @@ import (
 
 // The names of the guarantees. They are the same in verdicts, scenario files, fuzzer reports and the playground.
 const (
-	// AppliedLog guarantees that each log entry creates the revision that the specification predicts, or none.
+	// AppliedLog guarantees that each applied Raft log entry has the same effect on the cluster's revision as it has
+	// when replayed on a reference store.
 	AppliedLog linearize.PropertyName = "AppliedLog"
 	// SerializableReads guarantees that a serializable read shows the store at some revision, and that this revision
 	// never decreases until the member restarts.
@@ -32,17 +33,16 @@ const (
 type Record struct {
 	// History holds the operations of all clients.
 	History linearize.History
-	// Applied is the complete log that the members applied, as it is at the end; nil if
-	// unknown.
+	// Applied holds all Raft log entries that were applied during the run, or is nil if they were not recorded.
 	Applied []linearize.AppliedEntry
 	// ServedBy holds, for each operation of History, the member and incarnation that responded; nil if unknown.
 	ServedBy []Process
 	// Watches are the event streams that clients had open.
 	Watches []Watch
-	// Compactions lists what members compacted, in order for each member. Hashes are the
-	// hashes that members reported of their contents.
+	// Compactions lists the MVCC compactions that each member performed, in order.
 	Compactions []MemberCompaction
-	Hashes      []MemberHash
+	// Hashes lists the hashes that members reported of their key-value stores.
+	Hashes []MemberHash
 	// Poll, if not nil, is called from time to time, so that the caller can do other work.
 	Poll func()
 }

@@ -25,19 +25,21 @@ type Incremental struct {
 
 	store   *spec.Store
 	entries int
-	// recent holds the latest log entries, which can still be undone. baseRevision is the revision before them.
-	recent       []recentEntry
+	// recent holds the latest applied log entries. They can be undone to check a response against an earlier state.
+	recent []recentEntry
+	// baseRevision is the store's revision before the oldest log entry that can still be undone.
 	baseRevision kv.Revision
-	// oldStore is a second store for reads of old revisions. It has applied the first oldStoreEntries entries.
-	oldStore        *spec.Store
+	// oldStore is rebuilt from the log on demand, to check reads of revisions that were dropped from memory.
+	oldStore *spec.Store
+	// oldStoreEntries is the number of log entries that have been applied to oldStore.
 	oldStoreEntries int
 
 	inFlight []inFlightOp
 	// unknownWrites holds the requests with an unknown outcome that may still take effect, by operation index.
 	unknownWrites map[int]kv.Request
-	// maxPosition and maxRevision are the latest linearization point and revision of any linearizable response so
-	// far.
+	// maxPosition is the latest linearization point of any operation that has returned.
 	maxPosition position
+	// maxRevision is the highest revision in any linearizable response so far.
 	maxRevision kv.Revision
 	// serializableReads holds the recent serializable reads of each member incarnation, sorted by revision.
 	serializableReads map[Process][]serializableRead
@@ -63,9 +65,10 @@ type position int
 type inFlightOp struct {
 	op   int
 	call int64
-	// minPosition and minRevision are the latest linearization point and revision of the responses that preceded the
-	// call. The operation can't be linearized earlier.
+	// minPosition is a lower bound on this operation's linearization point: the latest point of any operation that
+	// returned before this one was called.
 	minPosition position
+	// minRevision is the highest revision that a linearizable operation had returned when this one was called.
 	minRevision kv.Revision
 	// entries holds the 1-based numbers of the log entries that the operation caused: several only if it was retried.
 	entries []int

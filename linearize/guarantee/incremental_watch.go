@@ -55,7 +55,7 @@ func (inc *Incremental) retainEvents(journalPos int) {
 		return
 	}
 	needed := log.lastRevision() + 1
-	//castaway:unordered a minimum
+	//castaway:unordered the loop computes a minimum, which does not depend on iteration order
 	for _, w := range inc.watches {
 		w.skipUnmatched()
 		needed = min(needed, w.next)

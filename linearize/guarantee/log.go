@@ -14,15 +14,18 @@ import (
 // reference store.
 type replayedLog struct {
 	applied []linearize.AppliedEntry
-	// entryOfRevision holds, for each revision from 2 on, the position in applied of the entry that created it.
+	// entryOfRevision holds, for each revision from 2 on, the index in replayedLog.applied of the log entry that
+	// created the revision.
 	entryOfRevision []int
-	// events holds the events of each revision from firstRevision on. Incremental drops old ones.
+	// firstRevision is the oldest revision whose watch events are still in memory.
 	firstRevision kv.Revision
-	events        [][]kv.Event
+	// events[i] holds the watch events of revision firstRevision+i.
+	events [][]kv.Event
 	// compactions lists the compactions that succeeded.
 	compactions []appliedCompaction
 	mismatch    *result // the first entry that disagrees with the specification, or nil
-	// indexed is set once the fields above have been filled in by the first replay.
+	// indexed is set once the log's revisions, events and compactions are recorded, so that later replays skip that
+	// work.
 	indexed bool
 	poll    func()
 }

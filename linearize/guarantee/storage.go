@@ -18,7 +18,7 @@ type MemberCompaction struct {
 // MemberHash is a hash of the store, as reported by one member.
 type MemberHash struct {
 	Process
-	// The hash covers the revisions from Compacted to Revision.
+	// Revision and Compacted are the upper and lower ends of the range of revisions that was hashed.
 	Revision, Compacted kv.Revision
 	Hash                uint64
 }

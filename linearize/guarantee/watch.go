@@ -24,7 +24,7 @@ type Watch struct {
 	FirstUnseen kv.Revision
 	// PrevKV is set if the watch requested the previous key-value pair in each event.
 	PrevKV bool
-	// NoPut and NoDelete are the requested filters.
+	// NoPut and NoDelete are set if the watch asked to omit put events and delete events, respectively.
 	NoPut, NoDelete bool
 	// Batches holds the responses in order of arrival.
 	Batches []Batch
@@ -37,12 +37,12 @@ type Watch struct {
 type Batch struct {
 	// Revision is the revision in the response header.
 	Revision kv.Revision
-	// Events is empty in a progress notification.
+	// Events holds the key changes that this response delivers. It is empty in a progress notification.
 	Events []kv.Event
 	// Progress marks a progress notification, which claims that all events up to Revision have been delivered.
 	Progress bool
-	// Fragment means that the last revision continues in the next batch. Clients get
-	// fragments only on request.
+	// Fragment is set if the events of this response's last revision continue in the next response. That happens only
+	// if the client has enabled fragmentation.
 	Fragment bool
 	// Compacted, if not 0, is the oldest available revision: the watch was canceled because it needed an older one.
 	Compacted kv.Revision

@@ -14,16 +14,16 @@ import (
 type Entry struct {
 	// Line is the line of the file on which the operation was called.
 	Line int
-	// Operation contains the client, the times, the outcome and the error. Request and Response are nil if F is set.
+	// Operation holds the client, times and outcome. Its Request and Response are set only for etcd requests.
 	linearize.Operation
 	// Name is the client's name in the file.
 	Name string
-	// F is the name of a Jepsen-style function such as "read" or "cas", or "" for an etcd request. Key and Value are
-	// the function's arguments, and Result is its return value.
-	F             string
-	Key           string
+	// F is the name of a Jepsen-style function such as "read" or "cas", or "" for an etcd request.
+	F   string
+	Key string
+	// Value and Result are the argument and the return value of a Jepsen-style function.
 	Value, Result any
-	// Details is optional. Writer writes it, and Reader ignores it.
+	// Details, if not nil, is extra information for people who read the file. It is written but never parsed.
 	Details *Details
 }
 
@@ -37,7 +37,7 @@ type Details struct {
 	// Called and Returned are simulated nanoseconds. Returned is 0 if the operation has not ended.
 	Called   int64 `json:"called"`
 	Returned int64 `json:"returned,omitempty"`
-	// Cause says why the outcome is unknown.
+	// Cause says why the client never learned the operation's outcome, if it did not.
 	Cause string `json:"cause,omitempty"`
 	// Index is the request's index in the Raft log, or 0 if it was not applied.
 	Index uint64 `json:"index,omitempty"`
@@ -45,7 +45,7 @@ type Details struct {
 
 // Band is a period during which a fault was active. Reports draw it as a shaded band behind the operations.
 type Band struct {
-	// From and To are on the same clock as the call and return times of operations.
+	// From and To are the start and end of the fault, on the same clock as the call and return times of operations.
 	From, To int64
 	Label    string
 }

@@ -21,9 +21,9 @@ type jsonSplitter struct {
 	rest []byte
 	// inArray is set while reading a top-level array that wraps all objects. started is set after the first token.
 	inArray, started bool
-	// isKnownField, if not nil, reports whether name is a valid top-level field. unknownField is the first invalid
-	// field of the last object, or "".
+	// isKnownField, if not nil, reports whether name is a valid top-level field of a JSON object.
 	isKnownField func(name []byte) bool
+	// unknownField is the first invalid field name in the object last read, or "" if there is none.
 	unknownField string
 }
 
@@ -184,7 +184,7 @@ func normalizeNumbers(v any) any {
 			v[i] = normalizeNumbers(v[i])
 		}
 	case map[string]any:
-		//castaway:unordered each value is replaced by itself in another form
+		//castaway:unordered each map value is converted independently of the others
 		for k := range v {
 			v[k] = normalizeNumbers(v[k])
 		}

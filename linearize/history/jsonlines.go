@@ -17,7 +17,8 @@ import (
 // jsonLine is one line of a JSON history file. Type determines which of the other fields are used.
 type jsonLine struct {
 	Type string `json:"type"`
-	// These fields are used by lines of type operation, invoke, ok, fail and info.
+	// These fields describe a client operation. They are used if Type is "operation", "invoke", "ok", "fail" or
+	// "info".
 	Client   json.RawMessage `json:"client"`
 	Process  json.RawMessage `json:"process"` // Jepsen's name for a client
 	Request  json.RawMessage `json:"request"`
@@ -27,12 +28,12 @@ type jsonLine struct {
 	Key      json.RawMessage `json:"key"`
 	Value    json.RawMessage `json:"value"`
 	Result   json.RawMessage `json:"result"`
-	// These fields are used by lines of type operation, which hold both the call and the return.
+	// These fields are used if Type is "operation". Such a line holds both a call and its return.
 	Op      *int   `json:"op"`
 	Call    *int64 `json:"call"`
 	Return  *int64 `json:"return"`
 	Outcome string `json:"outcome"`
-	// These fields are used by lines of type history (the header), band (a fault period) and applied (a log entry).
+	// These fields are used if Type is "history" (the header), "band" (a fault period) or "applied" (a log entry).
 	Model    string      `json:"model"`
 	From     int64       `json:"from"`
 	To       int64       `json:"to"`
@@ -57,8 +58,8 @@ type jsonReader struct {
 	model                    string
 	bands                    []Band
 	applied                  []AppliedEntry
-	// alarms holds the sorted indices of alarm operations. They are skipped, which shifts the indices of later
-	// operations.
+	// alarms holds the sorted indices of the file's etcd Alarm requests. The reader skips these requests, and must
+	// renumber the later operations to match.
 	alarms []int
 }
 

@@ -30,8 +30,9 @@ type event struct {
 	value       any
 	request     kv.Request
 	response    func(kv.Request) (kv.Response, error)
-	// result is the output of a function, and errorText the error of a fail or info event.
-	result    any
+	// result is the return value of a Jepsen-style function such as "read".
+	result any
+	// errorText is the error message of an operation that failed or has an unknown outcome.
 	errorText string
 }
 
@@ -41,15 +42,15 @@ type eventPairer struct {
 	// nextEvent reads the next call or return from the file, or returns io.EOF.
 	nextEvent   func() (event, error)
 	logicalTime int64
-	// queue holds, in call order, the operations that nextEntry has not delivered yet. They wait until the first of
-	// them has returned.
+	// queue buffers operations so that they are delivered in call order. The oldest operation holds up the others
+	// until its return has been read.
 	queue []*pendingEntry
 	// inFlight contains the current operation of each client.
 	inFlight map[string]*pendingEntry
 	// clientIDs assigns IDs to client names, in order of first appearance.
 	clientIDs map[string]int
 	bands     []Band
-	// openBand is the index in bands of the fault period that has not ended yet, or −1.
+	// openBand is the index in bands of the fault period in progress, or −1 if there is none.
 	openBand int
 	atEOF    bool
 }

@@ -54,8 +54,8 @@ func (f Format) String() string {
 // Options configure a reader. The zero value selects the defaults.
 type Options struct {
 	Format Format
-	// Command parses a request that is written as a command of etcdctl, such as `put x 1`.
-	// Without it, such requests are refused.
+	// Command parses a request that is written as an etcdctl command, such as `put x 1`. If Command is nil, such
+	// requests are an error.
 	Command func(string) (kv.Request, error)
 	// Independent means that each value is a pair [key value], as Jepsen's independent generators write it.
 	Independent bool
@@ -68,8 +68,9 @@ type Reader struct {
 	pairer    *eventPairer
 	format    Format
 	err       error
-	// started is set after the first call of Next. firstLine is kept for the error about a file without operations.
-	started   bool
+	// started is set after the first call of Next.
+	started bool
+	// firstLine is the file's first line, for the error message if the file contains no operations.
 	firstLine string
 	// watchEvents holds the events that watchers received, if the input is an etcd robustness report.
 	watchEvents []kv.Event

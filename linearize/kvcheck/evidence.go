@@ -16,7 +16,7 @@ type keyFacts struct {
 	// puts holds the revisions of the acknowledged puts of the key. deletes holds the revisions of the acknowledged
 	// requests that may have deleted the key.
 	puts, deletes []kv.Revision
-	// absentAt are revisions at which the key did not exist.
+	// absentAt lists the revisions at which clients saw that the key did not exist.
 	absentAt []kv.Revision
 }
 
@@ -33,7 +33,7 @@ type requiredWrite struct {
 	key     string
 	pair    *kv.KeyValue
 	created bool
-	// deleted means that the write is a deletion, which a watcher saw.
+	// deleted is set if a watch event showed that this write deleted the key.
 	deleted bool
 }
 
@@ -43,7 +43,8 @@ type requiredWrite struct {
 type gapConstraint struct {
 	key      string
 	from, to kv.Revision
-	// observed is the key-value pair with mod revision `to` or, if deletes is set, the pair that disappeared.
+	// observed is the key-value pair that needs explaining: a client saw it, and unacknowledged writes must have led
+	// to it or, if the field deletes is set, removed it.
 	observed *kv.KeyValue
 	deletes  bool
 }
@@ -72,7 +73,7 @@ func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 		e.addResponse(&p.history[i], p.slots[k])
 	}
 	keys := make([]string, 0, len(e.facts))
-	//castaway:unordered they are sorted next
+	//castaway:unordered the results are sorted after the loop
 	for key := range e.facts {
 		keys = append(keys, key)
 	}

@@ -141,7 +141,7 @@ func (k *keySet) intersects(other *keySet) bool {
 	if len(small) > len(large) {
 		small, large = large, small
 	}
-	//castaway:unordered whether there is one doesn't depend on the order
+	//castaway:unordered the loop only tests whether any element matches
 	for key := range small {
 		if large[key] {
 			return true
@@ -156,7 +156,7 @@ func (k *keySet) union(other *keySet) {
 	if k.all {
 		return
 	}
-	//castaway:unordered a union of sets
+	//castaway:unordered a set union does not depend on iteration order
 	for key := range other.named {
 		k.add(key)
 	}

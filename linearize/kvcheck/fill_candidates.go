@@ -16,8 +16,8 @@ type candidateWrite struct {
 	// requestID is the same for writes with identical requests, so that the search tries only one of them.
 	requestID int32
 	keys      keySet
-	// reserved is set if the write is needed to explain a value that was read. It is then tried only for revisions
-	// with an observed put.
+	// reserved is set if this timed-out write must be the source of a value that a client read. The search then tries
+	// it only for revisions at which a put was observed.
 	reserved bool
 }
 
@@ -77,7 +77,8 @@ func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
 // unacknowledged revision fr.gap.
 func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	required := f.requiredWrites[fr.gap]
-	// An observed deletion does not identify a request, because a lease expiry also deletes keys.
+	// If a client saw a put at this revision, only matching requests need to be tried. That does not hold for a
+	// deletion, which may also come from a lease expiry.
 	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
 	for k := fr.pos; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]

@@ -15,15 +15,17 @@ type searchFiller struct {
 	*gapEvidence
 	gaps       []kv.Revision
 	candidates []candidateWrite // sorted by call time
-	// byPut, byKey and byDelete hold indices into candidates, by the key and value that a write may put, the key that
-	// it may change, and the key that it may delete. unindexed lists the writes whose effect depends on the store.
-	byPut     map[kv.KeyValue][]int32
-	byKey     map[string][]int32
-	byDelete  map[string][]int32
+	// byPut maps a key and value to the timed-out writes that may put them, as indices into candidates.
+	byPut map[kv.KeyValue][]int32
+	// byKey maps a key to the timed-out writes that may put or delete it, as indices into candidates.
+	byKey map[string][]int32
+	// byDelete maps a key to the timed-out writes that may delete it, as indices into candidates.
+	byDelete map[string][]int32
+	// unindexed lists the timed-out writes whose effect depends on the store's contents, such as range deletions.
 	unindexed []int32
 	// frames is the search stack, with one element for each unacknowledged revision that was assigned a write.
 	frames []searchFrame
-	// conflictKeys holds the keys on which the last failure of the method fill depends. They direct backtracking.
+	// conflictKeys holds the keys involved in the search's latest dead end. They determine how far to backtrack.
 	conflictKeys *keySet
 }
 
@@ -31,7 +33,8 @@ type searchFiller struct {
 // or a lease expiry.
 type gapChoice struct {
 	kind choiceKind
-	// index is an index into candidates or, for chooseRevoke, into the history.
+	// index identifies the chosen operation. It indexes searchFiller.candidates for a timed-out write, and the
+	// history for a lease revoke.
 	index int32
 	lease kv.LeaseID
 }
@@ -41,28 +44,28 @@ type choiceKind uint8
 
 const (
 	chooseCandidate choiceKind = iota
-	// chooseRevoke attributes the revision to an acknowledged lease revoke, whose response does not say whether it
-	// deleted keys.
+	// chooseRevoke guesses that an acknowledged lease revoke created a revision by deleting keys. The response to a
+	// revoke does not say whether it did.
 	chooseRevoke
-	// chooseExpiry attributes the revision to a lease that expired and deleted its keys.
+	// chooseExpiry guesses that a lease expired, and created a revision by deleting its keys.
 	chooseExpiry
 )
 
 // searchFrame is one level of the backtracking search: the alternatives for one unacknowledged revision (gap).
 type searchFrame struct {
-	// pos is the index in replayPlan.order of the next operation to replay. journalLen and linearizedLen are the
-	// lengths to which backtracking truncates the store's undo journal and the linearization.
+	// These fields record where to backtrack to: the index in replayPlan.order of the next operation, the length of
+	// the store's undo journal, and the length of the linearization.
 	pos, journalLen, linearizedLen int
 	gap                            kv.Revision
 	hasRequiredPut                 bool
 	choices                        []gapChoice
 	next                           int // index of the first untried choice
-	// exhaustive is set once choices holds all possible choices, not only the likely ones.
+	// exhaustive is set once every write that could have created this revision is listed, not only the likely writes.
 	exhaustive bool
 	// triedRequests holds the requestID of each write that was tried, so that identical writes are skipped.
 	triedRequests []int32
 	chosen        gapChoice
-	// conflicts holds the keys involved in the failures of earlier choices for this revision.
+	// conflicts holds the keys that led to a dead end when other writes were tried for this revision.
 	conflicts keySet
 }
 

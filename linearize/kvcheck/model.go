@@ -17,11 +17,12 @@ import (
 type stateTree struct {
 	history linearize.History
 	store   *spec.Store
-	// path leads from the root to the store's current node. marks[k] is the undo journal's position before path[k].
-	path  []*stateNode
+	// path lists the states from the empty store to the store's current state, one per applied request.
+	path []*stateNode
+	// marks[k] is the position in the store's undo journal to roll back to in order to undo path[k].
 	marks []int
-	// gaps are the revisions that an operation with an unknown outcome may have created. It is unused if only values
-	// are compared.
+	// gaps is the set of revisions that no acknowledged write created, and that a timed-out write may therefore
+	// claim. It is unused if revisions are ignored.
 	gaps       map[kv.Revision]bool
 	valuesOnly bool
 }

@@ -44,8 +44,8 @@ type replayPlan struct {
 	// firstReturn[k] is the earliest return time in order[k:]. An operation called later can't precede order[k]. It
 	// is nil unless there are unacknowledged revisions, compactions or lease requests.
 	firstReturn []int64
-	// historyIndices maps indices in history to indices in the whole history, if history is only the part that a
-	// Stream has buffered.
+	// historyIndices[i] is the original index of history[i]. It is set only when an excerpt of a streamed history is
+	// being checked.
 	historyIndices  []int
 	readsPast       bool // some request reads at an explicit revision
 	hasRevisionless bool // some compaction or lease request has a response
@@ -55,9 +55,9 @@ type replayPlan struct {
 // violation explains why a history is not linearizable.
 type violation struct {
 	rule linearize.Rule
-	// conflict holds the indices of the operations involved.
+	// conflict holds the history indices of the operations that contradict each other.
 	conflict []int
-	// reason may be empty, in which case formatReason derives it.
+	// reason describes the violation to the user. If it is empty, a text is generated from the other fields.
 	reason string
 }
 

@@ -23,13 +23,14 @@ type replayer struct {
 	// logIndices maps operations to their indices in the applied log. It is used only to order compactions and lease
 	// requests.
 	logIndices map[int32]uint64
-	// ambiguousLeases is set if another order of concurrent lease requests might have left other leases alive. A
-	// later mismatch then proves nothing.
+	// ambiguousLeases is set if the replay had to guess the order of concurrent lease requests. A later wrong
+	// response may be due to that guess, and so does not prove a violation.
 	ambiguousLeases bool
-	// err is the error with which the specification refused the last operation.
+	// err is the error, if any, that the reference store returned for the operation replayed last.
 	err error
-	// deepest is the highest index in order at which any attempt failed, and mismatch describes that failure.
-	deepest  int
+	// deepest is the furthest index in replayPlan.order that the backtracking search reached before failing.
+	deepest int
+	// mismatch describes the response at which the furthest-reaching replay attempt failed.
 	mismatch *replayMismatch
 }
 
@@ -37,10 +38,11 @@ type replayer struct {
 type replayMismatch struct {
 	op       int
 	revision kv.Revision
-	// want is the correct response. It is nil for a lease request or an error.
+	// want is the response that the reference store gave. It is nil for a lease request, or if the store returned an
+	// error.
 	want kv.Response
 	err  error
-	// gap is the unacknowledged revision for which no write could be found, or 0.
+	// gap is a revision that no write can have created, or 0 if the replay failed for another reason.
 	gap kv.Revision
 }
 
@@ -49,11 +51,11 @@ type gapFiller interface {
 	// fill applies a write that creates the store's next revision, just before replayPlan.order[pos]. It reports
 	// whether it found such a write.
 	fill(pos int) bool
-	// backtrack replaces the latest chosen write that could affect keys, and undoes everything after that write. It
-	// returns the index in replayPlan.order at which to continue, or −1 if no alternative is left.
+	// backtrack revises the latest guess about which write created a revision, among the guesses that could affect
+	// the given keys. It returns the index in replayPlan.order at which to resume, or −1 if no alternative is left.
 	backtrack(keys *keySet) int
-	// takeConflictKeys returns and clears the keys on which the last failure of fill depends, or nil if there is
-	// none.
+	// takeConflictKeys returns and clears the keys involved in the last failed attempt to find a revision's write. It
+	// returns nil if there was no such failure.
 	takeConflictKeys() *keySet
 }
 

@@ -73,15 +73,17 @@ func (rp *replayer) logIndex(i int32) uint64 {
 type slotSearch struct {
 	*replayer
 	remaining, order []int32
-	// nextReturn is the earliest return time among the operations with a higher revision.
+	// nextReturn is the earliest return time of any operation at a higher revision than the operations being ordered.
 	nextReturn int64
-	// best is the valid order of operations that, among those found so far, keeps the most useful leases alive.
+	// best is the best valid order of operations found so far. Orders are ranked by the leases that they leave alive,
+	// because later responses may need those leases.
 	best []int32
-	// bestScore is the highest weighted count of live leases that an order has reached. maxScore is its upper bound.
+	// bestScore is the highest weighted count of live leases that any order of operations has reached so far. The
+	// search can stop when bestScore reaches its upper bound, maxScore.
 	bestScore, maxScore int
 	// needed holds the leases that later responses show to be alive.
 	needed map[kv.LeaseID]bool
-	// ordersFound counts the complete orders found so far.
+	// ordersFound counts the valid orders of operations found so far, to bound the search.
 	ordersFound int
 }
 
@@ -158,7 +160,7 @@ func (g *slotSearch) maxLeaseScore(ops []int32) int {
 		}
 	}
 	n := 0
-	//castaway:unordered a sum
+	//castaway:unordered the loop computes a sum, which does not depend on iteration order
 	for id, exists := range mayBeAlive {
 		if exists {
 			n += g.leaseWeight(id)

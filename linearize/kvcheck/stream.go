@@ -22,20 +22,21 @@ type Stream struct {
 	opts   linearize.Options
 	budget budget.Budget
 	store  *spec.Store
-	// pending holds the operations that are not checked yet, and historyIndices their indices in the whole history.
-	pending        linearize.History
+	// pending buffers the operations that have been added but not checked yet.
+	pending linearize.History
+	// historyIndices[i] is the index of pending[i] in the whole history.
 	historyIndices []int
-	// clients maps clients to their latest operations; count is the number of operations
-	// added.
+	// clients maps each client ID to the return time and revision of that client's latest operation.
 	clients  map[int]clientState
 	count    int
 	lastCall int64
-	// completeBelow is a rank in revision order below which no further operation can arrive in a correct history.
+	// completeBelow is a low watermark in revision order. In a correct history, all operations that sort below it
+	// have already arrived, so they can be checked.
 	completeBelow slot
-	// lastChecked is the checked operation that was called last.
+	// lastChecked is the operation with the latest call time among those already checked.
 	lastChecked      *linearize.Operation
 	lastCheckedIndex int
-	// threshold is the number of pending operations that triggers a check.
+	// threshold is how many operations to buffer before checking the next batch.
 	threshold int
 	// ambiguous is set once the stream has committed to one of several possible linearizations. A later mismatch may
 	// be due to that guess, so it makes the result undecided rather than a violation.

@@ -58,11 +58,13 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 type historyShape struct {
 	functions     map[string]bool
 	functionOrder []string
-	// matched is the function name that callsAny last found. Guess quotes it as the reason for its choice.
+	// matched is the operation name, such as "enqueue", that suggested a model. It is shown to the user as the
+	// reason.
 	matched string
 	// lists, maps and numbers are set if some read returned a value of that type.
 	lists, maps, numbers bool
-	// appends is set if a transaction appends to a list, and namesClients if a result has a "client" field.
+	// appends is set if some transaction in the history appends to a list. namesClients is set if some result has a
+	// "client" field, as in Jepsen's lock tests.
 	appends, namesClients bool
 }
 

@@ -23,10 +23,11 @@ const (
 type hintSearch struct {
 	named   Named
 	options Options
-	// entries holds the partition's operations, and historyIndices their indices in the whole history.
-	entries        []history.Entry
+	// entries holds the operations of the partition, such as one key, that is not linearizable.
+	entries []history.Entry
+	// historyIndices[i] is the index of entries[i] in the whole history.
 	historyIndices []int
-	// subject is how a hint refers to the violating partition: by its key, or as "it" if there are no keys.
+	// subject is the phrase by which messages refer to the non-linearizable object: its key, or "it" if it has none.
 	subject   string
 	key       string
 	stepsLeft int64

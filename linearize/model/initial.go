@@ -130,7 +130,7 @@ func (i Initial) unusedKey(entries []history.Entry) string {
 
 // anyObserved reports whether the initial value of any key is unknown, and must be inferred from the responses.
 func (i Initial) anyObserved() bool {
-	//castaway:unordered any one of them counts
+	//castaway:unordered the loop only tests whether any element matches
 	for _, s := range i.keys {
 		if s.observed {
 			return true
@@ -143,7 +143,7 @@ func (i Initial) anyObserved() bool {
 func (i Initial) listElements() []any {
 	list, _ := i.allKeys.value.([]any)
 	all := slices.Clone(list)
-	//castaway:unordered they are only looked up
+	//castaway:unordered callers use the result only for lookups
 	for _, s := range i.keys {
 		list, _ := s.value.([]any)
 		all = append(all, list...)

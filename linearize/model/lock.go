@@ -104,7 +104,7 @@ type ownerResolver struct {
 	// names maps Jepsen's process names to lock owners, if results name the owner, as in Jepsen's Hazelcast tests:
 	// {:client "a" :fence 7 :uid 12}.
 	names map[string]string
-	// valueIsOwner reports whether an operation's value names its owner.
+	// valueIsOwner is set if the argument of each acquire and release names the lock's owner.
 	valueIsOwner bool
 }
 
@@ -128,8 +128,8 @@ func newOwnerResolver(entries []history.Entry) ownerResolver {
 	return o
 }
 
-// owner returns on whose behalf the lock operation e runs. Depending on the history's format, that is the "client"
-// field of the results, e's value, or the process that issued e.
+// owner returns the name of the client that acquires or releases a lock in e. It prefers a name that the history
+// records explicitly, in a response or as e's argument, and falls back on the name of the process that issued e.
 func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	if name, ok := clientOf(e); ok {
 		return name, nil

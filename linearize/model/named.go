@@ -36,12 +36,11 @@ type Options struct {
 type Prepared interface {
 	// Check decides whether the history is linearizable, with linearize.CheckModel.
 	Check(linearize.Options) linearize.Verdict
-	// Porcupine returns a checker that uses porcupine alone.
+	// Porcupine returns a second checker for this history, which relies only on the porcupine library.
 	Porcupine() *crosscheck.Checker
-	// Core returns a small set of operations that contradict each other; see
-	// linearize.FindModelCore.
+	// Core reduces a violation to a small set of operations whose responses contradict each other.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
-	// Describe describes operation i and its response.
+	// Describe formats operation i of the history, with its response, for display.
 	Describe(i int) string
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
 	// each. Each suggestion was verified by checking the corrected history.
@@ -150,13 +149,14 @@ func (n Named) validateEntry(e *history.Entry, modelInferred bool) error {
 
 // adapter bundles a model with the functions that convert untyped history entries and initial values to its types.
 type adapter[S, I, O any] struct {
-	// model is the sequential specification, without its Init field, which is computed by initialState.
+	// model is the sequential specification. Its Init field is filled in later, from the user's --initial flag.
 	model linearize.Model[S, I, O]
 	parse func(*history.Entry) (I, O, error)
 	// initialState converts a key's value from --initial to a state of the model.
 	initialState func(initialValue) (S, error)
 	// markFirstObservers, if not nil, flags the operations that may be the first to reveal an unknown initial state,
-	// and so must not be treated as read-only. If it is nil, that is assumed of every operation with a response.
+	// and so must not be treated as read-only. If it is nil, no operation with a response is treated as read-only
+	// when the initial state is unknown.
 	markFirstObservers func([]linearize.Event[I, O])
 }
 

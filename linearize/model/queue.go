@@ -69,11 +69,12 @@ type queueState struct {
 	// hash is a polynomial rolling hash: the sum of each value's hash times hashBase^k, where k is the number of
 	// values behind it. power is hashBase^length.
 	hash, power uint64
-	// These fields let queueFeasible prune the search: all values ever enqueued, the kind of the last operation, and
-	// the value that it removed. They are ignored when states are compared.
+	// enqueued holds all values ever enqueued. Like the next two fields, it serves only to prune the search, and is
+	// ignored when states are compared.
 	enqueued *stackNode
 	lastStep queueStep
-	removed  any
+	// removed is the value that the last operation removed, if that was a dequeue with an unknown outcome.
+	removed any
 }
 
 // queueStep is the kind of operation that produced a queueState.

@@ -43,11 +43,12 @@ const contextBars = 60
 // positionedBar is an operation's bar with its position on the time axis and in the linearization.
 type positionedBar struct {
 	Bar
-	// from and to are the columns of the call and the return, as indices into layout.times. open is set if the
-	// operation never returned, and core if it is one of the contradicting operations.
+	// from and to are the columns of the time axis at which the operation was called and returned.
 	from, to int
-	open     bool
-	core     bool
+	// open is set if the operation never returned.
+	open bool
+	// core is set if the operation is among those that prove a linearizability violation.
+	core bool
 	// ordinal is the operation's 1-based position in the linearization, or 0 if it has none. effectColumn is the
 	// column of its linearization point.
 	ordinal, effectColumn int

@@ -17,7 +17,7 @@ type Budget struct {
 	Steps, Limit int64
 	// Poll, if not nil, can cancel the check by returning false.
 	Poll func(steps int64) bool
-	// Exhausted is set once Spend has returned false.
+	// Exhausted is set once the step limit has been reached or the check has been canceled.
 	Exhausted bool
 }
 

@@ -32,7 +32,7 @@ type TB interface {
 // Fault is a kind of bug that Generate can inject into one operation.
 type Fault int
 
-// The faults. Tests iterate from NoFault up to, but not including, NumFaults.
+// These are the bugs that can be injected into a generated history. NumFaults is not a bug, but a bound for loops.
 const (
 	NoFault Fault = iota
 	StaleRead

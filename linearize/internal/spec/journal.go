@@ -8,15 +8,17 @@ import (
 
 // undoRecord holds what is needed to undo a change to a key, a change to a lease, or the start of a request.
 type undoRecord struct {
-	// key is the key that was changed, or nil. The embedded keyVersion is its previous state.
+	// key is the key to restore, or nil if this record is not about a key. The embedded keyVersion is its old state.
 	key *KeyState
 	keyVersion
 	addedPast bool // the change appended to the key's past versions
-	// lease is the lease that was changed, or nil. state and ttl are its previous values.
+	// lease is the lease to restore, or nil if this record is not about a lease. The next two fields hold its old
+	// values.
 	lease *lease
 	state leaseState
 	ttl   kv.TTL
-	// If key and lease are nil, these fields hold the store's values at the start of a request.
+	// revision and compacted are the store's current and compaction revisions to restore. They are set only in a
+	// record that marks the start of a request.
 	revision, compacted kv.Revision
 	digest              Digest
 }

@@ -101,7 +101,7 @@ func (s *Store) UsesLeases() bool { return len(s.leases) > 0 }
 // LiveLeases returns the leases that are alive, in random order.
 func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
-		//castaway:unordered callers build sets and sums
+		//castaway:unordered callers only build sets and sums, which do not depend on iteration order
 		for id, l := range s.leases {
 			if l.state == leaseAlive && !yield(id) {
 				return
@@ -112,7 +112,7 @@ func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 
 // LeasesWithKeys returns the leases whose expiry would create a revision, in ascending order.
 func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
-	//castaway:unordered they are sorted next
+	//castaway:unordered the results are sorted after the loop
 	for id, l := range s.leases {
 		if len(l.keys) > 0 {
 			ids = append(ids, id)
@@ -198,7 +198,7 @@ func (s *Store) ForgetLeases() {
 	for i := range s.journal {
 		journaled[s.journal[i].lease] = true
 	}
-	//castaway:unordered each lease by itself
+	//castaway:unordered each lease is handled independently of the others
 	for id, l := range s.leases {
 		if l.state == leaseAbsent && len(l.keys) == 0 && !journaled[l] {
 			delete(s.leases, id)
@@ -209,7 +209,7 @@ func (s *Store) ForgetLeases() {
 // sortedKeys returns the lease's keys in order.
 func (l *lease) sortedKeys() []*KeyState {
 	all := make([]*KeyState, 0, len(l.keys))
-	//castaway:unordered they are sorted next
+	//castaway:unordered the results are sorted after the loop
 	for c := range l.keys {
 		all = append(all, c)
 	}
@@ -323,7 +323,7 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 // leaseIDs returns the sorted IDs of all recorded leases, including ended ones.
 func (s *Store) leaseIDs() []kv.LeaseID {
 	all := make([]kv.LeaseID, 0, len(s.leases))
-	//castaway:unordered they are sorted next
+	//castaway:unordered the results are sorted after the loop
 	for id := range s.leases {
 		all = append(all, id)
 	}

@@ -30,9 +30,9 @@ func (s *Store) MatchesRange(r kv.RangeRequest, resp kv.Response) bool {
 // responseBuffer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
 type responseBuffer struct {
 	revision kv.Revision
-	// kvs are the pairs of a range, or the previous pairs of a deletion; count is the
-	// number of pairs in the range, or of deleted keys.
-	kvs       []kv.KeyValue
+	// kvs holds the key-value pairs that a range request read, or that a deletion removed.
+	kvs []kv.KeyValue
+	// count is the number of keys in the requested range, or the number of keys deleted.
 	count     int64
 	more      bool
 	prev      kv.KeyValue

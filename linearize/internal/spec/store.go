@@ -30,9 +30,9 @@ type Store struct {
 	// depth-first order.
 	branchesTaken []bool
 
-	// unknownGrants holds the lease grants with an unknown outcome. Those called by grantDeadline may have taken
-	// effect.
+	// grantDeadline is a cutoff time. A timed-out lease grant can have taken effect only if it was sent by then.
 	grantDeadline int64
+	// unknownGrants holds the lease grant requests whose outcome the client never learned.
 	unknownGrants []unknownGrant
 
 	// keepPast is set if earlier versions of keys are kept, for reads at explicit revisions.
@@ -45,8 +45,8 @@ type Store struct {
 	// touched holds the keys that the last request changed. It is maintained only while journaling.
 	touched []*KeyState
 
-	// digesting is set if digest is kept up to date. valuesOnly excludes revisions and versions from digests and
-	// comparisons.
+	// digesting is set if the store maintains a hash of its contents. If valuesOnly is set, revisions and versions
+	// are ignored, both in that hash and when responses are compared.
 	digesting, valuesOnly bool
 	digest                Digest
 	// out is the response to the last request. Its slices are reused.
@@ -182,7 +182,7 @@ func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
 
 // ForgetBefore drops the versions of keys that are not needed for reads at revision r or later.
 func (s *Store) ForgetBefore(r kv.Revision) {
-	//castaway:unordered each key by itself
+	//castaway:unordered each key is handled independently of the others
 	for _, c := range s.keys {
 		n := len(c.past)
 		for n > 0 && c.past[n-1].pair.ModRevision > r {
@@ -201,14 +201,14 @@ func (s *Store) ForgetBefore(r kv.Revision) {
 // ErrForgotten.
 func (s *Store) LimitPast(maxVersions int) {
 	versions := 0
-	//castaway:unordered a sum
+	//castaway:unordered the loop computes a sum, which does not depend on iteration order
 	for _, c := range s.keys {
 		versions += len(c.past)
 	}
 	if versions <= maxVersions {
 		return
 	}
-	//castaway:unordered each key by itself
+	//castaway:unordered each key is handled independently of the others
 	for _, c := range s.keys {
 		c.past = nil
 	}
