@@ -207,8 +207,8 @@ func (r *registerChecker) linkGroups() *registerViolation {
 	return nil
 }
 
-// sortedBlocks collects the operations that must be adjacent into blocks, and sorts the blocks so that they respect
-// real time if any order does. A cycle of compare-and-swaps is a violation.
+// sortedBlocks groups each write with the reads and compare-and-swaps that depend on it, because no other write can
+// come between them. It sorts these blocks by real time. A cycle of compare-and-swaps is a violation.
 func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 	blocks := make([]valueBlock, 0, len(r.groups))
 	unreached := make(map[*valueGroup]bool, len(r.groups))

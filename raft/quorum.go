@@ -17,8 +17,8 @@ const (
 	metricAckedSendTime
 )
 
-// leaderMetric returns the leader's own value of m for computing a quorum. Its match index covers only durable
-// entries.
+// leaderMetric returns the leader's own value of a quantity that it tracks for each follower, such as the match
+// index, so that it can count itself in a quorum. Only its durable entries count as matched.
 func (n *Node) leaderMetric(m quorumMetric) uint64 {
 	switch m {
 	case metricMatch:

@@ -3,6 +3,7 @@ package sourcetest
 import (
 	"cmp"
 	"fmt"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
@@ -59,7 +60,7 @@ func parsePage(source []byte) (p page) {
 }
 
 var (
-	declarationLabel = regexp.MustCompile(`^\w+\.(\w{3,})$`)
+	declarationLabel = regexp.MustCompile(`^(\w+)\.(\w{3,})$`)
 	// repositoryPath matches code spans that name a file or folder. Upper-case letters are placeholders or Go names.
 	repositoryPath = regexp.MustCompile(`^(docs|` + strings.Join(layers, "|") + `)/[a-z0-9_./*-]+$`)
 )
@@ -68,7 +69,7 @@ var (
 // the paths in its code spans.
 func deadReferences(files fs.FS, name string, p page) (dead []string) {
 	for _, l := range p.links {
-		if !strings.Contains(l.destination, ":") && !resolves(files, name, l) {
+		if !strings.Contains(l.destination, "://") && !resolves(files, name, l) {
 			dead = append(dead, l.destination)
 		}
 	}
@@ -92,13 +93,22 @@ func resolves(files fs.FS, from string, l link) bool {
 	}
 	target, _ := fs.ReadFile(files, file) // empty for a folder
 	if m := declarationLabel.FindStringSubmatch(l.label); m != nil && path.Ext(file) == ".go" {
-		return regexp.MustCompile(`\n(type|func) (\(.*\) )?` + m[1] + `\b`).Match(target)
+		prefix := `(type|func) `
+		if token.IsExported(m[1]) { // a type, not a package
+			prefix = `func \(\w+ \*?` + m[1] + `\) `
+		}
+		return regexp.MustCompile(`\n` + prefix + m[2] + `\b`).Match(target)
 	}
 	return anchor == "" || slices.Contains(parsePage(target).anchors, anchor)
 }
 
 func TestLinks(t *testing.T) {
-	index := read(t, "docs/README.md") + read(t, "docs/internals/decisions/README.md")
+	indexed := map[string]bool{"docs/README.md": true}
+	for _, dir := range []string{"docs", "docs/internals/decisions"} {
+		for _, l := range parsePage([]byte(read(t, dir+"/README.md"))).links {
+			indexed[path.Join(dir, l.destination)] = true
+		}
+	}
 	for _, name := range repositoryFiles(t) {
 		if path.Ext(name) != ".md" {
 			continue
@@ -106,7 +116,7 @@ func TestLinks(t *testing.T) {
 		for _, reference := range deadReferences(os.DirFS(root), name, parsePage([]byte(read(t, name)))) {
 			t.Errorf("%s: the reference to %s is dead", name, reference)
 		}
-		if strings.HasPrefix(name, "docs/") && !strings.Contains(index, path.Base(name)+")") {
+		if strings.HasPrefix(name, "docs/") && !indexed[name] {
 			t.Errorf("%s is not listed in docs/README.md", name)
 		}
 	}
@@ -121,6 +131,7 @@ func TestDeadLinksAreFound(t *testing.T) {
 		"[a](a.md) [b](#the-run-command) [c](../kv) [d](https://example.org) `[e](no.md)`": 0,
 		"[`Store.Put`](../kv/kv.go) `kv/*.go` `web/dist` `kv/NAME.go`":                     0,
 		"[a](b.md) ![b](b.png) [c](a.md#other) [`Store.Get`](../kv/kv.go) `kv/gone.go`":    5,
+		"[`Other.Put`](../kv/kv.go) [a](gone.go:12)":                                       2,
 	} {
 		if dead := deadReferences(files, "docs/a.md", parsePage([]byte(source))); len(dead) != want {
 			t.Errorf("%s: found %q, want %d dead references", source, dead, want)

@@ -81,7 +81,9 @@ func TestPackageSizes(t *testing.T) {
 			limit = defaultLimit
 		}
 		s := measure(fset, p.files)
-		t.Logf("%s: %v", p.dir, s)
+		if testing.Verbose() {
+			t.Logf("%s: %v", p.dir, s)
+		}
 		if s.exceeds(limit) {
 			t.Errorf("%s has %v; its limit is %v: split or simplify it", p.dir, s, limit)
 		}

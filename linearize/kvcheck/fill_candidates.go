@@ -157,8 +157,9 @@ func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
 	}
 }
 
-// addRemainingChoices adds to fr.choices every unused write and lease expiry that could create revision fr.gap. It
-// returns false if they were already added, or if a client saw which put created that revision.
+// addRemainingChoices widens the search for the origin of an unacknowledged revision, fr.gap, to all unassigned
+// writes and lease expiries. It returns false if that was already done, or is pointless because a read identifies the
+// put.
 func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	if fr.exhaustive || fr.hasRequiredPut {
 		return false

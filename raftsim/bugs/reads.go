@@ -63,8 +63,8 @@ func readBugs() []Bug {
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
 				c.Options.LeaseRead = true
-				c.Rules.Raft.LeaseHolds = func(sent, now, timeout time.Duration, _ int64) bool {
-					return now < sent+timeout
+				c.Rules.Raft.LeaseHolds = func(leaseStart, now, electionTimeout time.Duration, _ int64) bool {
+					return now < leaseStart+electionTimeout
 				}
 			},
 		},

@@ -143,8 +143,8 @@ func (p *runDiagram) conflictStrip() []strip {
 	return []strip{s}
 }
 
-// chooseClasses selects which categories of Raft messages, such as votes or heartbeats, to draw in the given diagram
-// rows, so that at most maxDrawnMessages are drawn. It returns the count and name of each omitted category.
+// chooseClasses sets p.VisibleClasses so that the strips show at most maxDrawnMessages messages. It returns a label
+// for each omitted class, such as "900 heartbeats".
 func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	var count [spacetime.NumClasses]int
 	for i := range p.Messages {

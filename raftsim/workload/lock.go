@@ -41,7 +41,7 @@ type Lock struct {
 	Rounds int
 
 	session session
-	step    lockStep
+	step    lockPhase
 	// token is the fencing token of the lock that the client believes it holds, or 0 if it holds none.
 	token kv.Revision
 	// written counts the client's writes since it last acquired the lock.
@@ -52,11 +52,11 @@ type Lock struct {
 	rounds, totalWrites int
 }
 
-// lockStep identifies the request that a Lock client sent last, such as an acquisition, to interpret its response.
-type lockStep uint8
+// lockPhase is the phase of a Lock client. It identifies the request whose response the client is waiting for.
+type lockPhase uint8
 
 const (
-	lockLease lockStep = iota
+	lockLease lockPhase = iota
 	lockAcquire
 	lockWrite
 	lockRelease

@@ -41,8 +41,8 @@ func (m *memory) funcData(table int) ([]byte, error) {
 	}
 }
 
-// stripFuncData unlinks the FUNCDATA that only stack traces need from f, a runtime._func with npcdata PCDATA tables.
-// clearData zeroes the bytes later.
+// stripFuncData removes f's references to FUNCDATA that only stack traces need. f is a runtime._func with npcdata
+// PCDATA tables. clearData later zeroes the unreferenced bytes.
 func (t *funcTable) stripFuncData(f []byte, npcdata int) error {
 	n := int(f[nfuncdataOffset])
 	if funcSize+4*(npcdata+n) > len(f) {

@@ -77,9 +77,8 @@ func (d *Disk) EndSync(prefix string) {
 // with EndFailedSync instead of EndSync.
 func (d *Disk) SyncFails() bool { return d.failNextSync }
 
-// EndFailedSync fails the sync of the files whose names begin with prefix. Writes for which isLost returns true stay
-// in the page cache, but not even a later sync persists them. The process must therefore restart from the persisted
-// data.
+// EndFailedSync completes a failing sync of the files whose names begin with prefix. Writes for which isLost returns
+// true stay readable in the page cache, but no later sync persists them, so the process cannot trust what it reads.
 func (d *Disk) EndFailedSync(prefix string, isLost LossFunc) {
 	d.failNextSync = false
 	x := writeFilter{lost: isLost}

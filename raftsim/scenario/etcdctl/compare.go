@@ -35,15 +35,15 @@ var compareOperators = []struct {
 // parseCompare reads a comparison such as `value("counter") = "5"` or `mod(config)=7`.
 // etcdctl requires quotes around both operands; here they are optional.
 func parseCompare(text string) (kv.Compare, error) {
-	compare, err := cutCompare(text)
+	compare, err := parseCompareFields(text)
 	if err != nil {
 		return kv.Compare{}, fmt.Errorf("comparison %s: %w", syntax.Quote(text), err)
 	}
 	return compare, nil
 }
 
-// cutCompare parses a transaction's comparison, such as `value("counter") = "5"`. The caller adds text to any error.
-func cutCompare(text string) (c kv.Compare, err error) {
+// parseCompareFields parses a transaction's comparison, such as `value("n") = "5"`. Errors do not quote the input.
+func parseCompareFields(text string) (c kv.Compare, err error) {
 	name, rest, ok := strings.Cut(text, "(")
 	if !ok {
 		return c, fmt.Errorf(`expected one such as value("counter") = "5"`)

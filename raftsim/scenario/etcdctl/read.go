@@ -48,8 +48,8 @@ func parseGet(r *syntax.Reader, writeOut syntax.Option) (request kv.Request, exp
 	return get, isPrefixWithExplicitEnd(get.Span, args), err
 }
 
-// enumSetter returns an option setter that looks up its argument among the names of values, ignoring case, and stores
-// the match in field. kind is what errors call the argument.
+// enumSetter returns a setter for an option with a fixed set of values. It matches their names case-insensitively,
+// and stores the result in field. Errors describe the option as kind.
 func enumSetter[T interface {
 	comparable
 	String() string

@@ -20,8 +20,8 @@ func IsDecided(ops []*Operation) bool {
 	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result != linearize.Undecided
 }
 
-// Check describes why the client history ops is not linearizable, or returns nil if it finds no violation. snapshots
-// tells whether the key-value service took snapshots during the run.
+// Check explains why a client history is not linearizable, or returns nil if it finds no violation. If the service
+// took snapshots, a request that was applied twice is blamed on sessions missing from them.
 func Check(ops []*Operation, snapshots bool) *trace.Finding {
 	if !isViolation(ops) {
 		return nil

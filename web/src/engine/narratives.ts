@@ -360,7 +360,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
       { title: "S2 leads, and commits a new x", text: "By the clocks of S2 and S3, that second is over.", at: 1934510000 },
       { title: "S1 responds with the stale x", text: "By its slow clock, the lease has not expired yet.", at: 2052000000 },
     ],
-    rule: { wrong: "now < sent+timeout", right: "now < leaseStart+electionTimeout-(electionTimeout/million+1)*time.Duration(driftPPM)" },
+    rule: { wrong: "now < leaseStart+electionTimeout", right: "now < leaseStart+electionTimeout-(electionTimeout/million+1)*time.Duration(driftPPM)" },
   },
   "retry-without-session": {
     title: "A request sent twice",

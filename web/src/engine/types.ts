@@ -5,23 +5,31 @@
 export interface Command {
   kind: CommandKind;
   /**
-   * Text depends on Kind. It is a scenario (open, edit), a share link (openLink), an action such as "crash S2"
-   * (act), a partly typed console command (complete), a bug name (inject, searchBug), Frame.Saved (restore), or a
-   * scenario with a running cluster's latest inputs (follow, extend).
+   * Text is the command's string argument, whose meaning depends on Kind:
+   *   - CmdOpen, CmdEdit, CmdCheckText: a scenario.
+   *   - CmdOpenLink: a share link.
+   *   - CmdAct: an action, such as "crash S2".
+   *   - CmdComplete: a partly typed etcdctl command.
+   *   - CmdInjectBug, CmdSearchBug: the name of a bug.
+   *   - CmdRestore: a serialized session, from Frame.Saved.
+   *   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
    */
   text?: string;
   /** Time is in simulated nanoseconds: a duration for CmdAdvance, and the target time for CmdSeek and CmdRestore. */
   time?: number;
   /**
-   * Events is a count whose meaning depends on Kind: the events to move by for CmdStep and CmdFind (negative for
-   * backwards), the maximum number of runs for CmdSearchBug, or the saved Frame.Events for CmdRestore.
+   * Events is the command's count argument, whose meaning depends on Kind:
+   *   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
+   *   - CmdSearchBug: the maximum number of fuzzer runs.
+   *   - CmdRestore: how many events precede the saved playback position.
    */
   events?: number;
-  /**
-   * Heads and Counts tell CmdRestore how far to replay each branch: up to time Heads[i] and event count Counts[i],
-   * as saved from Frame.Branches. Without Counts, all events at time Heads[i] are replayed.
-   */
+  /** Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it. */
   heads?: number[];
+  /**
+   * Counts holds, for each timeline branch of a saved session, the number of events that CmdRestore replays. If it
+   * is empty, branch i is replayed through all events at time Heads[i].
+   */
   counts?: number[];
   /**
    * StopAtActivity makes CmdAdvance stop early when a member changes its role, or when a message other than a
@@ -39,7 +47,10 @@ export interface Command {
    * is that cluster's event hash at the end of the scenario in Text, or "" to skip the check.
    */
   hash?: string;
-  /** SeekToEnd makes CmdFollow and CmdExtend move the playhead to an external cluster's current time. */
+  /**
+   * SeekToEnd applies while the UI mirrors an external cluster. If it is set, playback jumps to the latest time
+   * that the cluster has reported.
+   */
   seekToEnd?: boolean;
 }
 
@@ -52,7 +63,7 @@ export interface Frame {
   time: number;
   /** Head is the latest time simulated so far: the right end of the timeline. */
   head: number;
-  /** Next is the time of the next event, or 0 if there is none. It lets the UI skip idle periods. */
+  /** Next is the simulated time of the next event, or 0 if there is none. It lets the UI skip idle periods. */
   next: number;
   /** Events is the number of simulation events executed up to the playhead. */
   events: number;
@@ -60,7 +71,10 @@ export interface Frame {
   hash: string;
   /** Rules names the preset of Raft options in use: "paper" or "etcd". */
   rules: string;
-  /** Seed is a string in JSON, because JavaScript's numbers are exact only up to 2^53. */
+  /**
+   * Seed determines the run's random choices. It is a JSON string, because JavaScript's numbers are exact only up
+   * to 2^53.
+   */
   seed: string;
   /** Bug is the name of the injected bug, or "" for none. */
   bug: string;
@@ -74,12 +88,15 @@ export interface Frame {
   summary: string;
   /** Caption is the narration from the scenario's latest `say` line, or "" for none. */
   caption?: string;
-  /** Lesson holds the quiz question and the progress of the goals. It is nil if the scenario has no goals. */
+  /**
+   * Lesson holds a tutorial's quiz question and the reader's progress on its tasks. It is nil if the scenario has
+   * no `goal` lines.
+   */
   lesson?: Lesson;
   /** Notice is a message to show once, such as whether a shared link reproduced the original run. */
   notice?: string;
   members: Member[];
-  /** Membership is the newest configuration in the leader's log. */
+  /** Membership is the newest Raft configuration in the leader's log, committed or not. */
   membership: Membership;
   blockedLinks: BlockedLink[];
   /** Links lists the network links whose settings differ from the default. */
@@ -94,9 +111,12 @@ export interface Frame {
    * and half for other events, so that neither displaces the other.
    */
   trace: TraceLine[];
-  /** TracePatch, if set, is sent instead of Trace and applies to the previous frame's Trace. */
+  /**
+   * TracePatch, if set, is sent instead of Trace to save space. It lists the lines removed and added since the
+   * previous frame.
+   */
   tracePatch?: TracePatch;
-  /** Console lists the operations that the user sent as client "you", oldest first. */
+  /** Console lists the etcdctl requests that the user has typed into the playground's console, oldest first. */
   console: Op[];
   verdict: Verdict;
   /** Branches lists the alternative versions of the run that the user has forked. Branch is the ID of the one shown. */
@@ -105,7 +125,7 @@ export interface Frame {
   /** CanUndo and CanRedo report whether there is a user action to undo or redo. */
   canUndo: boolean;
   canRedo: boolean;
-  /** Inspection shows the member selected by ViewOptions.Inspect. */
+  /** Inspection holds the Raft variables and disk files of the member selected in the UI, or nil if there is none. */
   inspection?: Inspection;
   /** SpaceTime is the message sequence diagram for the last ViewOptions.Window nanoseconds, or nil if it is hidden. */
   spaceTime?: SpaceTime;
@@ -114,13 +134,15 @@ export interface Frame {
   /** Completions lists the console's autocomplete suggestions, in response to CmdComplete. */
   completions?: Completion[];
   /**
-   * TxnPreview is the transaction being typed in the console, formatted like Op.Request. CmdComplete sets it if
-   * Command.Text is a valid transaction.
+   * TxnPreview is an if/then/else rendering of the transaction that the user is typing in the console. It is set in
+   * response to CmdComplete, if the transaction is valid.
    */
   txnPreview?: string;
-  /** Link, History and Search are the results of the share, export and searchBug commands. */
+  /** Link is a shareable URL fragment that encodes the run. It is set in response to CmdShare. */
   link?: string;
+  /** History holds the clients' operations as JSON lines. It is set in response to CmdExport. */
   history?: string;
+  /** Search is the fuzzer's progress in exposing an injected bug (CmdSearchBug). */
   search?: SearchState;
   /**
    * Tracks is the content of the timeline panel. It is absent if it has not changed since the previous frame, or if
@@ -135,15 +157,18 @@ export interface Frame {
    * if it has not changed since the previous frame.
    */
   saved?: string;
-  /** Restoring means that the restore command has not finished and must be sent again. */
+  /** Restoring is set while a saved session is only partly replayed. The UI must resend CmdRestore to continue. */
   restoring?: boolean;
-  /** Seeking means that the playhead has not reached its target yet, so the command must be sent again. */
+  /**
+   * Seeking is set if a command hit its work limit before playback reached the requested time. The UI must resend
+   * the command to continue.
+   */
   seeking?: boolean;
   /** Problem explains why the last command failed. In that case nothing has changed. */
   problem?: Problem;
   /**
-   * Panicked is set if the engine has panicked and closed the run. The frame then contains only
-   * Problem, and Link if there was a run.
+   * Panicked is set if the engine has panicked and discarded its simulation. The frame then contains only the error
+   * (Problem) and, if a run was open, a share link to that run (Link).
    */
   panicked?: boolean;
 }
@@ -168,8 +193,9 @@ export type CommandKind =
    */
   | "follow"
   /**
-   * CmdExtend continues mirroring a cluster after CmdFollow. Text is a scenario with all clients, and the actions
-   * since the previous update. While Frame.Seeking is set, the UI resends the command without Text.
+   * CmdExtend updates the browser's replay of an external cluster, which CmdFollow started. Command.Text is a
+   * scenario with all clients and the new requests and faults. While Frame.Seeking is set, the replay is still
+   * catching up, and the UI resends the command with empty text.
    */
   | "extend"
   /** CmdDetach stops mirroring a live cluster, and turns its run so far into an ordinary, editable one. */
@@ -201,30 +227,33 @@ export type CommandKind =
   | "undo"
   /** CmdRedo repeats the action that was undone last. */
   | "redo"
-  /** CmdSwitchBranch moves the playhead to the same simulated time in Command.Branch. */
+  /**
+   * CmdSwitchBranch shows another version of the run, the branch with ID Command.Branch, at the same simulated
+   * time.
+   */
   | "switch"
-  /** CmdDropBranch deletes Command.Branch from the timeline. */
+  /** CmdDropBranch deletes a forked version of the run: the branch with ID Command.Branch. */
   | "drop"
   /**
-   * CmdCompare shows another branch next to the current one, in Frame.Comparison. Branch -1 ends
-   * the comparison.
+   * CmdCompare shows the branch with ID Command.Branch side by side with the current one. ID -1 ends the
+   * comparison.
    */
   | "compare"
-  /** CmdShowViolation moves the playhead to the first violation. */
+  /** CmdShowViolation moves playback to the run's first property violation, such as a stale read. */
   | "showViolation"
   /** CmdSetView replaces the display options with Command.View. */
   | "setView"
   /** CmdComplete returns completions of a console command in Frame.Completions. */
   | "complete"
-  /** CmdCheckText reports errors in the scenario in Text as Frame.Problem, without opening it. */
+  /** CmdCheckText parses Command.Text as a scenario without running it, and reports any error in Frame.Problem. */
   | "check"
-  /** CmdShare returns a link to the run in Frame.Link. */
+  /** CmdShare encodes the current run as a shareable link, and returns it in Frame.Link. */
   | "share"
-  /** CmdExport returns the history so far in Frame.History, as JSON lines for castaway check. */
+  /** CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads. */
   | "export"
   /**
-   * CmdSearchBug fuzzes a cluster with the bug named in Text injected, for at most Events runs per command. A
-   * different Text starts a new search. Frame.Search shows the progress. No scenario needs to be open.
+   * CmdSearchBug injects the bug named by Command.Text, and fuzzes for a run that exposes it. Each command tries at
+   * most Command.Events runs; repeating it with the same name continues the search. No scenario needs to be open.
    */
   | "searchBug";
 
@@ -291,17 +320,21 @@ export interface Member {
   applied: number;
   /** Revision is the current revision of the member's store. */
   revision: number;
-  /** Log is the tail of the member's log. All members show the same range of indexes. */
+  /** Log is the tail of the member's Raft log. The same index range is used for all members, so that they line up. */
   log: Entry[];
-  /** LogPatch, if set, is sent instead of Log and applies to the previous frame's Log. */
+  /**
+   * LogPatch, if set, is sent instead of Log to save space. It lists the entries removed and added since the
+   * previous frame.
+   */
   logPatch?: LogPatch;
   /** DiskBytes is the size of the member's write-ahead log. UnsyncedBytes is the part that a crash could lose. */
   diskBytes: number;
   unsyncedBytes: number;
   /** Kind is the member's voting status in the newest configuration. */
   kind: MemberKind;
-  /** Paused means that the process is suspended. FatalError, if set, is why the member can never restart. */
+  /** Paused is set while the member's process is suspended. */
   paused: boolean;
+  /** FatalError explains why the member can never restart, or is "" if it can. */
   fatalError?: string;
   /**
    * ClockOffset is how far the member's clock is ahead of simulated time, in nanoseconds. ClockRate is the clock's
@@ -318,7 +351,7 @@ export interface Member {
    * lost.
    */
   lostLog?: string;
-  /** Value is the value of ViewOptions.Key in the member's store, or "" if there is none. */
+  /** Value is this member's local value for the key selected in the UI (ViewOptions.Key), or "" if there is none. */
   value?: string;
 }
 
@@ -327,7 +360,10 @@ export interface Membership {
   /** Index is the log index of the configuration's entry, or 0 for the initial configuration. */
   index: number;
   committed: boolean;
-  /** Joint says that decisions need a majority of both Voters and Outgoing. */
+  /**
+   * Joint is set during joint consensus, when elections and commits need a majority of both the new voters (Voters)
+   * and the old voters (Outgoing).
+   */
   joint: boolean;
   voters: number[];
   outgoing: number[];
@@ -353,16 +389,15 @@ export interface ClientState {
   name: string;
   /** Member is the ID of the member that got the client's latest request, or 0 before the first request. */
   member: number;
-  /** Request is the request in flight, formatted like Op.Request, or "". Since is when it was sent. */
+  /** Request describes the client's pending request, or is "" if there is none. */
   request: string;
+  /** Since is the simulated time at which the client sent its pending request. */
   since: number;
-  /** Serializable means that Request may return stale data. */
+  /** Serializable is set if the pending request is a serializable read, which may return stale data. */
   serializable: boolean;
-  /**
-   * Outcome and Response describe the last completed operation. Until there is one, Outcome is pending and Response
-   * is "".
-   */
+  /** Outcome is the result of the client's last completed operation, or OpPending if none has completed. */
   outcome: OpOutcome;
+  /** Response describes the response to the client's last completed operation, or is "" if none has completed. */
   response: string;
   paused: boolean;
   /**
@@ -374,16 +409,20 @@ export interface ClientState {
 
 /** Message is one message in flight. */
 export interface Message {
-  /** ID is unique within the run. */
+  /** ID identifies the message uniquely within a simulation run. */
   id: number;
   kind: MessageKind;
-  /** From and To are the member IDs of the sender and the receiver. 0 stands for the client named by Client. */
+  /**
+   * From and To are the member IDs of the sender and the receiver. Either is 0 if that end is a client, whose name
+   * is then in the Client field.
+   */
   from: number;
   to: number;
   client?: string;
   term: number;
-  /** Sent and Arrives are the times of departure and delivery. */
+  /** Sent is the simulated time at which the message was sent, in nanoseconds. */
   sent: number;
+  /** Arrives is the simulated time at which the message is due at its receiver, in nanoseconds. */
   arrives: number;
   /** Count is the number of log entries or watch events in the message. */
   count: number;
@@ -411,10 +450,11 @@ export interface Store {
   keys: Key[];
   /** Count is the total number of keys at the revision shown, including those omitted from Keys. */
   count: number;
-  /** At is the revision at which Keys was read. Compacted is the revision of the latest compaction, or 0 if none. */
+  /** At is the store revision at which the displayed keys were read. */
   at: number;
+  /** Compacted is the revision of the store's latest compaction, or 0 if there has been none. */
   compacted: number;
-  /** Leases and Watchers are always current, whatever revision is shown. */
+  /** Leases lists the current leases, even if the keys are shown at an older revision. So does Watchers for watches. */
   leases: Lease[];
   watchers: Watcher[];
 }
@@ -452,8 +492,8 @@ export interface Op {
    */
   request: string;
   /**
-   * Command is a transaction in etcdctl syntax, so that the user can send it again. It is "" for other requests,
-   * and for requests of workloads.
+   * Command is the request in etcdctl syntax, so that the user can send it again. It is set only for transactions
+   * that were typed or scheduled, rather than generated by a workload.
    */
   command?: string;
   /** Response describes the response and its revision, or why there was no response. */
@@ -477,14 +517,14 @@ export interface Verdict {
   operations: number;
   /** Reason explains a violation or an undecided result in a sentence. */
   reason?: string;
-  /** Checks lists the result for each property. */
+  /** Checks has one result for each checked property, such as election safety or linearizability. */
   checks: Check[];
   /**
    * ExcusedBy describes an earlier fault that no replicated system can tolerate, or is "". Violations after such a
    * fault prove nothing.
    */
   excusedBy?: string;
-  /** Cause explains the violation. It is nil unless Result is ResultViolation. */
+  /** Cause says which property was violated, when, and by which operations. It is nil if there is no violation. */
   cause?: Cause;
   /**
    * CrossCheck is porcupine's second opinion on the history. It is nil before the scenario's end, and for an empty
@@ -498,12 +538,11 @@ export interface Branch {
   id: number;
   /** Parent is the branch that this one forked from, or -1 for the main branch. */
   parent: number;
-  /**
-   * At is the time of the fork. Head is how far the branch has been simulated, and Events is the number of events
-   * up to there, which may include only some of the events at time Head.
-   */
+  /** At is the simulated time at which this branch forked from its parent. */
   at: number;
+  /** Head is the latest time up to which this branch has been simulated. */
   head: number;
+  /** Events counts the events simulated in this branch. It tells apart positions that have the same time. */
   events: number;
   /** Label describes the branch's first action in a few words: "crash S1". */
   label: string;
@@ -512,12 +551,10 @@ export interface Branch {
 /** Inspection is the content of the inspector panel: one member's Raft variables and disk files. */
 export interface Inspection {
   member: number;
-  /**
-   * Persistent and Volatile are the variables of Figure 2 of the Raft paper, in the same order. The leader's
-   * variables are in Peers. Extra lists variables that the figure does not have.
-   */
+  /** Persistent and Volatile hold the state that Figure 2 of the Raft paper lists for all servers, in that order. */
   persistent: Field[];
   volatile: Field[];
+  /** Extra holds the member state that Figure 2 of the Raft paper omits, such as the snapshot and configuration. */
   extra: Field[];
   /** Peers lists a leader's replication progress for each follower, or the votes that a candidate has received. */
   peers: Peer[];
@@ -536,21 +573,20 @@ export interface SpaceTime {
 /** Comparison is the state of a second timeline branch, shown beside the current one, and where the two first differ. */
 export interface Comparison {
   branch: number;
-  /**
-   * At is the time at which the two branches first differ, or -1 if they don't. Left and Right describe the first
-   * differing event in the current and in the compared branch.
-   */
+  /** At is the simulated time at which the two compared versions of the run first differ, or -1 if they don't. */
   at: number;
+  /** Left describes the first differing event in the current branch, and Right its counterpart in the other branch. */
   left: string;
   right: string;
-  /** Summary describes the state of the other branch's cluster at the playhead. */
+  /** Summary is a one-line cluster status, such as "S1 leads term 3", for the branch shown beside the current one. */
   summary: string;
-  /**
-   * Members, Store and Tracks describe the compared branch at the playhead's time. As in Frame, Tracks is absent if
-   * it is unchanged or if TracksPatch is sent instead.
-   */
+  /** Members holds the state of each member in the branch shown beside the current one, at the same simulated time. */
   members: Member[];
   store: Store;
+  /**
+   * Tracks is the content of this branch's timeline panel. It is nil if it has not changed since the previous
+   * frame, or if TracksPatch contains the changes.
+   */
   tracks?: Tracks;
   tracksPatch?: TracksPatch;
   verdict: Verdict;
@@ -568,19 +604,17 @@ export interface Completion {
 /** SearchState is the progress of the fuzzer's search for a run that exposes a bug. */
 export interface SearchState {
   bug: string;
-  /**
-   * Runs counts the fuzzer's runs so far, Simulated is their total simulated time in nanoseconds, and Features is
-   * the number of distinct coverage features that they reached.
-   */
+  /** Runs is the number of simulations that the fuzzer has run so far. */
   runs: number;
+  /** Simulated is the total simulated time of the fuzzer's runs, in nanoseconds. */
   simulated: number;
+  /** Features is the number of distinct coverage features that the fuzzer's runs have reached. */
   features: number;
-  /**
-   * Property is the property that the failing run violates, or "" until one is found. ShrinkAttempts counts the
-   * attempts to shrink it, and Lines is the length of the smallest scenario so far.
-   */
+  /** Property names the violated property once the fuzzer has found a failing run. Until then it is "". */
   property?: string;
+  /** ShrinkAttempts counts the attempts to minimize the failing scenario that the fuzzer found. */
   shrinkAttempts: number;
+  /** Lines is the number of lines in the smallest failing scenario so far. */
   lines: number;
   /** Scenario is the text of the minimized failing scenario. It is "" until Done is set. */
   scenario?: string;
@@ -592,12 +626,12 @@ export interface Tracks {
   roles: RoleSpan[];
   /** Faults are drawn as bands over the time axis: crashes, pauses and partitions. */
   faults: FaultSpan[];
-  /** Ops lists up to 500 operations: the newest ones, or the last that began before ViewOptions.Until. */
+  /** Ops lists the latest 500 client operations that began before the end of the displayed period. */
   ops: Op[];
   clients: string[];
   /** Marks lists the scenario's bookmarks and captions, which are drawn on the time axis. */
   marks: Mark[];
-  /** Violation is the time of the first violation, -1 if there is none. */
+  /** Violation is the simulated time at which the run first violated a checked property, or -1 if it has not. */
   violation: number;
 }
 
@@ -630,8 +664,9 @@ export interface Problem {
 /** Goal is a task for the reader of a lesson. Goals can be reached in any order. */
 export interface Goal {
   text: string;
-  /** Reached reports whether the goal has been reached at the playhead. If so, At is the time of reaching it. */
+  /** Reached is set if the reader has completed this task by the current playback position. */
   reached: boolean;
+  /** At is the simulated time at which the task was completed. It is valid only if Reached is set. */
   at: number;
   /** Hints help the reader to reach the goal. The UI reveals them one at a time. */
   hints: string[];
@@ -676,12 +711,12 @@ export interface LogPatch {
 /** MemberKind is a member's voting status in a configuration. */
 export type MemberKind =
   | "voter"
-  /** Learners receive the log but do not vote. */
+  /** MemberLearner receives the Raft log, but does not vote. */
   | "learner"
-  /** A joining or leaving member votes in only one of the two majorities of a joint configuration. */
+  /** During joint consensus, MemberJoining votes only in the new configuration, and MemberLeaving only in the old. */
   | "joining"
   | "leaving"
-  /** An outsider has been removed, or has not been added yet. */
+  /** MemberOutsider is not in the Raft configuration: it has been removed, or has not been added yet. */
   | "outsider";
 
 /** OpOutcome is the result of a client's operation. */
@@ -704,10 +739,10 @@ export type MessageKind =
   | "read-index-reply"
   | "client-request"
   | "client-reply"
-  /** A pre-vote finds out whether an election could be won, without starting one. */
+  /** MsgPreVoteRequest asks whether the sender could win an election, without starting one. */
   | "pre-vote-request"
   | "pre-vote-reply"
-  /** A snapshot is sent in chunks. Each reply says how many bytes have arrived. */
+  /** MsgSnapshotChunk carries part of a snapshot to a follower, whose reply says how many bytes have arrived. */
   | "snapshot"
   | "snapshot-reply"
   /** MsgTimeoutNow tells a member to start an election immediately. */
@@ -745,11 +780,12 @@ export interface Key {
 export interface Lease {
   /** ID is in hexadecimal, as etcdctl prints it. */
   id: string;
-  /**
-   * TTL and Remaining are in simulated nanoseconds. Remaining is measured by the leader's
-   * clock, and is -1 if there is no leader that measures it.
-   */
+  /** TTL is the lease's granted time to live, in simulated nanoseconds. */
   ttl: number;
+  /**
+   * Remaining is the time until the lease expires by the leader's clock, in nanoseconds. It is -1 if no leader is
+   * tracking the lease.
+   */
   remaining: number;
   keys: string[];
 }
@@ -801,15 +837,16 @@ export interface Cause {
   /** Property is the name of the violated property. Text explains the violation in sentences. */
   property: string;
   text: string[];
-  /** Ops lists the contradicting operations by ID. Members lists the affected members. */
+  /** Ops holds the history indexes of the client operations that contradict each other. */
   ops: number[];
+  /** Members holds the IDs of the cluster members involved in the violation. */
   members: number[];
 }
 
 /** CrossCheck says whether porcupine confirms the verdict on the linearizability of the history. */
 export interface CrossCheck {
   text: string;
-  /** Disagreed is set if the checkers have opposite results, which is a bug in Castaway. */
+  /** Disagreed is set if porcupine and Castaway's checker reach opposite verdicts, which is a bug in Castaway. */
   disagreed: boolean;
 }
 
@@ -821,15 +858,19 @@ export interface Peer {
   match: number;
   /** Vote is the peer's response to a candidate: "granted", "refused", or "" for none. */
   vote?: string;
-  /** Changed is set if the inspected member's most recent event changed Next, Match or Vote. */
+  /**
+   * Changed tells the UI to highlight this peer, because its progress or vote changed in the latest event at the
+   * leader or candidate.
+   */
   changed?: boolean;
 }
 
 /** File is a file on a member's disk. */
 export interface File {
   name: string;
-  /** Cached is the file's size in bytes as the process sees it, and Durable its size on the medium. */
+  /** Cached is the file's size in bytes, including unsynced writes in the page cache. */
   cached: number;
+  /** Durable is the file's size in bytes on stable storage. */
   durable: number;
   /**
    * Sectors has one character for each of the last 512 sectors: "d" durable, "c" only in the
@@ -853,15 +894,14 @@ export interface Arrow {
   arrived: number;
   inFlight: boolean;
   dropped?: string;
-  /** LostInTransit is set if the network dropped the message. Other dropped messages are drawn up to their receiver. */
+  /** LostInTransit is set if the network dropped the message on the way, so that its arrow ends before the receiver. */
   lostInTransit?: boolean;
   label: string;
-  /**
-   * Count is the number of entries carried, Positive marks a successful reply, and Read is a read's consistency
-   * level, all as in Message.
-   */
+  /** Count is the number of log entries or watch events in the message. */
   count: number;
+  /** Positive is set for a successful reply, such as a granted vote or an accepted append. */
   positive: boolean;
+  /** Read is the consistency level, if the message belongs to a read-only operation. */
   read?: ReadKind;
 }
 
@@ -904,8 +944,9 @@ export interface Offer {
   text: string;
   /** Action is the action in scenario syntax, such as "crash S2", to be sent with CmdAct. */
   action: string;
-  /** Member and Client are the targets of the action, or 0 and "". */
+  /** Member is the ID of the member that the suggested action targets, or 0 if there is none. */
   member: number;
+  /** Client is the name of the client that the suggested action targets, or "" if there is none. */
   client: string;
 }
 
