@@ -147,8 +147,8 @@ func TestGateway(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, send := range map[string]func(context.Context, request, string, string) (httpResponse,
-		error){"curl": curl, "Go": goClient} {
+	type sender func(context.Context, request, string, string) (httpResponse, error)
+	for name, send := range map[string]sender{"curl": curl, "Go": goClient} {
 		for _, scheme := range []string{"http", "https"} {
 			t.Run(name+"/"+scheme, func(t *testing.T) {
 				if testing.Short() && (name == "curl" || scheme == "https") {

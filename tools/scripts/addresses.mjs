@@ -1,7 +1,7 @@
 // Usage: node tools/scripts/addresses.mjs DIR https://example.org/castaway/
 //
-// Writes the address of the site into its pages, for previews of links: most of those who make them
-// understand only whole addresses. A page with a picture of its own gets that one.
+// Writes absolute URLs into the Open Graph tags of each page, because most link previews reject relative ones.
+// A page uses its own image if it has one.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -13,7 +13,7 @@ const [width, height] = [1200, 630];
 /** Opens a page's figure at the size of a preview. */
 async function openFigure(browser, address, scale) {
   const context = await browser.newContext({
-    viewport: { width: width / scale, height: height / scale },
+    viewport: { width: Math.round(width / scale), height: Math.round(height / scale) },
     deviceScaleFactor: scale,
     colorScheme: "light",
     serviceWorkers: "block",
