@@ -4,6 +4,7 @@ package api
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"time"
 
@@ -37,6 +38,22 @@ type Config struct {
 	Metrics []prometheus.Collector
 	// Origins lists the allowed CORS origins; * allows all.
 	Origins []string
+	// Hosts lists the host names that HTTP requests without TLS may be addressed to, as a defense against DNS
+	// rebinding. It is etcd's --host-whitelist. An empty list or * allows all.
+	Hosts []string
+	// NoGateway disables the JSON gateway under /v3/.
+	NoGateway bool
+	// MaxConcurrentStreams limits the streams of one HTTP/2 connection. 0 selects the default.
+	MaxConcurrentStreams uint32
+	// MaxConnections limits the client connections of all listeners together. If it is 0, it is derived from the limit
+	// on open files.
+	MaxConnections int
+	// KeepAliveMinTime is the shortest interval at which a gRPC client may ping. The server pings a connection that
+	// has been idle for KeepAliveInterval, and closes it if there is no response within KeepAliveTimeout. 0 selects
+	// etcd's defaults: 5 seconds, 2 hours and 20 seconds.
+	KeepAliveMinTime, KeepAliveInterval, KeepAliveTimeout time.Duration
+	// Log receives warnings about rejected clients. It may be nil.
+	Log *slog.Logger
 	// Profile serves profiles of the process under /debug/pprof/.
 	Profile bool
 	// V2 serves the paths below /v2/, unless it is nil.

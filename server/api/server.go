@@ -123,8 +123,19 @@ func (s *Server) serveGRPCOrHTTP(w http.ResponseWriter, r *http.Request) {
 	s.http.Handler.ServeHTTP(w, r)
 }
 
-// ServeStatus serves only the health checks, /version and /metrics.
-func (s *Server) ServeStatus(l net.Listener) error { return ignoreClosed(s.status.Serve(l)) }
+// ServeStatus serves only the health checks, /version and /metrics, with TLS if tlsConfig is not nil.
+func (s *Server) ServeStatus(l net.Listener, tlsConfig *tls.Config) error {
+	if tlsConfig != nil {
+		l = tls.NewListener(l, tlsConfig)
+	}
+	return ignoreClosed(s.status.Serve(l))
+}
+
+// Dial opens a connection to the gRPC services from within the process.
+func (s *Server) Dial(ctx context.Context) (net.Conn, error) { return s.loopback.DialContext(ctx) }
+
+// Shutdown stops the server after it has responded to the requests in progress, or when ctx ends.
+func (s *Server) Shutdown(context.Context) error { return s.Stop() }
 
 // ignoreClosed returns nil if err only reports that the server was stopped.
 func ignoreClosed(err error) error {

@@ -124,7 +124,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 		serving.Go(func() { failed <- s.Serve(l.Listener, l.tlsConfig(tlsConfig)) })
 	}
 	for _, l := range metricsListeners {
-		serving.Go(func() { failed <- s.ServeStatus(l.Listener) })
+		serving.Go(func() { failed <- s.ServeStatus(l.Listener, l.tlsConfig(tlsConfig)) })
 	}
 	background, stopBackground := context.WithCancel(ctx)
 	defer stopBackground()
