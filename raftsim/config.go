@@ -62,6 +62,8 @@ type Config struct {
 	Snapshots Snapshots
 	// Quota limits the store of each member, in bytes. 0 means machine.DefaultQuota.
 	Quota int64
+	// StepBudget is the most work that a member does in one step; see machine.Config.Budget. 0 means the default.
+	StepBudget int
 	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
@@ -184,8 +186,8 @@ func (c *Config) Validate() error {
 	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > unit.MaxDuration {
 		return fmt.Errorf("corrupt-check-time: %d ns is not between 0 and 1 h", c.CorruptCheckTime)
 	}
-	if c.Quota < 0 {
-		return fmt.Errorf("quota: %d bytes are less than 0", c.Quota)
+	if c.Quota < 0 || c.StepBudget < 0 {
+		return fmt.Errorf("quota %d, step-budget %d: neither may be less than 0", c.Quota, c.StepBudget)
 	}
 	for _, s := range []struct {
 		name      string

@@ -122,7 +122,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	core.MaxEntries, core.MaxInflight = c.Batch, 64
 	core.KeepEntries, core.MaxChunk, core.ClockDrift = c.Snapshots.Keep, c.Snapshots.Chunk, c.Clocks.Drift
 	state := machine.DefaultConfig(uint64(h.id))
-	state.Quota = c.Quota
+	state.Quota, state.Budget = c.Quota, c.StepBudget
 	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
 	state.Watch.Rules, state.User = c.Rules.Watch, wrapUserMachine(c.Machine)
 	return replica.Config{

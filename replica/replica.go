@@ -53,6 +53,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	r.beginStep()
 	switch in := in.(type) {
 	case Wake:
+		r.machine.Work()
 		r.stepRaft(now, raft.Wake{})
 	case Campaign:
 		r.stepRaft(now, raft.Campaign{})
@@ -124,6 +125,9 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
 	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.leaderlessDeadline())
+	if r.machine.Busy() {
+		r.out.Wake = now
+	}
 	r.requestSync()
 }
 

@@ -53,7 +53,7 @@ func (r *Replica) maybeSnapshot() {
 		return
 	}
 	r.saving, r.snapshotRequested = true, false
-	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.Clone()}
+	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.CloneState()}
 }
 
 // handleSnapshotSaved tells Raft that a snapshot is durable, so that it can compact its log.

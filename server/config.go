@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"log/slog"
 	"math"
 	"time"
 
@@ -18,10 +19,15 @@ type Config struct {
 	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
 	// 0 means 1 s, as in etcd.
 	ElectionTimeout time.Duration
+	// RequestTimeout is how long a request waits for the disk before it fails with kv.ErrTimeout. 0 means 7 s, as in
+	// etcd.
+	RequestTimeout time.Duration
 	// Limits bounds request sizes and the store's size. They are not checked when the log is replayed, so lowering
 	// them across a restart loses no data.
 	Limits Limits
 
+	// Log, if not nil, receives warnings about a slow or full disk.
+	Log *slog.Logger
 	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)
 
@@ -31,6 +37,17 @@ type Config struct {
 	syncMarkerDelay time.Duration
 	// open lets tests replace the function that opens the data directory.
 	open func(dir string) (storage, error)
+}
+
+// withDefaults returns c with the defaults in place of zero values.
+func (c Config) withDefaults() Config {
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
+	c.RequestTimeout = cmp.Or(c.RequestTimeout, 7*time.Second)
+	c.Limits.Quota = cmp.Or(c.Limits.Quota, machine.DefaultQuota)
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	c.snapshotBytes = cmp.Or(c.snapshotBytes, minSnapshotLogBytes)
+	c.syncMarkerDelay = cmp.Or(c.syncMarkerDelay, syncMarkerDelay)
+	return c
 }
 
 // Limits restricts client requests. Zero fields mean etcd's defaults.
@@ -46,5 +63,5 @@ var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
 
 // fitsQuota reports whether the store would stay within its size quota if r were applied.
 func (n *Node) fitsQuota(r kv.Request) bool {
-	return n.replica.Machine().FitsQuota(r, cmp.Or(n.config.Limits.Quota, machine.DefaultQuota))
+	return n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
 }

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,102 +15,107 @@ import (
 // memory.
 const minSnapshotLogBytes = 16 << 20
 
-// task is a function to run on the node's event loop goroutine.
-type task func()
+// maxSleep bounds the delay of the node's timer, because the replica may have no deadline at all.
+const maxSleep = time.Hour
 
-// Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
-// the request may have taken effect or may still do so.
+// Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two
+// and after kv.ErrTimeout, the request may have taken effect or may still do so.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if err := n.config.Limits.Validate(request); err != nil {
 		return nil, err
 	}
+	n.mu.Lock()
+	if !n.fitsQuota(request) {
+		alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
+		n.executeAndUnlock(ctx, alarm)
+		return nil, kv.ErrNoSpace
+	}
+	reply := n.executeAndUnlock(ctx, request)
+	return reply.Response, reply.Err
+}
+
+// executeAndUnlock passes a request to the replica, releases n.mu, and waits for the reply.
+func (n *Node) executeAndUnlock(ctx context.Context, request kv.Request) replica.Reply {
+	if n.isStopped() {
+		n.mu.Unlock()
+		return replica.Reply{Err: ErrStopped}
+	}
+	n.lastTicket++
+	ticket := n.lastTicket
+	for _, reply := range n.step(replica.Request{Ticket: ticket, Request: request}).Replies {
+		if reply.Ticket == ticket {
+			n.mu.Unlock()
+			return reply
+		}
+	}
 	replies := make(chan replica.Reply, 1)
-	n.submit(func() { n.handleRequest(request, replies) })
+	n.waiting[ticket] = replies
+	n.mu.Unlock()
+	timeout := time.NewTimer(n.config.RequestTimeout)
+	defer timeout.Stop()
 	select {
 	case reply := <-replies:
-		return reply.Response, reply.Err
+		return reply
+	case <-timeout.C:
+		return replica.Reply{Err: kv.ErrTimeout}
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return replica.Reply{Err: ctx.Err()}
 	case <-n.stopped:
-		return nil, ErrStopped
+		return replica.Reply{Err: ErrStopped}
 	}
 }
 
-// handleRequest passes a client's request to the replica. If it would exceed the quota, the node raises the NoSpace
-// alarm and then returns kv.ErrNoSpace.
-func (n *Node) handleRequest(request kv.Request, replies chan<- replica.Reply) {
-	if n.fitsQuota(request) {
-		n.stepRequest(request, func(r replica.Reply) { replies <- r })
-		return
-	}
-	alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
-	n.stepRequest(alarm, func(replica.Reply) { replies <- replica.Reply{Err: kv.ErrNoSpace} })
-}
-
-// stepRequest passes a request to the replica, and arranges for onReply to be called with the reply.
-func (n *Node) stepRequest(request kv.Request, onReply func(replica.Reply)) {
-	n.lastTicket++
-	n.callbacks[n.lastTicket] = onReply
-	n.step(replica.Request{Ticket: n.lastTicket, Request: request})
-}
-
-// submit queues t to run on the node's event loop goroutine. It does not block.
-func (n *Node) submit(t task) {
+// locked calls f with n.mu held, and reports true, unless the node has stopped.
+func (n *Node) locked(f func()) bool {
 	n.mu.Lock()
-	n.queue = append(n.queue, t)
-	n.mu.Unlock()
+	defer n.mu.Unlock()
+	if n.isStopped() {
+		return false
+	}
+	f()
+	return true
+}
+
+func (n *Node) isStopped() bool {
 	select {
-	case n.taskQueued <- struct{}{}:
-	default: // a signal is already pending
+	case <-n.stopped:
+		return true
+	default:
+		return false
 	}
 }
 
-// run is the node's event loop. It feeds requests and timer events to the replica until the node stops.
-func (n *Node) run() {
-	defer n.workers.Done()
-	defer close(n.jobs)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	var tasks []task
+// runTimer wakes the replica for its deadlines and its background work, until the node stops.
+func (n *Node) runTimer() {
+	defer n.timer.Stop()
 	for {
 		select {
 		case <-n.stopped:
 			return
-		case <-timer.C:
+		case <-n.timer.C:
+		}
+		n.locked(func() {
+			n.wakeAt = raft.Never
 			n.step(replica.Wake{})
-		case <-n.taskQueued:
-		}
-		n.mu.Lock()
-		tasks, n.queue = n.queue, tasks[:0]
-		n.mu.Unlock()
-		for i, t := range tasks {
-			t()
-			tasks[i] = nil
-		}
-		if n.wantsSnapshot() {
-			n.step(replica.TakeSnapshot{})
-		}
-		n.publishStatus()
-		timer.Reset(n.untilWake())
+		})
 	}
 }
 
-// now returns the replica's monotonic clock: the time since Open.
-func (n *Node) now() time.Duration { return time.Since(n.startTime) }
-
-// untilWake returns the time until the replica's next timer fires.
-func (n *Node) untilWake() time.Duration {
-	const longest = time.Hour
-	if wait := n.wakeAt - n.now(); wait < longest {
-		return max(0, wait)
+// wakeBy makes the timer fire no later than deadline.
+func (n *Node) wakeBy(now, deadline time.Duration) {
+	if deadline < n.wakeAt || n.wakeAt == raft.Never {
+		n.wakeAt = min(deadline, now+maxSleep)
+		n.timer.Reset(n.wakeAt - now)
 	}
-	return longest
 }
 
-// step passes an input to the replica, and carries out the resulting work, such as WAL writes and client replies.
-func (n *Node) step(in replica.Input) {
-	e := n.replica.Step(n.now(), in)
-	n.wakeAt = e.Wake
+// step passes an input to the replica, and carries out the resulting work, such as WAL writes and client replies. The
+// caller must hold n.mu. The effects are valid until the next step.
+func (n *Node) step(in replica.Input) *replica.Effects {
+	now := time.Since(n.startTime)
+	e := n.replica.Step(now, in)
+	n.wakeBy(now, e.Wake)
+	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
 	for i := range e.Write {
 		n.logBytes += int64(len(e.Write[i].Data))
 	}
@@ -127,9 +131,10 @@ func (n *Node) step(in replica.Input) {
 		n.saveSnapshot(e.Save)
 	}
 	for i := range e.Replies {
-		reply := e.Replies[i]
-		n.callbacks[reply.Ticket](reply)
-		delete(n.callbacks, reply.Ticket)
+		if replies := n.waiting[e.Replies[i].Ticket]; replies != nil {
+			replies <- e.Replies[i]
+			delete(n.waiting, e.Replies[i].Ticket)
+		}
 	}
 	for i := range e.WatchResponses {
 		if s := n.streams[e.WatchResponses[i].Stream]; s != nil {
@@ -139,6 +144,7 @@ func (n *Node) step(in replica.Input) {
 	if e.Violation != nil {
 		n.fail(fmt.Errorf("server: a bug, please report it: %w", e.Violation))
 	}
+	return e
 }
 
 // trim has the storage goroutine delete the WAL records before recordNumber, and the obsolete snapshots.
@@ -153,7 +159,7 @@ func (n *Node) trim(recordNumber uint64) {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes.
 func (n *Node) wantsSnapshot() bool {
-	return !n.saving && n.logBytes > max(cmp.Or(n.config.snapshotBytes, minSnapshotLogBytes), n.snapshotSize)
+	return !n.saving && n.logBytes > max(n.config.snapshotBytes, n.snapshotSize)
 }
 
 // saveSnapshot writes a snapshot in the background.
@@ -170,7 +176,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			n.fail(err)
 			return
 		}
-		n.submit(func() {
+		n.locked(func() {
 			n.saving, n.snapshotSize = false, int64(taken.Size)
 			n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 		})

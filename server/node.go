@@ -27,24 +27,20 @@ type Node struct {
 	config    Config
 	identity  Identity
 	storage   storage
-	replica   *replica.Replica
 	startTime time.Time
 
-	// mu guards the queue of tasks that wait to run on the event loop.
-	mu    sync.Mutex
-	queue []task
-	// taskQueued wakes the event loop when a task is added to its queue.
-	taskQueued chan struct{}
-
-	// callbacks maps the ID (ticket) of each request in flight to the function that receives its reply. Only the
-	// event loop goroutine may access this group of fields.
-	callbacks  map[uint64]func(replica.Reply)
+	// mu guards the replica and this group of fields. It is held for one step at a time, never during I/O.
+	mu      sync.Mutex
+	replica *replica.Replica
+	// waiting maps the ID (ticket) of each request that waits for a later step to the channel for its reply.
+	waiting    map[uint64]chan<- replica.Reply
 	lastTicket uint64
 	streams    map[uint64]*nodeStream
 	lastStream uint64
 	// unwritten holds the WAL records to write with the next sync.
 	unwritten []wal.Encoded
-	// wakeAt is when the replica's next timer expires.
+	// timer fires at wakeAt, which is no later than the replica's next deadline.
+	timer  *time.Timer
 	wakeAt time.Duration
 	// logBytes counts the WAL bytes written since the last snapshot. snapshotSize is that snapshot's size in bytes.
 	logBytes, snapshotSize int64
@@ -71,14 +67,13 @@ type Node struct {
 // files.Open and replica.Open, and a *DamagedError if acknowledged data is missing.
 func Open(config Config) (*Node, error) {
 	n := &Node{
-		config:     config,
-		startTime:  time.Now(),
-		taskQueued: make(chan struct{}, 1),
-		callbacks:  map[uint64]func(replica.Reply){},
-		streams:    map[uint64]*nodeStream{},
-		jobs:       make(chan storageJob, 4),
-		ready:      make(chan struct{}),
-		stopped:    make(chan struct{}),
+		config:    config.withDefaults(),
+		startTime: time.Now(),
+		waiting:   map[uint64]chan<- replica.Reply{},
+		streams:   map[uint64]*nodeStream{},
+		jobs:      make(chan storageJob, maxStorageJobs),
+		ready:     make(chan struct{}),
+		stopped:   make(chan struct{}),
 	}
 	if err := n.open(); err != nil {
 		if n.storage != nil {
@@ -86,9 +81,9 @@ func Open(config Config) (*Node, error) {
 		}
 		return nil, err
 	}
-	n.workers.Add(2)
-	go n.runStorage()
-	go n.run()
+	n.timer, n.wakeAt = time.NewTimer(maxSleep), maxSleep
+	n.workers.Go(n.runStorage)
+	n.workers.Go(n.runTimer)
 	if err := n.campaign(); err != nil {
 		_ = n.Close() // report the first error
 		return nil, err
@@ -153,14 +148,14 @@ func (n *Node) replicaConfig() replica.Config {
 	c.SnapshotEvery = 0    // the node triggers snapshots itself
 	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.Machine = machine.DefaultConfig(n.identity.Member)
-	c.Machine.Lease.MinTTL = lease.MinTTL(cmp.Or(n.config.ElectionTimeout, time.Second))
+	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits
 	return c
 }
 
 // campaign makes the node the leader of its single-member cluster, and waits until it has applied its log.
 func (n *Node) campaign() error {
-	n.submit(func() { n.step(replica.Campaign{}) })
+	n.locked(func() { n.step(replica.Campaign{}) })
 	select {
 	case <-n.ready:
 		return nil
@@ -169,18 +164,12 @@ func (n *Node) campaign() error {
 	}
 }
 
-// State returns an independent copy of the node's state.
-func (n *Node) State(ctx context.Context) (*machine.Machine, error) {
-	copied := make(chan *machine.Machine, 1)
-	n.submit(func() { copied <- n.replica.Machine().Clone() })
-	select {
-	case m := <-copied:
-		return m, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-n.stopped:
+// State returns an independent copy of the node's state, without its watchers.
+func (n *Node) State(context.Context) (state *machine.Machine, err error) {
+	if !n.locked(func() { state = n.replica.Machine().CloneState() }) {
 		return nil, ErrStopped
 	}
+	return state, nil
 }
 
 // Identity returns the node's cluster and member IDs.
@@ -200,7 +189,9 @@ func (n *Node) fail(err error) {
 // Close stops the node and releases its directory. Acknowledged writes are already on disk. It returns the first
 // error since Open.
 func (n *Node) Close() error {
+	n.mu.Lock() // no step starts a worker after this
 	n.fail(nil)
+	n.mu.Unlock()
 	n.workers.Wait()
 	err := n.err
 	if err == nil {

@@ -26,7 +26,11 @@ func (n *Node) Status() Status { return *n.status.Load() }
 // publishStatus makes the current status visible to other goroutines, once the node is ready to serve.
 func (n *Node) publishStatus() {
 	core, state := n.replica.Node(), n.replica.Machine()
-	if n.status.Load() == nil {
+	if last := n.status.Load(); last != nil {
+		if last.Index == core.Last().Index && last.Applied == n.replica.Applied() {
+			return
+		}
+	} else {
 		if core.Role() != raft.Leader || n.replica.Applied() < core.Last().Index {
 			return
 		}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -85,21 +84,23 @@ type storageJob struct {
 	keep []string
 }
 
-// runStorage performs the storage jobs in order and reports each sync to the replica. After an error all jobs fail.
+// maxStorageJobs is the capacity of the queue of storage jobs, which never fills: one sync is outstanding at most, and
+// only its completion can add a trim.
+const maxStorageJobs = 4
+
+// runStorage performs the storage jobs in order and reports each sync to the replica, until the node stops.
 func (n *Node) runStorage() {
-	defer n.workers.Done()
 	var markerTimer <-chan time.Time
 	for {
 		select {
-		case j, more := <-n.jobs:
-			if !more {
-				return
-			}
+		case <-n.stopped:
+			return
+		case j := <-n.jobs:
 			if err := n.perform(j); err != nil {
 				n.fail(err)
 			}
 			if markerTimer == nil {
-				markerTimer = time.After(cmp.Or(n.config.syncMarkerDelay, syncMarkerDelay))
+				markerTimer = time.After(n.config.syncMarkerDelay)
 			}
 		case <-markerTimer:
 			markerTimer = nil
@@ -136,6 +137,11 @@ func (n *Node) perform(j storageJob) error {
 		}
 	}
 	n.lastSynced = j.records[len(j.records)-1].Number
-	n.submit(func() { n.step(replica.Synced{}) })
+	n.locked(func() {
+		n.step(replica.Synced{})
+		if n.wantsSnapshot() {
+			n.step(replica.TakeSnapshot{})
+		}
+	})
 	return nil
 }

@@ -24,7 +24,7 @@ type nodeStream struct {
 // Watch opens a watch stream without watchers. The caller must close it.
 func (n *Node) Watch(context.Context) WatchStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen)}
-	n.submit(func() {
+	n.locked(func() {
 		n.lastStream++
 		s.number = n.lastStream
 		n.streams[s.number] = s
@@ -45,7 +45,7 @@ func (s *nodeStream) Next() {
 
 // Create adds a watcher. The first response about it says that it was created, or why not.
 func (s *nodeStream) Create(r watch.CreateRequest) {
-	s.node.submit(func() {
+	s.node.locked(func() {
 		s.node.step(replica.WatchCreate{Stream: s.number, Create: r})
 		if !s.open {
 			s.open = true // the replica has just created the stream
@@ -71,7 +71,7 @@ func (s *nodeStream) Tick() {
 
 // Close removes all watchers. There are no more responses.
 func (s *nodeStream) Close() {
-	s.node.submit(func() {
+	s.node.locked(func() {
 		s.node.step(replica.WatchClose{Stream: s.number})
 		delete(s.node.streams, s.number)
 	})
@@ -80,5 +80,5 @@ func (s *nodeStream) Close() {
 // submit builds an input and passes it to the replica, both on the node's event loop. The input can't be built
 // earlier, because the event loop assigns the stream's ID.
 func (s *nodeStream) submit(in func() replica.Input) {
-	s.node.submit(func() { s.node.step(in()) })
+	s.node.locked(func() { s.node.step(in()) })
 }

@@ -124,6 +124,7 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.Snapshots.Chunk = defaults.Snapshots.Chunk },
 		func(c *raftsim.Config) { c.Snapshots.Every = max(1, c.Snapshots.Every/10*10) },
 		func(c *raftsim.Config) { c.Quota = 0 },
+		func(c *raftsim.Config) { c.StepBudget = 0 },
 		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
 		func(c *raftsim.Config) { c.Timing = defaults.Timing },
 		func(c *raftsim.Config) { c.Batch = defaults.Batch },

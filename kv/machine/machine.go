@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -10,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// Config configures a machine. Except for Member and Watch, all members of a cluster must
+// Config configures a machine. Except for Member, Budget and Watch, all members of a cluster must
 // have the same configuration; otherwise their states differ.
 type Config struct {
 	// Member is this member's ID. Alarms that the member raises carry it.
@@ -19,11 +20,17 @@ type Config struct {
 	Quota int64
 	// Limits bounds the size of a request and the number of operations in a transaction.
 	Limits kv.Limits
+	// Budget is the most work that one call does, except for one atomic write, in keys, versions or watchers visited.
+	// The rest is left to Work and to Result.Finish. 0 means DefaultBudget.
+	Budget int
 	Lease  lease.Config
 	Watch  watch.Config
 	// User is the initial state of a user-defined state machine, or nil if there is none.
 	User StateMachine
 }
+
+// DefaultBudget is about a millisecond of work.
+const DefaultBudget = 4096
 
 // DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two
 // seconds, for an election timeout of one second.
@@ -53,6 +60,8 @@ type Machine struct {
 
 // New returns a machine with an empty store at revision 1, on a member that is not the leader.
 func New(config Config) *Machine {
+	config.Budget = cmp.Or(config.Budget, DefaultBudget)
+	config.Watch.Budget = config.Budget
 	m := &Machine{config: config, store: mvcc.New(), leases: lease.New(config.Lease), proposeAlarmAt: lease.Never}
 	m.watches = watch.New(config.Watch, m.store)
 	if config.User != nil {
@@ -73,12 +82,31 @@ func (m *Machine) Watches() *watch.Hub { return m.watches }
 // User returns the user-defined state machine, or nil if there is none. The caller must not modify it.
 func (m *Machine) User() StateMachine { return m.user }
 
+// Busy reports whether there is background work left for Work.
+func (m *Machine) Busy() bool { return m.watches.Busy() }
+
+// Work does a part of the background work, up to Config.Budget. It does not change the replicated state.
+func (m *Machine) Work() { m.watches.Work() }
+
 // Clone returns an independent copy of the machine. The cost depends only on the number of
 // watchers, not on the size of the store or the number of leases.
 func (m *Machine) Clone() *Machine {
+	c := m.cloneSharingWatches()
+	c.watches = m.watches.Clone(c.store)
+	return c
+}
+
+// CloneState returns an independent copy of the replicated state, without watchers, in constant time.
+func (m *Machine) CloneState() *Machine {
+	c := m.cloneSharingWatches()
+	c.watches = watch.New(m.config.Watch, c.store)
+	return c
+}
+
+// cloneSharingWatches copies everything but the watch hub, which the caller must replace.
+func (m *Machine) cloneSharingWatches() *Machine {
 	c := *m
 	c.store, c.leases = m.store.Clone(), m.leases.Clone()
-	c.watches = m.watches.Clone(c.store)
 	if m.user != nil {
 		c.user = m.user.Clone()
 	}

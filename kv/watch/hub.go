@@ -26,6 +26,8 @@ type Config struct {
 	// Buffer limits the memory that a stream uses for unread responses, in bytes. Only a
 	// single revision can exceed it. It also limits how much history is read at a time.
 	Buffer int
+	// Budget is the most work that one call does, in changes scanned and watchers visited.
+	Budget int
 	Rules  Rules
 }
 
@@ -115,6 +117,12 @@ func (h *Hub) Restore(history History) {
 	}
 	h.revision = history.Revision()
 }
+
+// Busy reports whether there is work left for Work.
+func (h *Hub) Busy() bool { return false }
+
+// Work continues the work that earlier calls have left, up to Config.Budget.
+func (h *Hub) Work() {}
 
 // Ready iterates over the streams that have something to read. A stream is returned until
 // its Next returns false. Streams can be read and closed during the iteration.

@@ -46,6 +46,21 @@ func (s batchStatement) applyTo(sc *Scenario) error {
 	return nil
 }
 
+// stepBudgetStatement is the line `step-budget N`, which limits the work that a member does in one step.
+type stepBudgetStatement int
+
+func parseStepBudget(r *parser) (statement, error) {
+	n, err := r.Int("how many keys", 1, 1<<30)
+	return stepBudgetStatement(n), err
+}
+
+func (s stepBudgetStatement) canonicalText() string { return "step-budget " + strconv.Itoa(int(s)) }
+
+func (s stepBudgetStatement) applyTo(sc *Scenario) error {
+	sc.config.StepBudget = int(s)
+	return nil
+}
+
 // quotaStatement is the line `quota-backend-bytes SIZE`, which limits the store's size like etcd's flag.
 type quotaStatement int64
 

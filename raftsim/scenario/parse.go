@@ -101,6 +101,7 @@ var statementKinds = []statementKind{
 	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},
 	{keyword: "snapshots", parse: clusterSettingsParser("snapshots", snapshotsSettings), phase: phaseCluster},
 	{keyword: "quota-backend-bytes", parse: parseQuotaStatement, phase: phaseCluster},
+	{keyword: "step-budget", parse: parseStepBudget, phase: phaseCluster},
 	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
 	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},

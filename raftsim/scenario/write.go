@@ -101,6 +101,9 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	if c.Quota != 0 {
 		w.writeLine(quotaStatement(c.Quota).canonicalText())
 	}
+	if c.StepBudget != 0 {
+		w.writeLine(stepBudgetStatement(c.StepBudget).canonicalText())
+	}
 	if c.CorruptCheckTime != 0 {
 		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
 	}
