@@ -36,13 +36,17 @@ type Recorder struct {
 }
 
 // NewRecorder wraps b in a Recorder that appends to the file called name. The file must be empty if the store is new,
-// and must otherwise contain its history so far. onError is called once if a write fails.
+// and must otherwise contain its history so far. onError is called once if a write fails. Only its
+// owner can read the file.
 func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	size, err := truncatePartialLine(file)
+	if err == nil {
+		err = file.Chmod(0o600) // the file holds every value, and may have existed with a wider mode
+	}
 	switch isNew := b.Status().Revision <= 1; {
 	case err != nil:
 	case isNew && size > 0:

@@ -21,6 +21,7 @@ var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv
 // impure lists the exceptions within pureLayers. No pure package may import them.
 var impure = []string{
 	"fuzz/simtest",
+	"internal/certtest",
 	"internal/cputime",
 	"internal/seedtest",
 	"linearize/internal/kvtest",

@@ -52,6 +52,11 @@ func buildEtcdctl(t *testing.T) string {
 	return build(t, "etcdctl", ".", "go.etcd.io/etcd/etcdctl/v3")
 }
 
+func buildCastaway(t *testing.T) string {
+	t.Helper()
+	return build(t, "castaway", "../..", "./cmd/castaway")
+}
+
 func buildEtcd(t *testing.T) string {
 	t.Helper()
 	return build(t, "etcd", ".", "go.etcd.io/etcd/server/v3")
@@ -75,7 +80,7 @@ func (p process) endpoint() string { return "unix://" + p.plain }
 // startCastaway starts the command, which has the types of etcd 3.6.
 func startCastaway(t *testing.T, flags ...string) process {
 	t.Helper()
-	return start(t, build(t, "castaway", "../..", "./cmd/castaway"), append([]string{"serve"}, flags...)...)
+	return start(t, buildCastaway(t), append([]string{"serve"}, flags...)...)
 }
 
 func startRealEtcd(t *testing.T, flags ...string) process {

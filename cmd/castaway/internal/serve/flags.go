@@ -1,180 +1,116 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"net/url"
-	"os"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
-	"go.yaml.in/yaml/v2"
+	"go.etcd.io/etcd/client/pkg/v3/tlsutil"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/embed"
 )
 
-// serveOptions are the flags of `castaway serve`.
+// serveOptions holds the implemented flags of castaway serve.
 type serveOptions struct {
-	version, memory, noSync, profile, v2   bool
-	name, dataDir, configFile              string
-	listenClient, advertiseClient, metrics []string
-	cors                                   []string
-	initialCluster                         string
-	quota                                  int64
-	requestBytes, txnOps                   int
-	compactionMode, compactionRetention    string
-	progressInterval                       time.Duration
-	record                                 string
-	logLevel, logFormat                    string
-	tlsFlags
+	version, listFlags  bool
+	configFile          string
+	logLevel, logFormat string
 
-	// The following fields are parsed from the flags by serveOptions.resolve.
-	clientURLs, metricsURLs []*url.URL
-	compaction              server.Compaction
+	// config receives most flags directly.
+	config embed.Config
+
+	// finishConfig converts the following flags to fields of config.
+	memory, gateway                     bool
+	compactionMode, compactionRetention string
+	electionMillis, validityYears       int
+	tlsMinVersion, tlsMaxVersion        string
+	cipherSuites                        list
 }
 
-// addTo registers the flags of castaway serve in f, bound to the fields of o.
-func (o *serveOptions) addTo(f *pflag.FlagSet) {
-	f.BoolVar(&o.version, "version", false, "print the version of etcd whose API is served, and exit")
-	f.BoolVar(&o.memory, "memory", false, "keep data only in memory, and lose it when the server stops")
-	f.StringVar(&o.name, "name", "default", "`name` of the member")
-	f.StringVar(&o.dataDir, "data-dir", "", "data `directory` (default NAME.castaway)")
-	f.StringVar(&o.configFile, "config-file", "", "YAML `file` with the other flags")
-	f.StringSliceVar(&o.listenClient, "listen-client-urls", []string{"http://127.0.0.1:2379"},
-		"`URLs` to serve clients at: http, https, unix or unixs")
-	f.StringSliceVar(&o.advertiseClient, "advertise-client-urls", nil,
-		"`URLs` to advertise to clients (default --listen-client-urls)")
-	f.StringSliceVar(&o.metrics, "listen-metrics-urls", nil, "more `URLs` to serve /metrics and the health checks at")
-	f.StringSliceVar(&o.cors, "cors", []string{"*"},
-		"`origins` whose pages may use the server in a browser; * means all")
-	f.StringVar(&o.initialCluster, "initial-cluster", "", "initial `members`; only one is supported")
-	f.Int64Var(&o.quota, "quota-backend-bytes", 0,
-		"maximum size of the store in `bytes`; 0 means 2 GiB, less than 0 no limit")
-	f.IntVar(&o.requestBytes, "max-request-bytes", kv.MaxRequestBytes, "maximum request size in `bytes`")
-	f.IntVar(&o.txnOps, "max-txn-ops", kv.MaxTxnOps, "maximum `number` of operations in a transaction")
-	f.StringVar(&o.compactionMode, "auto-compaction-mode", "periodic", "compaction `mode`: periodic or revision")
-	f.StringVar(&o.compactionRetention, "auto-compaction-retention", "0",
-		"`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all")
-	f.DurationVar(&o.progressInterval, "watch-progress-notify-interval", 10*time.Minute,
-		"`interval` between progress notifications to idle watchers")
-	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, which castaway check reads")
-	f.StringVar(&o.logLevel, "log-level", "info", "log `level`: debug, info, warn or error")
-	f.StringVar(&o.logFormat, "log-format", "json", "log `format`: json or console")
-	f.BoolVar(&o.noSync, "unsafe-no-fsync", false, "don't wait for the disk: a power failure loses acknowledged writes")
-	f.BoolVar(&o.profile, "enable-pprof", false, "serve profiles at /debug/pprof/")
-	f.BoolVar(&o.v2, "enable-v2", false, "serve etcd's old v2 API too, on the same keys")
-	o.tlsFlags.addTo(f)
-	addIgnoredFlags(f)
+const (
+	// maxElectionMillis and minProgressInterval are etcd's limits.
+	maxElectionMillis   = 50_000
+	minProgressInterval = 100 * time.Millisecond
+	// maxValidityYears keeps the validity of a self-signed certificate within the range of a time.Duration.
+	maxValidityYears = 200
+)
+
+// newServeOptions returns the defaults. They are etcd's, except that the default URL names one address.
+func newServeOptions() *serveOptions {
+	return &serveOptions{
+		logLevel: "info", logFormat: "json", gateway: true, compactionMode: "periodic", compactionRetention: "0",
+		electionMillis: 1000, validityYears: 1,
+		config: embed.Config{
+			Name: "default", ClientURLs: []string{"http://127.0.0.1:2379"},
+			Origins: []string{"*"}, Hosts: []string{"*"},
+			Limits:           server.Limits{Limits: kv.Limits{TxnOps: kv.MaxTxnOps, RequestBytes: kv.MaxRequestBytes}},
+			ProgressInterval: 10 * time.Minute,
+			KeepAliveMinTime: 5 * time.Second, KeepAliveInterval: 2 * time.Hour, KeepAliveTimeout: 20 * time.Second,
+		},
+	}
 }
 
-// resolve applies the environment and the configuration file, and validates the result. As in etcd, a flag
-// overrides the environment, and the file overrides both.
-func (o *serveOptions) resolve(f *pflag.FlagSet) (err error) {
-	if err := setFromEnvironment(f); err != nil {
-		return err
-	}
-	if o.configFile != "" {
-		if err := setFromFile(f, o.configFile); err != nil {
-			return err
-		}
-	}
-	if strings.Count(o.initialCluster, "=") > 1 {
-		return errors.New("--initial-cluster names several members: castaway serves a cluster of one")
-	}
-	if o.clientURLs, err = parseURLs("listen-client-urls", o.listenClient); err != nil {
-		return err
-	}
-	if o.metricsURLs, err = parseURLs("listen-metrics-urls", o.metrics); err != nil {
-		return err
-	}
-	if _, err = parseURLs("advertise-client-urls", o.advertiseClient); err != nil {
-		return err
-	}
-	if o.dataDir == "" {
-		o.dataDir = o.name + ".castaway"
-	}
-	if o.quota == 0 {
-		o.quota = machine.DefaultQuota
-	}
-	if o.requestBytes < 1 || o.txnOps < 1 {
+// finishConfig completes o.config from the other fields, and validates it.
+func (o *serveOptions) finishConfig() (err error) {
+	c := &o.config
+	switch {
+	case len(c.ClientURLs) == 0:
+		return errors.New("--listen-client-urls is empty, so no client could connect")
+	case c.Limits.RequestBytes < 1 || c.Limits.TxnOps < 1:
 		return errors.New("--max-request-bytes and --max-txn-ops must be at least 1")
+	case o.electionMillis < 1 || o.electionMillis > maxElectionMillis:
+		return fmt.Errorf("--election-timeout must be from 1 to %d milliseconds", maxElectionMillis)
+	case o.validityYears < 0 || o.validityYears > maxValidityYears:
+		return fmt.Errorf("--self-signed-cert-validity must be from 1 to %d years", maxValidityYears)
 	}
-	if o.progressInterval <= 0 {
-		return errors.New("--watch-progress-notify-interval must be more than 0")
+	if c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway"); o.memory {
+		c.Dir = ""
 	}
-	o.compaction, err = server.ParseCompaction(o.compactionMode, o.compactionRetention)
-	return err
-}
-
-// setFromEnvironment sets flags that are absent from the command line, such as --data-dir from ETCD_DATA_DIR.
-func setFromEnvironment(f *pflag.FlagSet) (err error) {
-	f.VisitAll(func(flag *pflag.Flag) {
-		name := "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
-		value := os.Getenv(name)
-		if flag.Changed || value == "" || err != nil {
-			return
-		}
-		if setErr := f.Set(flag.Name, value); setErr != nil {
-			err = fmt.Errorf("%s=%s: %w", name, value, setErr)
-		}
-	})
-	return err
-}
-
-// setFromFile sets the flags in f from configPath, an etcd-style YAML file whose keys are flag names.
-func setFromFile(f *pflag.FlagSet, configPath string) error {
-	data, err := os.ReadFile(configPath)
-	if err != nil {
+	if c.ProgressInterval > 0 {
+		c.ProgressInterval = max(c.ProgressInterval, minProgressInterval)
+	}
+	c.NoGateway = !o.gateway
+	c.ElectionTimeout = time.Duration(o.electionMillis) * time.Millisecond
+	c.TLS.AutoValidity = time.Duration(o.validityYears) * 365 * 24 * time.Hour
+	if c.TLS.MinVersion, err = tlsutil.GetTLSVersion(o.tlsMinVersion); err != nil {
+		return fmt.Errorf("--tls-min-version: %w", err)
+	}
+	if c.TLS.MaxVersion, err = tlsutil.GetTLSVersion(o.tlsMaxVersion); err != nil {
+		return fmt.Errorf("--tls-max-version: %w", err)
+	}
+	if c.TLS.CipherSuites, err = tlsutil.GetCipherSuites(o.cipherSuites); err != nil {
+		return fmt.Errorf("--cipher-suites: %w: the names are those of Go's package crypto/tls", err)
+	}
+	if c.Compaction, err = server.ParseCompaction(o.compactionMode, o.compactionRetention); err != nil {
 		return err
 	}
-	var values map[string]any
-	if err := yaml.Unmarshal(data, &values); err != nil {
-		return fmt.Errorf("%s: %w", configPath, err)
-	}
-	for key, value := range values {
-		flag := f.Lookup(key)
-		if flag == nil {
-			return fmt.Errorf("%s: castaway has no setting %q", configPath, key)
-		}
-		if n, isInt := value.(int); isInt && flag.Value.Type() == "duration" {
-			value = time.Duration(n) // in etcd's configuration files, integer durations are nanoseconds
-		}
-		if err := f.Set(key, fmt.Sprint(value)); err != nil {
-			return fmt.Errorf("%s: %s: %w", configPath, key, err)
-		}
-	}
-	return nil
+	return c.Validate()
 }
 
-// parseURLs parses rawURLs, whose scheme must be http, https, unix or unixs. flagName is used in error messages.
-func parseURLs(flagName string, rawURLs []string) (urls []*url.URL, err error) {
-	for _, text := range rawURLs {
-		u, err := url.Parse(text)
-		if err != nil || !slices.Contains([]string{"http", "https", "unix", "unixs"}, u.Scheme) || u.Host+u.Path == "" {
-			return nil, fmt.Errorf("--%s: %q is not a URL such as http://127.0.0.1:2379 or unix://castaway.sock",
-				flagName, text)
-		}
-		urls = append(urls, u)
-	}
-	return urls, nil
+// logLevels maps etcd's log levels to ours. Errors are never hidden, because one may say that data is exposed.
+var logLevels = map[string]slog.Level{
+	"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError,
+	"dpanic": slog.LevelError, "panic": slog.LevelError, "fatal": slog.LevelError,
 }
 
-// newLogger returns a logger that writes text to w if format is "console", and otherwise JSON. An unknown level means
-// info.
-func newLogger(w io.Writer, level, format string) *slog.Logger {
-	var minLevel slog.Level
-	if err := minLevel.UnmarshalText([]byte(level)); err != nil {
-		minLevel = slog.LevelInfo
+// newLogger returns the logger that --log-level and --log-format describe. It writes to w.
+func (o *serveOptions) newLogger(w io.Writer) (*slog.Logger, error) {
+	level, isKnown := logLevels[strings.ToLower(cmp.Or(o.logLevel, "info"))]
+	if !isKnown {
+		return nil, fmt.Errorf("--log-level: expected debug, info, warn or error, found %q", o.logLevel)
 	}
-	options := &slog.HandlerOptions{Level: minLevel}
-	if format == "console" {
-		return slog.New(slog.NewTextHandler(w, options))
+	options := &slog.HandlerOptions{Level: level}
+	switch o.logFormat {
+	case "json", "":
+		return slog.New(slog.NewJSONHandler(w, options)), nil
+	case "console":
+		return slog.New(slog.NewTextHandler(w, options)), nil
 	}
-	return slog.New(slog.NewJSONHandler(w, options))
+	return nil, fmt.Errorf("--log-format: expected json or console, found %q", o.logFormat)
 }

@@ -18,11 +18,12 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/check"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/certtest"
 )
 
 // testServer is a `castaway serve` in this process.
 type testServer struct {
-	url string
+	url, metricsURL string
 	// warnings holds the warnings logged before the server was ready.
 	warnings []string
 	// stop stops the command, unless it has stopped by itself, and returns its exit status and the rest of what it
@@ -30,14 +31,20 @@ type testServer struct {
 	stop func() (int, string)
 }
 
-// startServe starts the command and waits until it is ready.
+// startServe starts the command on a free port.
 func startServe(t *testing.T, args ...string) testServer {
+	t.Helper()
+	return startCommand(t, append([]string{"--listen-client-urls", "http://127.0.0.1:0"}, args...)...)
+}
+
+// startCommand starts the command and waits until it is ready.
+func startCommand(t *testing.T, args ...string) testServer {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	log, out := io.Pipe()
 	status := make(chan int, 1)
 	go func() {
-		status <- cli.Execute(ctx, newRootCommand(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), strings.NewReader(""), io.Discard, out)
+		status <- cli.Execute(ctx, newRootCommand(), append([]string{"serve"}, args...), strings.NewReader(""), io.Discard, out)
 		_ = out.Close() // it never fails
 	}()
 	lines, rest := bufio.NewReader(log), make(chan string, 1)
@@ -49,6 +56,7 @@ func startServe(t *testing.T, args ...string) testServer {
 		Message string `json:"msg"`
 		Level   string `json:"level"`
 		URL     string `json:"listen-client-urls"`
+		Metrics string `json:"listen-metrics-urls"`
 	}
 	for ; ; s.warnings = append(s.warnings, line.Message) {
 		text, err := lines.ReadBytes('\n')
@@ -59,7 +67,7 @@ func startServe(t *testing.T, args ...string) testServer {
 			break
 		}
 	}
-	if s.url = line.URL; line.Message != "ready to serve client requests" {
+	if s.url, s.metricsURL = line.URL, line.Metrics; line.Message != "ready to serve client requests" {
 		t.Fatalf("the log says %+v", line)
 	}
 	go func() {
@@ -163,25 +171,104 @@ func TestServeOnFailingDisk(t *testing.T) {
 	}
 }
 
-// Each ignored setting causes one warning, whether it comes from a flag, the environment or a file.
+// Each ignored setting causes one warning in the log, whether it comes from a flag, the environment or a file.
 func TestServeIgnoredFlags(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "etcd.yaml")
-	settings := "election-timeout: 1000\nwatch-progress-notify-interval: 60000000000\nstrict-reconfig-check: true\n"
-	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeConfig(t, "heartbeat-interval: 100\nstrict-reconfig-check: true\npre-vote: true\n")
 	t.Setenv("ETCD_MAX_WALS", "3")
 	s := startServe(t, "--memory", "--config-file", file, "--snapshot-count", "10000", "--pre-vote")
 	defer s.stop()
 	want := []string{
-		"--strict-reconfig-check has no effect: a single member has no peers",
-		"--election-timeout has no effect: a single member always leads",
-		"--pre-vote has no effect: a single member always leads",
-		"--snapshot-count has no effect: the size of the log decides when a snapshot is written",
 		"--max-wals has no effect: files are removed as soon as a newer snapshot replaces them",
+		"--snapshot-count has no effect: the size of the log decides when a snapshot is written",
+		"--pre-vote has no effect: a single member always leads",
+		"--heartbeat-interval has no effect: a single member always leads",
+		"--strict-reconfig-check has no effect: a single member has no peers",
 	}
 	if !slices.Equal(s.warnings, want) {
 		t.Errorf("the log warns of\n%s\nwant\n%s", strings.Join(s.warnings, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+// The server starts with the command lines of kubeadm, and admits only clients with a certificate.
+func TestServeKubeadm(t *testing.T) {
+	ca := certtest.NewAuthority(t, "etcd-ca")
+	certFile, keyFile := ca.Issue(t, "node").WriteFiles(t)
+	caFile := ca.WriteFile(t)
+	common := []string{
+		"--advertise-client-urls=https://192.0.2.1:2379", "--cert-file=" + certFile, "--client-cert-auth=true",
+		"--initial-advertise-peer-urls=https://192.0.2.1:2380", "--initial-cluster=node=https://192.0.2.1:2380",
+		"--key-file=" + keyFile, "--listen-client-urls=https://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:0",
+		"--listen-peer-urls=https://192.0.2.1:2380", "--name=node", "--peer-cert-file=peer.crt",
+		"--peer-client-cert-auth=true", "--peer-key-file=peer.key", "--peer-trusted-ca-file=" + caFile,
+		"--snapshot-count=10000", "--trusted-ca-file=" + caFile,
+	}
+	for name, more := range map[string][]string{
+		"for etcd 3.5": {"--experimental-initial-corrupt-check=true", "--experimental-watch-progress-notify-interval=5s"},
+		"for etcd 3.6": {"--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startCommand(t, slices.Concat(common, more, []string{"--data-dir=" + t.TempDir()})...)
+			defer s.stop()
+			for _, probe := range []string{"/livez", "/readyz"} {
+				if err := certtest.Get(s.metricsURL+probe, nil); err != nil {
+					t.Error(err)
+				}
+			}
+			if err := certtest.Get(s.url+"/version", ca.ClientConfig(ca.Issue(t, "apiserver"))); err != nil {
+				t.Error(err)
+			}
+			if certtest.Get(s.url+"/version", ca.ClientConfig()) == nil {
+				t.Error("a client without a certificate was admitted")
+			}
+		})
+	}
+}
+
+// The server starts with a file that has every key of etcd's sample file, in the same forms.
+func TestServeSampleFile(t *testing.T) {
+	var text strings.Builder
+	for _, key := range strings.Fields("cors data-dir discovery discovery-proxy discovery-srv initial-cluster wal-dir") {
+		text.WriteString(key + ":\n")
+	}
+	for _, key := range strings.Fields(`election-timeout heartbeat-interval max-snapshots max-wals proxy-dial-timeout
+		proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout self-signed-cert-validity
+		snapshot-count`) {
+		text.WriteString(key + ": 50\n")
+	}
+	for _, key := range strings.Fields(`advertise-client-urls initial-advertise-peer-urls listen-client-urls
+		listen-peer-urls`) {
+		text.WriteString(key + ": http://localhost:0\n")
+	}
+	const tls = "auto-tls: false, cert-file: , client-cert-auth: false, key-file: , trusted-ca-file: "
+	text.WriteString(`
+auto-compaction-mode: periodic
+auto-compaction-retention: "3"
+cipher-suites: [TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384]
+client-transport-security: {` + tls + `}
+discovery-fallback: proxy
+enable-pprof: true
+force-new-cluster: false
+initial-cluster-state: new
+initial-cluster-token: token
+log-level: debug
+log-outputs: [stderr]
+logger: zap
+name: sample
+peer-transport-security: {allowed-cn: , allowed-hostname: , ` + tls + `}
+proxy: 'off'
+quota-backend-bytes: 0
+strict-reconfig-check: false
+tls-max-version: TLS1.3
+tls-min-version: TLS1.2
+`)
+	t.Chdir(t.TempDir())
+	s := startCommand(t, "--config-file", writeConfig(t, text.String()))
+	defer s.stop()
+	if err := certtest.Get(s.url+"/debug/pprof/", nil); err != nil {
+		t.Error(err)
+	}
+	if _, err := os.Stat("sample.castaway"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -1,0 +1,222 @@
+package serve
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v2"
+
+	"github.com/castaway-kv/castaway/internal/spell"
+)
+
+// source is where a value comes from. A later source overrides an earlier one.
+type source int
+
+const (
+	fromEnvironment source = iota
+	fromCommandLine
+	fromFile
+)
+
+// assignment is a value that one source gives to a setting.
+type assignment struct {
+	setting *setting
+	value   string
+	source  source
+	// origin names the assignment in messages: "--name", "ETCD_NAME" or "etcd.yaml: name".
+	origin string
+}
+
+// parseCommandLine returns the assignments in args. It uses package flag, as etcd does, so -name means --name. It
+// returns flag.ErrHelp for -h and --help.
+func parseCommandLine(table []*setting, args []string) (assignments []assignment, err error) {
+	f := flag.NewFlagSet("castaway serve", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	for _, s := range table {
+		define := f.Func
+		if s.isValueOptional {
+			define = f.BoolFunc
+		}
+		for _, name := range s.names() {
+			define(name, "", func(value string) error {
+				assignments = append(assignments, assignment{s, value, fromCommandLine, "--" + name})
+				return nil
+			})
+		}
+	}
+	if err := f.Parse(args); err != nil {
+		return nil, fmt.Errorf("%w: see castaway serve --help", err)
+	}
+	if f.NArg() > 0 {
+		return nil, fmt.Errorf("%q is not a flag; a flag that is true or false takes its value after =", f.Arg(0))
+	}
+	return assignments, nil
+}
+
+// parseEnvironment returns the assignments in environ, which has the format of os.Environ. As in etcd, an empty
+// variable counts as unset, and an unknown one only causes a warning: Kubernetes, for one, sets ETCD_SERVICE_HOST. A
+// misspelled security setting is an error, though.
+func parseEnvironment(table []*setting, environ []string) (assignments []assignment, warnings []string, err error) {
+	settings := map[string]*setting{}
+	for _, s := range table {
+		for _, name := range s.names() {
+			if !s.isAction {
+				settings[variableName(name)] = s
+			}
+		}
+	}
+	for _, entry := range slices.Sorted(slices.Values(environ)) {
+		name, value, _ := strings.Cut(entry, "=")
+		if !strings.HasPrefix(name, "ETCD_") || value == "" {
+			continue
+		}
+		if s := settings[name]; s != nil {
+			assignments = append(assignments, assignment{s, value, fromEnvironment, name})
+			continue
+		}
+		for _, s := range table {
+			// Short names get fewer edits, so that ETCD_PORT and ETCD_HOST are not taken for ETCD_CORS.
+			meant := variableName(s.name)
+			if s.isSecurity && spell.Distance(strings.ToUpper(name), meant) <= min(2, len(s.name)/4) {
+				return nil, nil, fmt.Errorf("castaway has no setting %s: did you mean %s?", name, meant)
+			}
+		}
+		warnings = append(warnings, name+" has no effect: castaway has no such setting")
+	}
+	return assignments, warnings, nil
+}
+
+// variableName returns the environment variable for a flag, such as ETCD_DATA_DIR for data-dir.
+func variableName(flagName string) string {
+	return "ETCD_" + strings.ToUpper(strings.ReplaceAll(flagName, "-", "_"))
+}
+
+// parseFile returns the assignments in one of etcd's configuration files. Unlike in etcd, an unknown or repeated key
+// is an error, because it could be a security setting.
+func parseFile(table []*setting, path string) ([]assignment, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("--config-file: %w", err)
+	}
+	var top, next map[string]yamlValue
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	decoder.SetStrict(true)
+	if err = decoder.Decode(&top); err != nil && !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	for err == nil && next == nil { // skip empty documents
+		err = decoder.Decode(&next)
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil, fmt.Errorf("%s: expected one YAML document, found more after ---", path)
+	}
+	p := fileParser{path: path, settings: map[string]*setting{}}
+	for _, s := range table {
+		for _, key := range append(s.names(), s.fileKey) {
+			if key != "" && !s.isAction && s.name != "config-file" {
+				p.settings[key] = s
+			}
+		}
+	}
+	err = p.parseSection("", top)
+	return p.assignments, err
+}
+
+// fileParser collects the assignments of a configuration file.
+type fileParser struct {
+	path string
+	// settings maps each valid key, joined with those of its sections by dots, to its setting.
+	settings    map[string]*setting
+	assignments []assignment
+}
+
+// parseSection adds the assignments of a section, whose keys are prefixed with prefix.
+func (p *fileParser) parseSection(prefix string, section map[string]yamlValue) error {
+	for _, name := range slices.Sorted(maps.Keys(section)) {
+		key, value := prefix+name, section[name]
+		s := p.settings[key]
+		switch {
+		case s == nil && !p.isSection(key):
+			return fmt.Errorf("%s: castaway has no setting %q", p.path, key)
+		case value.typed == nil || value.typed == "": // the default, as in etcd's sample file
+		case s == nil && value.section == nil:
+			return fmt.Errorf("%s: %s: expected a section with settings", p.path, key)
+		case s == nil:
+			if err := p.parseSection(key+".", value.section); err != nil {
+				return err
+			}
+		case value.section != nil, value.isList && s.treatment == implemented && s.value.Type() != "list":
+			return fmt.Errorf("%s: %s: expected a single value", p.path, key)
+		default:
+			p.assignments = append(p.assignments, assignment{s, value.format(s), fromFile, p.path + ": " + key})
+		}
+	}
+	return nil
+}
+
+// isSection reports whether key is the path of a section, such as client-transport-security.
+func (p *fileParser) isSection(key string) bool {
+	for known := range p.settings {
+		if strings.HasPrefix(known, key+".") {
+			return true
+		}
+	}
+	return false
+}
+
+// yamlValue is a scalar, a list of scalars or a section. The zero value is null.
+type yamlValue struct {
+	// typed is the value with the type that YAML infers.
+	typed any
+	// text is a scalar as it is written, or the items of a list joined by commas. It keeps a directory named 010 or a
+	// member named no from becoming 8 or false.
+	text    string
+	isList  bool
+	section map[string]yamlValue
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (v *yamlValue) UnmarshalYAML(unmarshal func(any) error) error {
+	if err := unmarshal(&v.typed); err != nil {
+		return err
+	}
+	switch v.typed.(type) {
+	case map[any]any:
+		return unmarshal(&v.section)
+	case []any:
+		var items []string
+		err := unmarshal(&items)
+		v.text, v.isList = strings.Join(items, ","), true
+		return err
+	}
+	return unmarshal(&v.text)
+}
+
+// format returns v as the command line would give it to s.
+func (v yamlValue) format(s *setting) string {
+	if s.value.Type() == "string" || s.value.Type() == "list" {
+		return v.text
+	}
+	text := v.text
+	switch typed := v.typed.(type) {
+	case bool:
+		return fmt.Sprint(typed) // YAML also has yes, no, on and off
+	case float64: // such as 8e+09, which some generators of YAML write for large integers
+		if text = fmt.Sprintf("%.0f", typed); typed != float64(int64(typed)) {
+			return v.text
+		}
+	case string:
+		return text
+	}
+	if s.value.Type() == "duration" {
+		return text + "ns" // the unit of a number in etcd's file
+	}
+	return text
+}

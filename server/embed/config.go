@@ -1,0 +1,147 @@
+package embed
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
+)
+
+// Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages
+// give etcd's flag for each setting.
+type Config struct {
+	// Dir is the data directory (--data-dir). Empty means that nothing is kept when the server stops.
+	Dir string
+	// NoSync responds before a write is synced (--unsafe-no-fsync), so a power failure can lose acknowledged writes.
+	NoSync bool
+	// Limits bounds the size of requests and of the store. Zero fields mean etcd's defaults.
+	Limits server.Limits
+	// Compaction says how much history is kept (--auto-compaction-retention). The zero value keeps all of it, until
+	// a client compacts it.
+	Compaction server.Compaction
+	// ElectionTimeout (--election-timeout) determines two other durations, as in etcd: a lease lasts at least 1.5
+	// times as long, and a request times out after 5 s plus twice as long. 0 means 1 s.
+	ElectionTimeout time.Duration
+	// ProgressInterval is the time between progress notifications to idle watchers that requested them
+	// (--watch-progress-notify-interval). 0 means 10 minutes.
+	ProgressInterval time.Duration
+	// Name is the member's name (--name). Empty means "default".
+	Name string
+
+	// ClientURLs are where other processes can reach the server (--listen-client-urls), such as
+	// http://127.0.0.1:2379 or unix:///run/store.sock. The schemes https and unixs use TLS. Port 0 selects a free port.
+	// Only its owner can connect to a Unix socket.
+	ClientURLs []string
+	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs.
+	AdvertiseURLs []string
+	// MetricsURLs serve only /metrics, /version and the health checks (--listen-metrics-urls).
+	MetricsURLs []string
+	// TLS applies to all https and unixs URLs.
+	TLS TLS
+
+	// Origins lists the web origins that may use the HTTP endpoints (--cors); * means all, and empty means none.
+	Origins []string
+	// Hosts lists the host names that HTTP requests without TLS may be addressed to (--host-whitelist), as a defense
+	// against DNS rebinding. Empty or * means all.
+	Hosts []string
+	// NoGateway disables the JSON gateway under /v3/ (--enable-grpc-gateway=false).
+	NoGateway bool
+	// V2 serves etcd's v2 API under /v2/ (--enable-v2). It lowers the minimum TTL of leases to one second.
+	V2 bool
+	// Profile serves profiles of the whole process under /debug/pprof/ (--enable-pprof).
+	Profile bool
+
+	// MaxConnections limits the connections of all URLs together. 0 derives it from the limit on open files.
+	MaxConnections int
+	// MaxConcurrentStreams limits the streams of one connection (--max-concurrent-streams). 0 selects the default.
+	MaxConcurrentStreams uint32
+	// KeepAliveMinTime is the shortest interval at which a client may ping. The server pings a connection that has
+	// been idle for KeepAliveInterval, and closes it after KeepAliveTimeout without a response (--grpc-keepalive-*).
+	// 0 selects etcd's defaults.
+	KeepAliveMinTime, KeepAliveInterval, KeepAliveTimeout time.Duration
+
+	// Record names a file that receives all requests and responses, for castaway check. See server.NewRecorder.
+	Record string
+	// Log receives warnings and errors, such as a slow disk or a rejected certificate. nil means slog.Default.
+	Log *slog.Logger
+}
+
+// Validate returns an error if a setting is invalid, or if a protection can't take effect as configured. It reads no
+// files. Start calls it too.
+func (c *Config) Validate() error {
+	clients, errClients := parseEndpoints("--listen-client-urls", c.ClientURLs)
+	metrics, errMetrics := parseEndpoints("--listen-metrics-urls", c.MetricsURLs)
+	_, errAdvertise := parseEndpoints("--advertise-client-urls", c.AdvertiseURLs)
+	if err := cmp.Or(errClients, errMetrics, errAdvertise); err != nil {
+		return err
+	}
+	for _, setting := range []struct {
+		name  string
+		value int64
+	}{
+		{"--max-request-bytes", int64(c.Limits.RequestBytes)},
+		{"--max-txn-ops", int64(c.Limits.TxnOps)},
+		{"--max-connections", int64(c.MaxConnections)},
+		{"--auto-compaction-retention", min(int64(c.Compaction.Age), c.Compaction.Revisions)},
+		{"--election-timeout", int64(c.ElectionTimeout)},
+		{"--watch-progress-notify-interval", int64(c.ProgressInterval)},
+		{"--grpc-keepalive-min-time", int64(c.KeepAliveMinTime)},
+		{"--grpc-keepalive-interval", int64(c.KeepAliveInterval)},
+		{"--grpc-keepalive-timeout", int64(c.KeepAliveTimeout)},
+	} {
+		if setting.value < 0 {
+			return fmt.Errorf("%s must not be negative", setting.name)
+		}
+	}
+	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
+		return errors.New("--auto-compaction-retention must be at least 1ms")
+	}
+	return c.TLS.validate(slices.Concat(clients, metrics))
+}
+
+// requestTimeout returns how long a request may wait for the node, by etcd's formula.
+func (c *Config) requestTimeout() time.Duration {
+	return 5*time.Second + 2*cmp.Or(c.ElectionTimeout, time.Second)
+}
+
+// nodeConfig returns the settings of the node. onSync is called with the duration of each disk sync.
+func (c *Config) nodeConfig(onSync func(seconds float64)) server.Config {
+	node := server.Config{
+		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Limits: c.Limits, OnSync: onSync,
+		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log,
+	}
+	if c.V2 {
+		node.ElectionTimeout = time.Second / 2 // lowers the minimum lease TTL to one second, which v2 TTLs need
+	}
+	return node
+}
+
+// apiConfig returns the settings of the gRPC and HTTP services, which serve the given metrics besides their own.
+func (c *Config) apiConfig(metrics ...prometheus.Collector) api.Config {
+	return api.Config{
+		Name:                 c.Name,
+		ClientURLs:           c.AdvertiseURLs,
+		Quota:                cmp.Or(c.Limits.Quota, machine.DefaultQuota),
+		RequestBytes:         c.Limits.RequestBytes,
+		ProgressInterval:     c.ProgressInterval,
+		Metrics:              metrics,
+		Origins:              c.Origins,
+		Hosts:                c.Hosts,
+		NoGateway:            c.NoGateway,
+		Profile:              c.Profile,
+		MaxConnections:       c.MaxConnections,
+		MaxConcurrentStreams: c.MaxConcurrentStreams,
+		KeepAliveMinTime:     c.KeepAliveMinTime,
+		KeepAliveInterval:    c.KeepAliveInterval,
+		KeepAliveTimeout:     c.KeepAliveTimeout,
+		Log:                  c.Log,
+	}
+}

@@ -1,0 +1,233 @@
+package embed
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/apiv2"
+)
+
+// Server is a running node with etcd's API. Its methods can be called from several goroutines.
+type Server struct {
+	config Config
+
+	// The parts of the server, in the order in which they start. After a failed start, the later ones are nil.
+	clientListeners, metricsListeners []listener
+	node                              *server.Node
+	recorder                          *server.Recorder
+	api                               *api.Server
+	client                            *clientv3.Client
+
+	// running ends when Close is called or a part fails. Its cause is the error of a listener, if one has failed.
+	running context.Context
+	stop    context.CancelCauseFunc
+	// workers counts the goroutines that this package starts.
+	workers   sync.WaitGroup
+	closeOnce sync.Once
+	closeErr  error
+}
+
+// Start opens the data directory and the listeners, and returns when the server is ready. The caller must close it.
+// It returns the errors of Config.Validate and server.Open, and those of reading the TLS files and of listening. After
+// an error, nothing is left open or running.
+func Start(config Config) (*Server, error) {
+	if err := config.Validate(); err != nil {
+		return nil, err
+	}
+	config.Name, config.Log = cmp.Or(config.Name, "default"), cmp.Or(config.Log, slog.Default())
+	s := &Server{config: config}
+	s.running, s.stop = context.WithCancelCause(context.Background())
+	if err := s.start(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// start starts the parts of the server. It listens before it opens the node, so that a port in use is reported at
+// once, and leaves the data directory untouched.
+func (s *Server) start() (err error) {
+	c := &s.config
+	if err := rejectEtcdDir(c.Dir); err != nil {
+		return err
+	}
+	tlsConfig, err := c.TLS.load(c.Log)
+	if err != nil {
+		return err
+	}
+	if s.clientListeners, err = listenAll("--listen-client-urls", c.ClientURLs); err != nil {
+		return err
+	}
+	if s.metricsListeners, err = listenAll("--listen-metrics-urls", c.MetricsURLs); err != nil {
+		return err
+	}
+	c.TLS.warnAboutPlaintext(s.clientListeners, c.Log)
+	if len(c.AdvertiseURLs) == 0 {
+		c.AdvertiseURLs = s.ClientURLs()
+	}
+	syncs := api.NewSyncHistogram()
+	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
+		return err
+	}
+	if err := s.startRecorder(); err != nil {
+		return err
+	}
+	apiConfig := c.apiConfig(syncs)
+	if c.V2 {
+		apiConfig.V2 = s.startV2()
+	}
+	if s.api, err = api.New(s.Backend(), apiConfig); err != nil {
+		return err
+	}
+	if s.client, err = newClient(s.api); err != nil {
+		return err
+	}
+	s.serve(s.clientListeners, s.api.Serve, tlsConfig)
+	s.serve(s.metricsListeners, s.api.ServeStatus, tlsConfig)
+	s.workers.Go(func() { c.Compaction.Run(s.running, s.Backend(), c.Log) })
+	s.workers.Go(func() {
+		<-s.node.Stopped()
+		s.stop(nil) // closing the node returns the cause
+	})
+	return nil
+}
+
+// rejectEtcdDir returns an error if dir was created by etcd, whose on-disk format differs from ours.
+func rejectEtcdDir(dir string) error {
+	if _, err := os.Stat(filepath.Join(dir, "member")); dir == "" || err != nil {
+		return nil //nolint:nilerr // server.Open reports a directory that can't be read
+	}
+	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; "+
+		"give castaway another one with --data-dir; castaway restore takes over etcd's data", dir)
+}
+
+// startRecorder opens the file Config.Record, if there is one.
+func (s *Server) startRecorder() (err error) {
+	c := &s.config
+	if c.Record == "" {
+		return nil
+	}
+	s.recorder, err = server.NewRecorder(s.node, c.Record, func(err error) {
+		c.Log.Error("requests are no longer recorded: the history ends here", "file", c.Record, "error", err)
+	})
+	if err != nil {
+		return fmt.Errorf("--record: %w", err)
+	}
+	return nil
+}
+
+// startV2 returns the handler of the v2 API, and starts the goroutine that expires its directories.
+func (s *Server) startV2() *apiv2.Handler {
+	c := &s.config
+	if c.Compaction == (server.Compaction{}) {
+		c.Log.Warn("clients of v2 never compact, so the history grows until the quota is used up: " +
+			"set --auto-compaction-retention")
+	}
+	h := apiv2.New(s.Backend(), c.Name, c.AdvertiseURLs)
+	s.workers.Go(func() { h.Run(s.running) })
+	return h
+}
+
+// serve calls serveOne for each listener in a goroutine, with tlsConfig if the listener's URL requires TLS.
+func (s *Server) serve(listeners []listener, serveOne func(net.Listener, *tls.Config) error, tlsConfig *tls.Config) {
+	for _, l := range listeners {
+		config := tlsConfig
+		if !l.usesTLS() {
+			config = nil
+		}
+		s.workers.Go(func() {
+			if err := serveOne(l.Listener, config); err != nil {
+				s.stop(fmt.Errorf("can't serve %v: %w", l.endpoint, err))
+			}
+		})
+	}
+}
+
+// newClient returns a client that reaches a through memory. It passes through gRPC, so that it gets the same
+// responses, errors and limits as a client in another process.
+func newClient(a *api.Server) (*clientv3.Client, error) {
+	return clientv3.New(clientv3.Config{
+		Endpoints: []string{"http://in-process"},
+		Logger:    zap.NewNop(),
+		// The server enforces Config.Limits, which may be above the client's default of 2 MiB.
+		MaxCallSendMsgSize: 1<<31 - 1,
+		DialOptions: []grpc.DialOption{
+			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return a.Dial(ctx) }),
+		},
+	})
+}
+
+// Client returns etcd's client, connected within the process. It needs neither a URL nor a certificate. Every call
+// returns the same client, and Close closes it.
+func (s *Server) Client() *clientv3.Client { return s.client }
+
+// Backend returns the node, for requests of package kv that bypass gRPC, such as those of server.Update.
+func (s *Server) Backend() server.Backend {
+	if s.recorder != nil {
+		return s.recorder
+	}
+	return s.node
+}
+
+// ClientURLs returns Config.ClientURLs, with the ports that were bound.
+func (s *Server) ClientURLs() []string { return boundURLs(s.clientListeners) }
+
+// MetricsURLs returns Config.MetricsURLs, with the ports that were bound.
+func (s *Server) MetricsURLs() []string { return boundURLs(s.metricsListeners) }
+
+// Done returns a channel that is closed when the disk or a listener fails, or when Close is called. After a failure,
+// call Close, which returns the cause.
+func (s *Server) Done() <-chan struct{} { return s.running.Done() }
+
+// Close responds to the requests in progress, ends all watchers and connections, and releases the data directory. It
+// waits for those requests a little longer than the request timeout. It returns the failure that stopped the server,
+// if there was one. Further calls return the same result.
+func (s *Server) Close() error {
+	s.closeOnce.Do(func() { s.closeErr = s.close() })
+	return s.closeErr
+}
+
+// close stops the parts that have started, from the outside in, so that each can finish its work with the next.
+func (s *Server) close() error {
+	var errs []error
+	s.stop(nil)
+	if cause := context.Cause(s.running); !errors.Is(cause, context.Canceled) {
+		errs = append(errs, cause)
+	}
+	if s.api != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), s.config.requestTimeout()+time.Second)
+		defer cancel()
+		if err := s.api.Shutdown(ctx); ctx.Err() != nil {
+			s.config.Log.Warn("closed connections that still had requests in progress")
+		} else {
+			errs = append(errs, err)
+		}
+	}
+	closeAll(slices.Concat(s.clientListeners, s.metricsListeners))
+	if s.client != nil {
+		_ = s.client.Close() // fails only if the program has closed it already
+	}
+	if s.node != nil {
+		errs = append(errs, s.node.Close())
+	}
+	s.workers.Wait()
+	if s.recorder != nil {
+		errs = append(errs, s.recorder.Close())
+	}
+	return errors.Join(errs...)
+}

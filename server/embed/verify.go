@@ -1,0 +1,204 @@
+package embed
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+)
+
+// clientVerifier decides which clients may connect. Package tls verifies a client's chain against the authorities,
+// and verify adds the checks of host names and revocation.
+type clientVerifier struct {
+	authorities []*x509.Certificate
+	hostnames   []string
+	// revocations is nil without a revocation list.
+	revocations *reloader[*revocations]
+	log         *slog.Logger
+}
+
+func newClientVerifier(t *TLS, log *slog.Logger) (v *clientVerifier, err error) {
+	v = &clientVerifier{hostnames: slices.Clone(t.AllowedHostnames), log: log}
+	if v.authorities, err = readAuthorities(t.CAFile); err != nil {
+		return nil, fmt.Errorf("--trusted-ca-file %s: %w", t.CAFile, err)
+	}
+	if t.CRLFile == "" {
+		return v, nil
+	}
+	v.revocations = &reloader[*revocations]{
+		paths: []string{t.CRLFile},
+		parse: func(contents [][]byte) (*revocations, error) { return parseRevocations(contents[0], v.authorities) },
+		log:   log, failureMessage: "the revocation list is invalid: new connections are rejected until it is fixed",
+	}
+	if _, err := v.currentRevocations(); err != nil {
+		return nil, fmt.Errorf("--client-crl-file %s: %w", t.CRLFile, err)
+	}
+	return v, nil
+}
+
+func (v *clientVerifier) pool() *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, authority := range v.authorities {
+		pool.AddCert(authority)
+	}
+	return pool
+}
+
+// verify returns an error if the client of a connection must be rejected.
+func (v *clientVerifier) verify(state tls.ConnectionState) error {
+	if len(state.VerifiedChains) == 0 {
+		return errors.New("the client has no verified certificate")
+	}
+	leaf := state.VerifiedChains[0][0]
+	isValidFor := func(name string) bool { return leaf.VerifyHostname(name) == nil }
+	if len(v.hostnames) > 0 && !slices.ContainsFunc(v.hostnames, isValidFor) {
+		return fmt.Errorf("the certificate of %q has no name in --client-cert-allowed-hostname", leaf.Subject)
+	}
+	if v.revocations == nil {
+		return nil
+	}
+	r, err := v.currentRevocations()
+	if err != nil {
+		return fmt.Errorf("--client-crl-file: %w", err)
+	}
+	for _, c := range slices.Concat(state.VerifiedChains...) {
+		if r.revoked[certificateID{string(c.RawIssuer), c.SerialNumber.String()}] {
+			return fmt.Errorf("the certificate of %q with the serial number %x is revoked", c.Subject, c.SerialNumber)
+		}
+	}
+	return nil
+}
+
+// currentRevocations returns what the revocation list's file contains now. As in etcd, a list that is past its
+// next update still applies, because rejecting every client would turn a late update into an outage.
+func (v *clientVerifier) currentRevocations() (*revocations, error) {
+	r, err := v.revocations.load()
+	if err != nil {
+		return nil, err
+	}
+	if !r.nextUpdate.IsZero() && time.Now().After(r.nextUpdate) {
+		r.warnOutdated.Do(func() {
+			v.log.Warn("the revocation list is out of date: it still applies, but may lack recent revocations",
+				"file", v.revocations.paths[0], "next-update", r.nextUpdate)
+		})
+	}
+	return r, nil
+}
+
+// certificateID identifies a certificate. A serial number is unique only among those of one issuer.
+type certificateID struct{ rawIssuer, serial string }
+
+// revocations is the contents of a file of certificate revocation lists (RFC 5280, section 5).
+type revocations struct {
+	revoked map[certificateID]bool
+	// nextUpdate is the earliest time by which one of the lists was to be replaced, or zero if none says.
+	nextUpdate   time.Time
+	warnOutdated sync.Once
+}
+
+// parseRevocations parses one revocation list in DER format, or several in PEM format. Each must be signed by one of
+// the authorities.
+func parseRevocations(data []byte, authorities []*x509.Certificate) (*revocations, error) {
+	lists, err := decodePEM(data, "X509 CRL")
+	if err != nil {
+		return nil, err
+	}
+	if len(lists) == 0 {
+		lists = [][]byte{data}
+	}
+	r := &revocations{revoked: map[certificateID]bool{}}
+	for _, der := range lists {
+		if err := r.add(der, authorities); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// add adds the entries of one revocation list in DER format.
+//
+//nolint:staticcheck // the newer x509.ParseRevocationList rejects version 1, which openssl ca writes by default
+func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
+	list, err := x509.ParseDERCRL(der)
+	if err != nil {
+		return errors.New("it is not a certificate revocation list in DER or PEM format")
+	}
+	contents, isSigned := &list.TBSCertList, false
+	if err := rejectCriticalExtensions(contents.Extensions, contents.RevokedCertificates); err != nil {
+		return err
+	}
+	for _, authority := range authorities {
+		if authority.CheckCRLSignature(list) != nil {
+			continue
+		}
+		isSigned = true
+		// The list may encode the authority's name differently. Certificates in a verified chain never do.
+		issuer := string(authority.RawSubject)
+		for _, entry := range contents.RevokedCertificates {
+			r.revoked[certificateID{issuer, entry.SerialNumber.String()}] = true
+		}
+	}
+	if !isSigned {
+		return fmt.Errorf("the list of %q is not signed by an authority in --trusted-ca-file", contents.Issuer)
+	}
+	if next := contents.NextUpdate; !next.IsZero() && (r.nextUpdate.IsZero() || next.Before(r.nextUpdate)) {
+		r.nextUpdate = next
+	}
+	return nil
+}
+
+// rejectCriticalExtensions returns an error if an extension changes the meaning of a revocation list, as those of
+// delta and indirect lists do. Reading such a list as a complete one would admit revoked certificates.
+func rejectCriticalExtensions(ofList []pkix.Extension, entries []pkix.RevokedCertificate) error {
+	issuingDistributionPoint := asn1.ObjectIdentifier{2, 5, 29, 28} // only says where the list is published
+	extensions := slices.Clone(ofList)
+	for _, entry := range entries {
+		extensions = append(extensions, entry.Extensions...)
+	}
+	for _, e := range extensions {
+		if e.Critical && !e.Id.Equal(issuingDistributionPoint) {
+			return fmt.Errorf("the critical extension %v is not supported: use a complete list of one authority", e.Id)
+		}
+	}
+	return nil
+}
+
+// readAuthorities returns the certificates in a PEM file. There is at least one.
+func readAuthorities(path string) ([]*x509.Certificate, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	blocks, err := decodePEM(data, "CERTIFICATE")
+	if err != nil {
+		return nil, err
+	}
+	if len(blocks) == 0 {
+		return nil, errors.New("it has no certificate in PEM format")
+	}
+	return x509.ParseCertificates(slices.Concat(blocks...))
+}
+
+// decodePEM returns the contents of the PEM blocks in data, which must all have the given type. pem.Decode skips a
+// damaged block, which for a half-written file of revocation lists would drop revocations, so that is an error here.
+func decodePEM(data []byte, blockType string) (blocks [][]byte, err error) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != blockType {
+			return nil, fmt.Errorf("expected PEM blocks of the type %s, found %s", blockType, block.Type)
+		}
+		blocks = append(blocks, block.Bytes)
+	}
+	if len(blocks) != max(bytes.Count(data, []byte("-----BEGIN")), bytes.Count(data, []byte("-----END"))) {
+		return nil, errors.New("a PEM block is damaged or incomplete")
+	}
+	return blocks, nil
+}
