@@ -106,8 +106,8 @@ func TestDecodeInvertsAppend(t *testing.T) {
 		if !found {
 			t.Fatal("AppendRequest changed what was in dst")
 		}
-		if len(encoded) > maxEncodedSize(want) {
-			t.Fatalf("%d bytes, more than maxEncodedSize (%d)", len(encoded), maxEncodedSize(want))
+		if len(encoded) > MaxEncodedSize(want) {
+			t.Fatalf("%d bytes, more than maxEncodedSize (%d)", len(encoded), MaxEncodedSize(want))
 		}
 		got, err := DecodeRequest(encoded)
 		if err != nil || !reflect.DeepEqual(got, want) {

@@ -21,6 +21,9 @@ var (
 	ErrInvalidSort = errors.New("etcdserver: invalid sort option")
 	// ErrTooLarge is returned when the encoded request is larger than MaxRequestBytes.
 	ErrTooLarge = errors.New("etcdserver: request is too large")
+	// ErrResponseTooLarge is returned by a server in place of a response that is much larger than the whole store. etcd
+	// has no such limit. The writes of the request have taken effect.
+	ErrResponseTooLarge = errors.New("castaway: the response is too large: read fewer keys in one transaction")
 	// ErrCompacted is returned when a read names a compacted revision, or a compaction has already been done.
 	ErrCompacted = errors.New("etcdserver: mvcc: required revision has been compacted")
 	// ErrFutureRevision is returned when a read or a compaction names a revision that does not exist yet.
@@ -53,7 +56,8 @@ var (
 	// ErrLeaderChanged is returned when the leader changed before the request was committed, or before the read was
 	// confirmed.
 	ErrLeaderChanged = errors.New("etcdserver: leader changed")
-	// ErrTimeout is returned when a read timed out while waiting for a leader.
+	// ErrTimeout is returned when a read timed out while waiting for a leader, or a request while waiting for a
+	// server's disk. Such a write may still take effect.
 	ErrTimeout = errors.New("etcdserver: request timed out")
 	// ErrDeadlineExceeded is returned when a write timed out while waiting for a leader, and has not taken effect.
 	// etcd uses the text of context.DeadlineExceeded.

@@ -27,12 +27,13 @@ func checkRequest(r Request, maxOps int) error {
 		}
 		return nil
 	default:
-		return checkOp(r, maxOps)
+		return checkOp(r, maxOps, maxDepth)
 	}
 }
 
-// checkOp checks an operation of a transaction. maxOps limits the number of operations in a nested transaction.
-func checkOp(r Request, maxOps int) error {
+// checkOp checks an operation of a transaction. maxOps and maxNesting limit the operations and the levels of a nested
+// transaction.
+func checkOp(r Request, maxOps, maxNesting int) error {
 	switch r := r.(type) {
 	case nil:
 		return ErrKeyNotFound
@@ -43,7 +44,7 @@ func checkOp(r Request, maxOps int) error {
 	case DeleteRangeRequest:
 		return checkKey(r.Key)
 	case TxnRequest:
-		return checkTxn(r, maxOps)
+		return checkTxn(r, maxOps, maxNesting)
 	default:
 		return ErrNotAnOperation
 	}
@@ -80,9 +81,9 @@ func checkKey(key string) error {
 }
 
 // checkTxn validates r's comparisons and both branches. Each of these three lists may have up to maxOps elements.
-func checkTxn(r TxnRequest, maxOps int) error {
+func checkTxn(r TxnRequest, maxOps, maxNesting int) error {
 	used := max(len(r.Compare), len(r.Success), len(r.Failure))
-	if used > maxOps {
+	if used > maxOps || maxNesting == 0 { // with a raised limit on operations, the log's decoder still limits the depth
 		return ErrTooManyOps
 	}
 	for _, c := range r.Compare {
@@ -92,7 +93,7 @@ func checkTxn(r TxnRequest, maxOps int) error {
 	}
 	for _, ops := range [...][]Request{r.Success, r.Failure} {
 		for _, op := range ops {
-			if err := checkOp(op, maxOps-used); err != nil {
+			if err := checkOp(op, maxOps-used, maxNesting-1); err != nil {
 				return err
 			}
 		}
@@ -230,9 +231,9 @@ func mergeSpans(spans []Span) []Span {
 	return joined
 }
 
-// maxEncodedSize returns an upper bound of r's encoded size that is quick to compute: the length
+// MaxEncodedSize returns an upper bound of r's encoded size in bytes that is quick to compute: the length
 // of its strings, and a generous allowance for the rest.
-func maxEncodedSize(r Request) int {
+func MaxEncodedSize(r Request) int {
 	const rest = 128
 	switch r := r.(type) {
 	case RangeRequest:
@@ -248,7 +249,7 @@ func maxEncodedSize(r Request) int {
 		}
 		for _, ops := range [...][]Request{r.Success, r.Failure} {
 			for _, op := range ops {
-				size += maxEncodedSize(op)
+				size += MaxEncodedSize(op)
 			}
 		}
 		return size
@@ -282,7 +283,7 @@ func (l Limits) Validate(r Request) error {
 		}
 	}
 	maxBytes := cmp.Or(l.RequestBytes, MaxRequestBytes)
-	if !ReadOnly(r) && maxEncodedSize(r) > maxBytes && len(AppendRequest(nil, r)) > maxBytes {
+	if !ReadOnly(r) && MaxEncodedSize(r) > maxBytes && len(AppendRequest(nil, r)) > maxBytes {
 		return ErrTooLarge
 	}
 	return nil

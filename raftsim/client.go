@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -84,6 +85,15 @@ func backoff(failures int) unit.Time { return min(minBackoff<<min(failures, 10),
 type reply struct {
 	response kv.Response
 	err      error
+}
+
+// finishReads executes the long reads that a member has deferred. For a reply that happens when it arrives, so that
+// the checkers notice if the member's later steps affect it.
+func finishReads(response kv.Response, err error) (kv.Response, error) {
+	if err != nil {
+		return nil, err
+	}
+	return mvcc.Finisher{}.Finish(response)
 }
 
 // newClient returns the initial state of Config.Clients[i], and schedules its first request or watch.
@@ -292,7 +302,8 @@ func (w *World) receiveReply(x scheduledEvent) {
 	e := trace.Event{
 		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
 	}
-	op.Outcome, op.Response, op.Err = linearize.Completed, x.reply.response, x.reply.err
+	op.Outcome = linearize.Completed
+	op.Response, op.Err = finishReads(x.reply.response, x.reply.err)
 	op.Incarnation = uint64(x.incarnation)
 	if op.Err != nil {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused

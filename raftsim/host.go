@@ -128,7 +128,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	return replica.Config{
 		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
-		CorruptCheckTime: time.Duration(c.CorruptCheckTime),
+		CorruptCheckTime: time.Duration(c.CorruptCheckTime), DeferReads: true,
 	}
 }
 
@@ -303,6 +303,7 @@ func (w *World) traceRoleChange(h *host) {
 
 // traceApplied emits EntryApplied for entry a on member h, and checks that a agrees with what other members applied.
 func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
+	a.Response, a.Err = finishReads(a.Response, a.Err)
 	first := a.Position.Index > w.safety.AppliedIndex() && !w.isAbandoned(h)
 	w.emit(trace.Event{
 		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,

@@ -227,7 +227,7 @@ func (w *World) fillClientMessage(view *MessageView, x *scheduledEvent) {
 		return
 	}
 	view.ID, view.Lost = -int64(2*x.number+2), !w.isAwaiting(x.client, a)
-	view.Response, view.Err = x.reply.response, x.reply.err
+	view.Response, view.Err = finishReads(x.reply.response, x.reply.err)
 }
 
 // fillStreamMessage sets view's client and watch fields from x, a message in flight on a watch stream.

@@ -22,6 +22,9 @@ type Config struct {
 	Machine    machine.Config
 	Wal        wal.Rules
 	Rules      Rules
+	// DeferReads keeps long reads out of Step. The caller must then pass the responses in Effects.Replies and
+	// Effects.Applied to mvcc.Finisher.Finish before it uses them, at any time and on any goroutine.
+	DeferReads bool
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
 	// CorruptCheckTime is how often this member compares its store's hash with the leader's. A mismatch raises the

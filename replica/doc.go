@@ -13,6 +13,10 @@
 //
 // At most one Sync is in progress. Everything written meanwhile shares the next one (group commit).
 //
+// A step does a bounded amount of work (machine.Config.Budget), except for one atomic write. Committed entries, expired
+// leases, compaction and watches that exceed the budget continue in later steps, for which Effects.Wake asks at once.
+// Long reads run on a clone of the store, outside Step (Config.DeferReads).
+//
 // Snapshots bound the size of the log. Effects.Save makes the driver write a clone of the
 // state to a file. Once that file is durable, the log continues with a Base record.
 // Once the Base is durable too, Trim allows the driver to delete all earlier records.

@@ -51,11 +51,14 @@ type Transfer struct{ To raft.ID }
 type Synced struct{}
 
 // SnapshotSaved reports that the file of a SnapshotJob is durable, with the size and checksum that Encode returned.
-// If writing fails, the driver must stop the member and restart it from its disk.
 type SnapshotSaved struct {
 	Index          raft.Index
 	Size, Checksum uint64
 }
+
+// SnapshotAborted reports that the file of a SnapshotJob was not written, for example for lack of space. The member
+// keeps its log, and may request another snapshot.
+type SnapshotAborted struct{}
 
 // SnapshotUnreadable reports that a snapshot file is damaged or missing, so that the member must save a new one.
 type SnapshotUnreadable struct{}
@@ -111,6 +114,7 @@ func (Reconfigure) isInput()        {}
 func (Transfer) isInput()           {}
 func (Synced) isInput()             {}
 func (SnapshotSaved) isInput()      {}
+func (SnapshotAborted) isInput()    {}
 func (SnapshotReceived) isInput()   {}
 func (SnapshotUnreadable) isInput() {}
 func (WatchCreate) isInput()        {}
@@ -133,7 +137,7 @@ type Effects struct {
 	// too, except for the newest and those that Raft still needs (Core.Snapshots).
 	Trim uint64
 	// Save is a snapshot for the caller to write to disk, or nil. No further snapshot is requested until the caller
-	// passes SnapshotSaved to Step.
+	// passes SnapshotSaved or SnapshotAborted to Step.
 	Save *SnapshotJob
 	// Chunks are parts of the leader's snapshot to write to a file, in order. After the last chunk, the caller must
 	// pass SnapshotReceived to Step.
@@ -157,7 +161,7 @@ type Effects struct {
 	WatchResponses []WatchResponse
 	// Ignored says why a message was ignored, or raft.NotIgnored.
 	Ignored raft.IgnoreReason
-	// Wake is when the replica's next timer expires. Step must be called again by then.
+	// Wake is when the replica's next timer expires, or the current time if it has work left. Pass Wake to Step then.
 	Wake time.Duration
 	// Violation is a Raft invariant that this step violated, or nil if there is none.
 	Violation *raft.Violation

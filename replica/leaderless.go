@@ -73,7 +73,7 @@ func leaderTimeoutError(request kv.Request) error {
 	switch {
 	case leaderQuery(request) != "":
 		return kv.ErrNoLeader
-	case isRead(request):
+	case IsRead(request):
 		return kv.ErrTimeout
 	}
 	return kv.ErrDeadlineExceeded

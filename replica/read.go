@@ -23,9 +23,9 @@ type pendingRead struct {
 	result string
 }
 
-// isRead reports whether a request needs no log entry, because it only reads or extends a
+// IsRead reports whether a request needs no log entry, because it only reads or extends a
 // lease, whose deadline only the leader keeps.
-func isRead(request kv.Request) bool {
+func IsRead(request kv.Request) bool {
 	if _, ok := request.(kv.LeaseKeepAliveRequest); ok {
 		return true
 	}
@@ -101,7 +101,7 @@ func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
 // serveLocally executes request on the local state machine, and replies with ticket as the request ID. For a
 // keep-alive of an expired lease it returns false without replying. As in etcd, that reply waits for the revocation.
 func (r *Replica) serveLocally(now time.Duration, ticket uint64, request kv.Request) bool {
-	response, err := r.machine.Apply(now, request)
+	response, err := r.execute(now, request)
 	switch {
 	case errors.Is(err, lease.ErrExpired):
 		return false

@@ -21,6 +21,11 @@ type Replica struct {
 	machine  *machine.Machine
 	// applied is the position of the last applied entry.
 	applied raft.Position
+	// unapplied holds the committed entries after applied that exceeded the budget of their step. Clones share the
+	// entries, so they are never modified.
+	unapplied []raft.Entry
+	// budget is the work that the current step may still do.
+	budget mvcc.Budget
 	// members is the configuration as of the last applied entry. It is empty if the snapshot was unreadable.
 	members raft.Configuration
 	// primaryTerm is the term in which this member, as leader, took over expiring leases. It is 0 while the member
@@ -54,6 +59,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	switch in := in.(type) {
 	case Wake:
 		r.machine.Work()
+		r.unapplied = r.applyWithinBudget(now, r.unapplied)
 		r.stepRaft(now, raft.Wake{})
 	case Campaign:
 		r.stepRaft(now, raft.Campaign{})
@@ -69,6 +75,9 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.handleSynced(now)
 	case SnapshotSaved:
 		r.handleSnapshotSaved(now, in)
+	case SnapshotAborted:
+		r.saving = false
+		r.stepRaft(now, raft.Wake{})
 	case SnapshotUnreadable, TakeSnapshot:
 		r.snapshotRequested = true
 		r.stepRaft(now, raft.Wake{})
@@ -107,6 +116,8 @@ func (r *Replica) beginStep() {
 	}
 	r.disk.started = true
 	o.Sync, o.Trim, o.Save, o.Installed, o.Removed = false, 0, nil, nil, false
+	r.budget = r.machine.Budget()
+	clear(o.Replies) // they may hold large responses and clones
 	o.Sends, o.Replies, o.WatchResponses, o.Chunks = o.Sends[:0], o.Replies[:0], o.WatchResponses[:0], o.Chunks[:0]
 	clear(o.Applied)
 	o.Applied, o.Appended = o.Applied[:0], 0
@@ -125,7 +136,7 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
 	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.leaderlessDeadline())
-	if r.machine.Busy() {
+	if r.machine.Busy() || len(r.unapplied) > 0 {
 		r.out.Wake = now
 	}
 	r.requestSync()
@@ -142,8 +153,8 @@ func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	if out.Installed != nil {
 		r.installSnapshot(out.Installed)
 	}
-	for i := range out.Committed {
-		r.apply(now, &out.Committed[i])
+	if len(out.Committed) > 0 {
+		r.commit(now, out.Committed)
 	}
 	for _, x := range out.Refused {
 		r.handleRefusal(x)
@@ -209,6 +220,7 @@ func (r *Replica) Clone() *Replica {
 	c.node = c.raftNode
 	c.machine = r.machine.Clone()
 	c.disk.waiting = slices.Clone(r.disk.waiting)
+	c.unapplied = slices.Clip(r.unapplied)
 	c.pending = slices.Clone(r.pending)
 	c.reads = slices.Clone(r.reads)
 	c.queries = slices.Clone(r.queries)

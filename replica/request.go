@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -77,7 +78,7 @@ func (r *Replica) submit(now time.Duration, in Request) {
 	if x, ok := in.Request.(kv.LeaseGrantRequest); ok {
 		in.Request = r.assignLeaseID(x)
 	}
-	if isRead(in.Request) {
+	if IsRead(in.Request) {
 		r.startRead(now, in)
 		return
 	}
@@ -122,6 +123,9 @@ func (r *Replica) proposeDue(now time.Duration) {
 	var due []kv.Request
 	for request := range r.machine.DueProposals(now) {
 		due = append(due, request)
+		if r.budget.Spend(entryCost); r.budget <= 0 {
+			break
+		}
 	}
 	for _, request := range due {
 		r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
@@ -145,6 +149,39 @@ func DecodeEntry(data string) (ticket uint64, request kv.Request, err error) {
 	return ticket, request, err
 }
 
+// entryCost is the budget that proposing or applying an entry uses up, apart from its keys. In addition, each
+// bytesPerCost of its data count as one key.
+const entryCost, bytesPerCost = 2, 256
+
+// commit applies newly committed entries, or queues them for later steps.
+func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
+	if len(r.unapplied) == 0 {
+		entries = r.applyWithinBudget(now, entries)
+	}
+	r.unapplied = append(r.unapplied, entries...)
+}
+
+// applyWithinBudget applies entries until the step's budget is used up, and returns the rest.
+func (r *Replica) applyWithinBudget(now time.Duration, entries []raft.Entry) (rest []raft.Entry) {
+	for i := range entries {
+		if r.budget <= 0 {
+			return entries[i:]
+		}
+		r.apply(now, &entries[i])
+		r.budget.Spend(entryCost + len(entries[i].Data)/bytesPerCost)
+	}
+	return nil
+}
+
+// execute applies request to the state machine, and charges the step's budget.
+func (r *Replica) execute(now time.Duration, request kv.Request) (kv.Response, error) {
+	response, err := r.machine.ApplyWithin(now, request, &r.budget)
+	if err != nil || r.config.DeferReads {
+		return response, err
+	}
+	return mvcc.Finisher{}.Finish(response)
+}
+
 // apply applies a committed entry and replies to the client that waits for it.
 func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	r.promoteIfOwnTerm(now, e)
@@ -154,7 +191,7 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	case raft.Normal:
 		a.Ticket, a.Request, a.Err = DecodeEntry(e.Data)
 		if a.Err == nil {
-			a.Response, a.Err = r.machine.Apply(now, a.Request)
+			a.Response, a.Err = r.execute(now, a.Request)
 		}
 		r.replyToProposer(e, a.Response, a.Err)
 	case raft.ConfigChange:
@@ -185,7 +222,11 @@ func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 		return proposal{}, false
 	}
 	p := r.pending[i]
-	r.pending = slices.Delete(r.pending, i, i+1)
+	if i == 0 && len(r.pending) > 64 { // shifting a long queue for each reply would be quadratic
+		r.pending = r.pending[1:]
+	} else {
+		r.pending = slices.Delete(r.pending, i, i+1)
+	}
 	return p, true
 }
 
@@ -198,7 +239,9 @@ func (r *Replica) refuseStaleProposals(appliedTerm raft.Term) {
 			r.reply(Reply{Ticket: r.pending[k].ticket, Err: kv.ErrLeaderChanged})
 		}
 	}
-	r.pending = slices.Delete(r.pending, 0, k)
+	if k > 0 {
+		r.pending = slices.Delete(r.pending, 0, k)
+	}
 }
 
 // markMaybeApplied marks the outcome of pending proposals from terms up to snapshotTerm as unknown. The snapshot that

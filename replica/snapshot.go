@@ -91,7 +91,7 @@ func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machin
 func (r *Replica) installSnapshot(s *raft.Snapshot) {
 	r.out.Installed = s
 	r.machine.Adopt(r.receivedState)
-	r.applied, r.primaryTerm = s.Last, 0
+	r.applied, r.unapplied, r.primaryTerm = s.Last, nil, 0
 	r.setAppliedMembers(s.Members)
 	r.markMaybeApplied(s.Last.Term)
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -22,8 +23,18 @@ type Backend interface {
 	Watch(ctx context.Context) WatchStream
 	// State returns a copy-on-write clone of the member's state machine.
 	State(ctx context.Context) (*machine.Machine, error)
+	// Defragment frees the disk space of deleted and compacted data.
+	Defragment(ctx context.Context) error
 	Status() Status
 	Identity() Identity
+}
+
+// MayHaveApplied reports whether a request for which Node.Do returned err may have taken effect nevertheless, or may
+// still do so. After other errors it has not, and never will.
+func MayHaveApplied(err error) bool {
+	return slices.ContainsFunc(
+		[]error{ErrStopped, kv.ErrTimeout, kv.ErrResponseTooLarge, context.Canceled, context.DeadlineExceeded},
+		func(ambiguous error) bool { return errors.Is(err, ambiguous) })
 }
 
 // WatchStream is a client's stream of watch responses. It can have many watchers.

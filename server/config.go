@@ -60,8 +60,3 @@ type Limits struct {
 // unlimited disables the limits on request size and transaction length, so that logged requests can always be
 // replayed.
 var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
-
-// fitsQuota reports whether the store would stay within its size quota if r were applied.
-func (n *Node) fitsQuota(r kv.Request) bool {
-	return n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
-}

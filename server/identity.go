@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Identity holds the cluster and member IDs in a node's response headers. It never changes, so that clients notice if
@@ -20,7 +22,7 @@ type Identity struct {
 }
 
 // identityFile stores the Identity in the data directory.
-const identityFile = "identity.json"
+const identityFile = files.IdentityFile
 
 // newIdentity returns random, nonzero cluster and member IDs.
 func newIdentity() Identity {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,10 +43,18 @@ type Node struct {
 	// timer fires at wakeAt, which is no later than the replica's next deadline.
 	timer  *time.Timer
 	wakeAt time.Duration
-	// logBytes counts the WAL bytes written since the last snapshot. snapshotSize is that snapshot's size in bytes.
-	logBytes, snapshotSize int64
-	// saving is set while a snapshot is being written to disk.
-	saving bool
+	// logBytes counts the WAL bytes since the last snapshot began, and unsyncedBytes those that are not synced yet.
+	logBytes, unsyncedBytes int64
+	// freeBytes is the free space on the disk, as of the last storage job.
+	freeBytes int64
+	snapshot  snapshotState
+	// progress, unless it is nil, is closed when a caller of lockWhen may be able to continue.
+	progress chan struct{}
+
+	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
+	longReads chan struct{}
+	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is idle.
+	storageBusySince atomic.Int64
 
 	jobs chan storageJob
 	// lastSynced is the number of the last synced WAL record. lastMarked is the value of lastSynced that was last
@@ -72,10 +81,12 @@ func Open(config Config) (*Node, error) {
 		waiting:   map[uint64]chan<- replica.Reply{},
 		streams:   map[uint64]*nodeStream{},
 		jobs:      make(chan storageJob, maxStorageJobs),
+		longReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
 		ready:     make(chan struct{}),
 		stopped:   make(chan struct{}),
 	}
-	if err := n.open(); err != nil {
+	logFiles, err := n.open()
+	if err != nil {
 		if n.storage != nil {
 			_ = n.storage.Close() // report the first error
 		}
@@ -84,27 +95,33 @@ func Open(config Config) (*Node, error) {
 	n.timer, n.wakeAt = time.NewTimer(maxSleep), maxSleep
 	n.workers.Go(n.runStorage)
 	n.workers.Go(n.runTimer)
-	if err := n.campaign(); err != nil {
+	if err := cmp.Or(n.campaign(), n.mergeLogFiles(logFiles)); err != nil {
 		_ = n.Close() // report the first error
 		return nil, err
 	}
 	return n, nil
 }
 
-// open recovers the node's state from its WAL and snapshot, and truncates a torn WAL tail if there is one.
-func (n *Node) open() (err error) {
+// open recovers the node's state from its WAL and snapshot, and truncates a torn WAL tail if there is one. It returns
+// the number of WAL files.
+func (n *Node) open() (logFiles int, err error) {
 	if n.storage, err = n.openStorage(); err != nil {
-		return err
+		return 0, err
 	}
 	if n.config.Dir == "" {
 		n.identity = newIdentity()
 	} else if n.identity, err = loadIdentity(n.config.Dir, n.storage); err != nil {
-		return err
+		return 0, err
 	}
 	log, err := n.storage.Load()
 	if err != nil {
-		return err
+		return 0, err
 	}
+	return len(log.Files), n.openReplica(log)
+}
+
+// openReplica recovers the replica from its log.
+func (n *Node) openReplica(log files.Log) error {
 	contents := replica.DiskContents{Log: log.Segments, Snapshot: snapshotOpener(n.storage)}
 	r, report, err := replica.Open(n.replicaConfig(), contents)
 	if err != nil {
@@ -121,9 +138,23 @@ func (n *Node) open() (err error) {
 	for _, segment := range log.Segments {
 		n.logBytes += int64(len(segment))
 	}
-	n.snapshotSize = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
-	n.replica = r
+	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
+	n.replica, n.freeBytes = r, n.storage.Free()
 	return nil
+}
+
+// mergeLogFiles replaces the log by a snapshot if it has more files than the longest log needs. Each start adds one, so
+// otherwise starts would get ever slower.
+func (n *Node) mergeLogFiles(logFiles int) error {
+	maxFiles := 0
+	n.locked(func() { maxFiles = 8 + int(n.maxLogBytes()/files.SegmentSize) })
+	if logFiles <= maxFiles {
+		return nil
+	}
+	if err := n.Defragment(context.Background()); errors.Is(err, ErrStopped) {
+		return n.err
+	}
+	return nil // without space or time for a snapshot, the node can still serve
 }
 
 // openStorage opens the data directory. If none is configured, it returns a storage that discards all writes.
@@ -147,6 +178,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.FirstStart = true    // findDamage notices a log that is missing
 	c.SnapshotEvery = 0    // the node triggers snapshots itself
 	c.Raft.KeepEntries = 0 // there are no followers that need them
+	c.DeferReads = true    // Do finishes them; during replay nobody does
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits

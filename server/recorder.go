@@ -102,7 +102,7 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	response, err := r.Backend.Do(ctx, request)
 	outcome := linearize.Completed
 	switch {
-	case errors.Is(err, ErrStopped), err != nil && ctx.Err() != nil:
+	case MayHaveApplied(err):
 		outcome = linearize.Unknown
 	case err != nil:
 		outcome = linearize.Refused

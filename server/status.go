@@ -1,6 +1,8 @@
 package server
 
 import (
+	"time"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -18,10 +20,21 @@ type Status struct {
 	// Size of the store in bytes, as it counts against the quota.
 	Size   int64
 	Alarms []kv.MemberAlarm
+	// DiskStalled is set while a write or sync has taken more than half of Config.RequestTimeout.
+	DiskStalled bool
 }
 
-// Status returns the node's latest status.
-func (n *Node) Status() Status { return *n.status.Load() }
+// Status returns the node's latest status. It includes all acknowledged writes.
+func (n *Node) Status() Status {
+	s := *n.status.Load()
+	since := time.Duration(n.storageBusySince.Load())
+	s.DiskStalled = since != 0 && time.Since(n.startTime)-since >= n.stallTime()
+	return s
+}
+
+// stallTime is how long a storage job may take until the disk counts as stalled. It is shorter than the request timeout,
+// so that health checks fail before requests do.
+func (n *Node) stallTime() time.Duration { return n.config.RequestTimeout / 2 }
 
 // publishStatus makes the current status visible to other goroutines, once the node is ready to serve.
 func (n *Node) publishStatus() {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"time"
 
@@ -25,6 +26,7 @@ type storage interface {
 	OpenSnapshot(name string) (*os.File, error)
 	RemoveSnapshots(newest string, others ...string) error
 	WriteFile(name string, data []byte) error
+	Free() int64
 	Close() error
 }
 
@@ -41,6 +43,7 @@ func (nopStorage) Trim(uint64) error                       { return nil }
 func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
 func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
 func (nopStorage) WriteFile(string, []byte) error          { return nil }
+func (nopStorage) Free() int64                             { return math.MaxInt64 }
 func (nopStorage) Close() error                            { return nil }
 
 func (nopStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
@@ -82,33 +85,59 @@ type storageJob struct {
 	trim    uint64
 	// keep names the snapshot files that must survive when old WAL records and snapshots are deleted, newest first.
 	keep []string
+	// snapshot is the index of the newest snapshot.
+	snapshot raft.Index
 }
 
 // maxStorageJobs is the capacity of the queue of storage jobs, which never fills: one sync is outstanding at most, and
 // only its completion can add a trim.
 const maxStorageJobs = 4
 
+// slowJobTime is the duration from which a storage job is logged, as in etcd.
+const slowJobTime = time.Second
+
 // runStorage performs the storage jobs in order and reports each sync to the replica, until the node stops.
 func (n *Node) runStorage() {
+	watchdog := time.AfterFunc(maxSleep, func() {
+		n.config.Log.Error("the disk does not respond: writes will time out until it does",
+			"data-dir", n.config.Dir, "waiting", n.stallTime().String())
+	})
+	watchdog.Stop()
 	var markerTimer <-chan time.Time
 	for {
 		select {
 		case <-n.stopped:
 			return
 		case j := <-n.jobs:
-			if err := n.perform(j); err != nil {
-				n.fail(err)
+			if n.supervise(watchdog, func() error { return n.perform(j) }) {
+				free := n.storage.Free()
+				n.locked(func() { n.complete(j, free) })
 			}
 			if markerTimer == nil {
 				markerTimer = time.After(n.config.syncMarkerDelay)
 			}
 		case <-markerTimer:
 			markerTimer = nil
-			if err := n.updateSyncMarker(); err != nil {
-				n.fail(err)
-			}
+			n.supervise(watchdog, n.updateSyncMarker)
 		}
 	}
+}
+
+// supervise runs job, and reports whether it succeeded. If it fails, the node stops. If it stalls, watchdog fires.
+func (n *Node) supervise(watchdog *time.Timer, job func() error) bool {
+	began := max(1, time.Since(n.startTime))
+	n.storageBusySince.Store(int64(began))
+	watchdog.Reset(n.stallTime())
+	err := job()
+	watchdog.Stop()
+	n.storageBusySince.Store(0)
+	if took := time.Since(n.startTime) - began; took >= slowJobTime {
+		n.config.Log.Warn("slow disk", "data-dir", n.config.Dir, "took", took.String())
+	}
+	if err != nil {
+		n.fail(err)
+	}
+	return err == nil
 }
 
 // perform executes j: it either appends and syncs WAL records, or deletes obsolete records and snapshots.
@@ -137,11 +166,22 @@ func (n *Node) perform(j storageJob) error {
 		}
 	}
 	n.lastSynced = j.records[len(j.records)-1].Number
-	n.locked(func() {
-		n.step(replica.Synced{})
-		if n.wantsSnapshot() {
-			n.step(replica.TakeSnapshot{})
-		}
-	})
 	return nil
+}
+
+// complete records that j was performed, after which the disk had freeBytes left. The caller must hold n.mu.
+func (n *Node) complete(j storageJob, freeBytes int64) {
+	n.freeBytes = freeBytes
+	n.reportProgress()
+	if j.trim > 0 {
+		n.snapshot.trimmed = j.snapshot
+		return
+	}
+	for i := range j.records {
+		n.unsyncedBytes -= int64(len(j.records[i].Data))
+	}
+	n.step(replica.Synced{})
+	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
+		n.step(replica.TakeSnapshot{})
+	}
 }

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // syncMarkerFile records a lower bound of how far the log was synced. In the log alone, damage to the last record is
 // indistinguishable from a torn write; this file distinguishes them.
-const syncMarkerFile = "synced.json"
+const syncMarkerFile = files.SyncMarkerFile
 
 // syncMarkerDelay is the longest time between a write and the update of syncMarkerFile.
 const syncMarkerDelay = time.Second

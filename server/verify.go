@@ -11,6 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -95,7 +96,8 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		if err != nil {
 			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
-		_, _ = state.Apply(time.Duration(0), request) // a request that fails now also failed originally
+		// A request that fails now also failed originally. Without a budget, its reads are never executed.
+		_, _ = state.ApplyWithin(time.Duration(0), request, new(mvcc.Budget))
 	}
 	r.Revision, r.Keys = state.Store().Revision(), state.Store().Len()
 	return nil

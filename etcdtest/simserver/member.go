@@ -135,7 +135,7 @@ func indeterminateError(cause trace.Cause) error {
 // member is down.
 func (m *Member) State(context.Context) (state *machine.Machine, err error) {
 	err = server.ErrStopped
-	m.withReplica(func(r *replica.Replica) { state, err = r.Machine().Clone(), nil })
+	m.withReplica(func(r *replica.Replica) { state, err = r.Machine().CloneState(), nil })
 	return state, err
 }
 
@@ -205,3 +205,6 @@ func (m *Member) MoveLeader(ctx context.Context, targetID uint64) error {
 	}
 	return m.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Leader() == raft.ID(targetID) })
 }
+
+// Defragment does nothing, because a simulated member takes its snapshots by the number of entries.
+func (*Member) Defragment(context.Context) error { return nil }

@@ -33,7 +33,7 @@ func (m *Machine) admit(now time.Duration, r kv.Request) error {
 		}
 		return kv.ErrNoSpace
 	}
-	err := m.checkAlarms(r)
+	err := m.CheckAlarms(r)
 	if err == nil {
 		return nil
 	}
@@ -43,8 +43,8 @@ func (m *Machine) admit(now time.Duration, r kv.Request) error {
 	return err
 }
 
-// checkAlarms returns an error if an alarm forbids a request.
-func (m *Machine) checkAlarms(r kv.Request) error {
+// CheckAlarms returns kv.ErrCorrupt or kv.ErrNoSpace if an alarm forbids a request.
+func (m *Machine) CheckAlarms(r kv.Request) error {
 	if len(m.alarms) == 0 {
 		return nil
 	}

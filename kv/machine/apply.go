@@ -2,9 +2,11 @@ package machine
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
 // Apply applies a request as one atomic step. now is the time of this member's clock. It returns the response of the
@@ -17,6 +19,12 @@ import (
 //   - kv.ErrNoSpace and kv.ErrCorrupt, if an alarm forbids the request or the store has no
 //     room for it.
 func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
+	return m.ApplyWithin(now, r, nil)
+}
+
+// ApplyWithin is like Apply, but charges its work to budget, as mvcc.Store.ExecuteValid does. The response must be
+// passed to mvcc.Finisher.Finish, and Work must be called while the machine is Busy.
+func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budget) (kv.Response, error) {
 	if err := m.admit(now, r); err != nil {
 		return nil, err
 	}
@@ -24,13 +32,15 @@ func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 	case kv.LeaseGrantRequest:
 		return m.grant(now, r)
 	case kv.LeaseRevokeRequest:
-		return m.revoke(r)
+		return m.revoke(r, budget)
 	case kv.LeaseKeepAliveRequest:
 		return m.keepAlive(now, r)
 	case kv.LeaseTimeToLiveRequest:
-		return m.timeToLive(now, r)
+		return m.timeToLive(now, r, budget)
 	case kv.LeaseListRequest:
-		return kv.LeaseListResponse{Header: m.header(), Leases: m.leases.List()}, nil
+		return m.readLeases(budget.TrySpend(m.leases.Len()), func(m *Machine) kv.Response {
+			return kv.LeaseListResponse{Header: m.header(), Leases: m.leases.List()}
+		}), nil
 	case kv.AlarmRequest:
 		return m.applyAlarm(r)
 	case kv.CommandRequest:
@@ -40,10 +50,19 @@ func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 			return nil, err
 		}
 		before := m.store.Revision()
-		response, err := m.store.ExecuteValid(r, m.leases)
+		response, err := m.store.ExecuteValid(r, m.leases, budget)
 		m.publish(before)
 		return response, err
 	}
+}
+
+// readLeases returns the result of read if it is short. Otherwise it defers read to a clone of the machine.
+func (m *Machine) readLeases(short bool, read func(*Machine) kv.Response) kv.Response {
+	if short {
+		return read(m)
+	}
+	clone := m.CloneState()
+	return mvcc.Defer(func() (kv.Response, error) { return read(clone), nil })
 }
 
 // header returns a response header with the current revision.
@@ -72,12 +91,13 @@ func (m *Machine) grant(now time.Duration, r kv.LeaseGrantRequest) (kv.Response,
 }
 
 // revoke removes a lease and deletes its keys in one revision.
-func (m *Machine) revoke(r kv.LeaseRevokeRequest) (kv.Response, error) {
+func (m *Machine) revoke(r kv.LeaseRevokeRequest, budget *mvcc.Budget) (kv.Response, error) {
 	keys, err := m.leases.Revoke(r.ID)
 	if err != nil {
 		return nil, err
 	}
 	before := m.store.Revision()
+	budget.Spend(len(keys))
 	m.store.Delete(keys)
 	m.publish(before)
 	return kv.LeaseRevokeResponse{Header: m.header()}, nil
@@ -93,7 +113,7 @@ func (m *Machine) keepAlive(now time.Duration, r kv.LeaseKeepAliveRequest) (kv.R
 }
 
 // timeToLive responds with the remaining time of lease r.ID. As in etcd, that is -1 if the lease does not exist.
-func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest) (kv.Response, error) {
+func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest, budget *mvcc.Budget) (kv.Response, error) {
 	response := kv.LeaseTimeToLiveResponse{Header: m.header(), ID: r.ID}
 	remaining, err := m.leases.Remaining(now, r.ID)
 	switch {
@@ -104,10 +124,18 @@ func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest) (kv
 		return nil, err
 	}
 	response.TTL, response.Granted = remaining, m.leases.TTL(r.ID)
-	if r.Keys {
-		for key := range m.leases.Keys(r.ID) {
-			response.Keys = append(response.Keys, key)
+	if !r.Keys {
+		return response, nil
+	}
+	short := true
+	for range m.leases.Keys(r.ID) {
+		if short = budget.TrySpend(1); !short {
+			break
 		}
 	}
-	return response, nil
+	return m.readLeases(short, func(m *Machine) kv.Response {
+		withKeys := response
+		withKeys.Keys = slices.Collect(m.leases.Keys(r.ID))
+		return withKeys
+	}), nil
 }

@@ -21,7 +21,7 @@ type Config struct {
 	// Limits bounds the size of a request and the number of operations in a transaction.
 	Limits kv.Limits
 	// Budget is the most work that one call does, except for one atomic write, in keys, versions or watchers visited.
-	// The rest is left to Work and to Result.Finish. 0 means DefaultBudget.
+	// The rest is left to Work; see also ApplyWithin. 0 means DefaultBudget.
 	Budget int
 	Lease  lease.Config
 	Watch  watch.Config
@@ -82,11 +82,17 @@ func (m *Machine) Watches() *watch.Hub { return m.watches }
 // User returns the user-defined state machine, or nil if there is none. The caller must not modify it.
 func (m *Machine) User() StateMachine { return m.user }
 
+// Budget returns Config.Budget, or its default.
+func (m *Machine) Budget() mvcc.Budget { return mvcc.Budget(m.config.Budget) }
+
 // Busy reports whether there is background work left for Work.
-func (m *Machine) Busy() bool { return m.watches.Busy() }
+func (m *Machine) Busy() bool { return m.watches.Busy() || m.store.Reclaiming() }
 
 // Work does a part of the background work, up to Config.Budget. It does not change the replicated state.
-func (m *Machine) Work() { m.watches.Work() }
+func (m *Machine) Work() {
+	m.watches.Work()
+	m.store.Reclaim(m.config.Budget)
+}
 
 // Clone returns an independent copy of the machine. The cost depends only on the number of
 // watchers, not on the size of the store or the number of leases.

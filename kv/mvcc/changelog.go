@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -24,12 +25,16 @@ type changelog struct {
 	tail []*version
 	// shared is set if a clone may use the backing array of the tail field, so that an append must copy it first.
 	shared bool
+	// garbage is the sum of version.garbage over all changes.
+	garbage int64
 }
 
 // segment is a full, immutable block of the changelog. Segments are numbered from 0, oldest first.
 type segment struct {
 	changes [segmentSize]*version
 	number  int
+	// garbage is the sum of version.garbage over the changes up to the end of this segment.
+	garbage int64
 	// older is the previous segment, and jump a skip pointer further back, for lookups in logarithmic time. In
 	// segment 0, both point to the segment itself.
 	older, jump *segment
@@ -62,11 +67,12 @@ func (l *changelog) append(v *version) {
 		l.shared = false
 	}
 	l.tail = append(l.tail, v)
+	l.garbage += v.garbage()
 }
 
 // seal moves the full tail of the changelog into a new immutable segment.
 func (l *changelog) seal() {
-	s := &segment{changes: [segmentSize]*version(l.tail)}
+	s := &segment{changes: [segmentSize]*version(l.tail), garbage: l.garbage}
 	if previous := l.newest; previous == nil {
 		s.older, s.jump = s, s
 	} else {
@@ -106,6 +112,33 @@ func (l *changelog) sliceFrom(i int) []*version {
 		return l.tail[i-full:]
 	}
 	return l.segment(i / segmentSize).changes[i%segmentSize:]
+}
+
+// from iterates over the changes from position i on.
+func (l *changelog) from(i int) iter.Seq[*version] {
+	return func(yield func(*version) bool) {
+		for i := i; i < l.len(); {
+			run := l.sliceFrom(i)
+			for _, v := range run {
+				if !yield(v) {
+					return
+				}
+			}
+			i += len(run)
+		}
+	}
+}
+
+// garbageBefore returns the sum of version.garbage over the changes before position i.
+func (l *changelog) garbageBefore(i int) int64 {
+	bytes := l.garbage
+	if i < l.sealedLen() {
+		bytes = l.segment(i / segmentSize).garbage
+	}
+	for _, v := range l.sliceFrom(i) {
+		bytes -= v.garbage()
+	}
+	return bytes
 }
 
 // search returns the position of the first change at or after revision.

@@ -1,8 +1,13 @@
 package mvcc
 
-import "github.com/castaway-kv/castaway/kv"
+import (
+	"math"
 
-// compact discards the history before revision r. It visits only the keys that changed since the last compaction.
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// compact discards the history before revision r. From now on nothing can observe that history, and Size excludes it.
+// Reclaim frees its memory. The cost depends only on the number of changes at r and at the previous compaction.
 func (s *Store) compact(r kv.Revision) error {
 	switch {
 	case r <= s.compacted:
@@ -10,106 +15,123 @@ func (s *Store) compact(r kv.Revision) error {
 	case r > s.revision:
 		return kv.ErrFutureRevision
 	}
-	c := compaction{store: s, at: r, bases: map[string]*version{}, copies: map[*version]*version{}}
-	for v := range s.changes(0) {
-		if v.mod > r {
-			break
-		}
-		if _, done := c.bases[v.key]; !done {
-			c.trim(v.key)
-		}
-	}
-	s.log = c.rebuildLog()
-	s.compacted = r
+	before, _ := s.log.garbageAt(s.compacted)
+	after, superseded := s.log.garbageAt(r)
+	s.size -= after - before
+	s.compacted, s.superseded = r, superseded
 	return nil
+}
+
+// compactAndReclaim compacts at revision r, and frees the memory at once.
+func (s *Store) compactAndReclaim(r kv.Revision) error {
+	err := s.compact(r)
+	s.Reclaim(math.MaxInt)
+	return err
 }
 
 // BumpRevision adds n > 0 to the revision and compacts at the result. A store restored from a backup then reuses no
 // revision that clients may have seen after the backup was taken.
 func (s *Store) BumpRevision(n kv.Revision) error {
 	s.revision += n
-	return s.compact(s.revision)
+	return s.compactAndReclaim(s.revision)
 }
 
-// compaction is the state of a compaction in progress. Each key keeps its versions after the compaction revision, plus
-// the version visible at that revision (its base), unless that is an older tombstone. Clones share versions, so a
-// version chain is shortened by copying the part that survives.
-type compaction struct {
-	store *Store
-	at    kv.Revision
-	// bases maps each key compacted so far to its one surviving version at or before the compaction revision, or nil
-	// if there is none.
-	bases map[string]*version
-	// copies maps a key version to the copy that replaces it. Versions are immutable, so compaction must copy one to
-	// unlink its predecessors.
-	copies map[*version]*version
-}
-
-// trim drops the versions of key that are not visible at or after the compaction revision.
-func (c *compaction) trim(key string) {
-	p := c.store.index.find(key)
-	newest := p.newest()
-	base := newest.newestAt(c.at)
-	c.free(base.older)
-	kept := base
-	switch {
-	case !base.live() && base.mod < c.at:
-		c.store.size -= base.size()
-		kept = nil
-	case base.older != nil:
-		kept = c.copy(base, nil)
+// garbageAt returns the size of the versions that a compaction at r discards, and the sub-revisions of the changes at r
+// that are among them, because the same transaction changed their key again.
+func (l *changelog) garbageAt(r kv.Revision) (bytes int64, superseded map[int64]bool) {
+	first := l.search(r)
+	bytes = l.garbageBefore(first)
+	for v := range l.from(first) {
+		switch {
+		case v.mod > r:
+			return bytes, superseded
+		case v.older != nil && v.older.mod == r:
+			if superseded == nil {
+				superseded = map[int64]bool{}
+			}
+			superseded[v.older.sub] = true
+			bytes += v.older.size()
+		case v.older.live():
+			bytes += v.older.size()
+		}
 	}
-	c.bases[key] = kept
+	return bytes, superseded
+}
+
+// Reclaiming reports whether the store still holds compacted versions in memory.
+func (s *Store) Reclaiming() bool { return s.reclaimed < s.compacted }
+
+// Reclaim continues to free the memory of compacted versions, and visits at most maxChanges changes. It has no other
+// observable effect.
+func (s *Store) Reclaim(maxChanges int) {
+	for maxChanges > 0 && s.Reclaiming() {
+		if s.rewrite == nil {
+			s.rewrite = &rewrite{at: s.compacted, superseded: s.superseded, index: s.index.clone()}
+		}
+		w := s.rewrite
+		for v := range s.log.from(w.next) {
+			if maxChanges == 0 {
+				return
+			}
+			w.add(v, s.reclaimed)
+			w.next++
+			maxChanges--
+		}
+		s.index, s.log, s.reclaimed, s.rewrite = w.index, w.log, w.at, nil
+	}
+}
+
+// rewrite is a second index and changelog, without compacted versions, which replace those of the store when they have
+// caught up with it. Versions are immutable and link to their predecessors, so those that survive must be copied.
+type rewrite struct {
+	// at and superseded are Store.compacted and Store.superseded when the rewrite began.
+	at         kv.Revision
+	superseded map[int64]bool
+	// index begins as a clone, which is right for the keys that have no change in the changelog.
+	index index
+	log   changelog
+	// next is the position in the store's changelog of the next change to add.
+	next int
+}
+
+// add replays v, a change of the store's changelog, which begins at revision logStart.
+func (w *rewrite) add(v *version, logStart kv.Revision) {
+	p := w.index.find(v.key)
+	newest, older := p.newest(), v.older
 	switch {
-	case kept == base:
-	case newest != base:
-		c.store.index.put(p, c.relink(newest, base, kept))
-	case kept != nil:
-		c.store.index.put(p, kept)
+	case v.mod > w.at:
+		if older != nil && older.mod >= logStart {
+			older = newest // the predecessor has been replayed
+		}
+	case newest != nil && v.mod < newest.mod && newest.mod <= w.at, v.mod == w.at && w.superseded[v.sub]:
+		return // a later change replaces it
+	case v.mod < w.at && !v.live():
+		if p.found {
+			w.index.remove(p)
+		}
+		return
 	default:
-		c.store.index.remove(p)
+		older = nil
+	}
+	if older != v.older {
+		relinked := *v
+		relinked.older = older
+		v = &relinked
+	}
+	if v != newest {
+		w.index.put(p, v)
+	}
+	if v.mod >= w.at {
+		w.log.append(v)
 	}
 }
 
-// free subtracts v and all older versions of its key from the store's size.
-func (c *compaction) free(v *version) {
-	for ; v != nil; v = v.older {
-		c.store.size -= v.size()
+// clone returns an independent copy in constant time. w may be nil.
+func (w *rewrite) clone() *rewrite {
+	if w == nil {
+		return nil
 	}
-}
-
-// relink copies a key's linked list of versions from v back to oldTail, exclusive. It links the oldest copy to
-// newTail, and returns the head of the new list.
-func (c *compaction) relink(v, oldTail, newTail *version) *version {
-	var chain []*version
-	for ; v != oldTail; v = v.older {
-		chain = append(chain, v)
-	}
-	below := newTail
-	for i := len(chain) - 1; i >= 0; i-- {
-		below = c.copy(chain[i], below)
-	}
-	return below
-}
-
-// copy returns a copy of v whose predecessor is prevVersion. It records in c.copies that the copy replaces v.
-func (c *compaction) copy(v, prevVersion *version) *version {
-	w := *v
-	w.older = prevVersion
-	c.copies[v] = &w
-	return &w
-}
-
-// rebuildLog returns a changelog of the surviving versions written at or after the compaction revision.
-func (c *compaction) rebuildLog() (l changelog) {
-	for v := range c.store.changes(c.at) {
-		w, copied := c.copies[v]
-		if !copied {
-			w = v
-		}
-		if v.mod > c.at || c.bases[v.key] == w {
-			l.append(w)
-		}
-	}
-	return l
+	c := *w
+	c.index, c.log = w.index.clone(), w.log.clone()
+	return &c
 }

@@ -1,8 +1,11 @@
 package mvcc
 
+import "math"
+
 // Corrupt flips a bit in the current value of a key and leaves all revisions as they are. Simulations use it to make
 // the store of one member differ from the others. It returns false if there is no such key or its value is empty.
 func (s *Store) Corrupt(key string) bool {
+	s.Reclaim(math.MaxInt)
 	p := s.index.find(key)
 	old := p.newest()
 	if !old.live() || old.value == "" {

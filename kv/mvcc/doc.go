@@ -48,6 +48,16 @@
 // existed at r keeps one version at or before r. The deletions at r itself are also kept, so that a watch from r on
 // receives them.
 //
+// # Bounded work
+//
+// A compaction only moves the oldest readable revision, and corrects the size from running sums in the changelog. So
+// it has the same effect on every member at once. Reclaim then frees the memory in slices, like a copying garbage
+// collector: it replays the changelog into a second index, without the compacted versions, and switches over when that
+// has caught up with the writes in the meantime.
+//
+// A caller that must not be blocked passes a Budget. A read that may exceed it returns a placeholder with a clone of
+// the store, and Finisher computes the response from that later, on any goroutine, or never if nobody waits for it.
+//
 // # Clones
 //
 // Versions and full segments of the changelog never change. The tree copies its nodes on write, and so do chunks: the

@@ -24,7 +24,7 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 				}
 				events = nil
 			}
-			events = append(events, v.event())
+			events = append(events, s.event(v))
 		}
 		if len(events) > 0 {
 			yield(events[0].KV.ModRevision, events)
@@ -35,33 +35,29 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 // LatestEvents returns the puts and deletions of the newest revision, in the order in which they were made.
 func (s *Store) LatestEvents() (events []kv.Event) {
 	for v := range s.changes(s.revision) {
-		events = append(events, v.event())
+		events = append(events, s.event(v))
 	}
 	return events
 }
 
-// changes iterates over the key versions written at or after startRev, in revision order.
+// changes iterates over the key versions written at or after startRev that are not compacted, in revision order.
 func (s *Store) changes(startRev kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
-		for i := s.log.search(startRev); i < s.log.len(); {
-			run := s.log.sliceFrom(i)
-			for _, v := range run {
-				if !yield(v) {
-					return
-				}
+		for v := range s.log.from(s.log.search(max(startRev, s.compacted))) {
+			if (v.mod != s.compacted || !s.superseded[v.sub]) && !yield(v) {
+				return
 			}
-			i += len(run)
 		}
 	}
 }
 
 // event returns the watch event for the put or deletion that created v.
-func (v *version) event() kv.Event {
+func (s *Store) event(v *version) kv.Event {
 	e := kv.Event{Kind: kv.EventPut, KV: v.keyValue()}
 	if !v.live() {
 		e.Kind = kv.EventDelete
 	}
-	if before := v.previousLive(); before != nil {
+	if before := v.previousLive(); before != nil && v.mod > s.compacted {
 		pair := before.keyValue()
 		e.Prev = &pair
 	}

@@ -11,6 +11,7 @@ import (
 type precheck struct {
 	store  *Store
 	leases Leases
+	budget *Budget
 	// branches records whether the comparisons succeeded, for the transaction and then, depth first, for each nested
 	// transaction that runs.
 	branches []bool
@@ -43,6 +44,7 @@ func (c *precheck) keyExists(key string) bool {
 
 // txn evaluates r's comparisons, records the chosen branch, and returns the first error that branch would cause.
 func (c *precheck) txn(r kv.TxnRequest) error {
+	c.budget.Spend(c.store.compareCost(r.Compare, c.budget))
 	succeeded := c.store.allComparesSucceed(r.Compare)
 	c.branches = append(c.branches, succeeded)
 	for _, op := range branch(r, succeeded) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"testing"
@@ -114,7 +115,13 @@ func (w world) checkEvents(t *rapid.T) {
 func checkStore(t rapid.TB, s *Store) {
 	t.Helper()
 	checkIndex(t, &s.index)
-	if size := sizeOf(s); size != s.Size() {
+	reclaimed := s.Clone()
+	reclaimed.Reclaim(math.MaxInt)
+	checkIndex(t, &reclaimed.index)
+	if !bytes.Equal(save(t, reclaimed), save(t, s)) {
+		t.Fatalf("Reclaim has changed the snapshot")
+	}
+	if size := sizeOf(reclaimed); size != s.Size() {
 		t.Fatalf("size %d, the versions make %d", s.Size(), size)
 	}
 	saved := save(t, s)
@@ -126,9 +133,9 @@ func checkStore(t rapid.TB, s *Store) {
 	if again := save(t, restored); !bytes.Equal(again, saved) {
 		t.Fatalf("restored and saved again\ngot  %q\nwant %q", again, saved)
 	}
-	if restored.Hash() != s.Hash() || restored.Size() != s.Size() || restored.log.len() != s.log.len() {
+	if restored.Hash() != s.Hash() || restored.Size() != s.Size() || restored.log.len() != reclaimed.log.len() {
 		t.Fatalf("restored: hash %x, size %d, %d changes, want %x, %d, %d",
-			restored.Hash(), restored.Size(), restored.log.len(), s.Hash(), s.Size(), s.log.len())
+			restored.Hash(), restored.Size(), restored.log.len(), s.Hash(), s.Size(), reclaimed.log.len())
 	}
 	for newest := range s.index.scan(kv.Prefix("")) {
 		if got, want := slices.Collect(restored.History(newest.key)), slices.Collect(s.History(newest.key)); !slices.Equal(got, want) {
@@ -157,7 +164,7 @@ func reachable(s *Store) map[*version]bool {
 	for newest := range s.index.scan(kv.Prefix("")) {
 		hold(newest)
 	}
-	for v := range s.changes(0) {
+	for v := range s.log.from(0) {
 		hold(v)
 	}
 	return all

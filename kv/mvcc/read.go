@@ -40,7 +40,12 @@ func (s *Store) History(key string) iter.Seq[kv.KeyValue] {
 	return func(yield func(kv.KeyValue) bool) {
 		var versions []*version
 		for v := s.index.get(key); v != nil; v = v.older {
-			versions = append(versions, v)
+			if v.live() || v.mod >= s.compacted {
+				versions = append(versions, v)
+			}
+			if v.mod <= s.compacted {
+				break
+			}
 		}
 		for _, v := range slices.Backward(versions) {
 			if !yield(v.keyValue()) {
@@ -150,7 +155,8 @@ func inKeyOrder(o kv.SortOrder, t kv.SortTarget) bool {
 	return o == kv.SortNone || o == kv.SortAscend && t == kv.SortByKey
 }
 
-// filterAndSort applies r's revision filters and sort order to versions. Ties stay in key order.
+// filterAndSort applies r's revision filters and sort order to versions, which are in key order. Ties stay in key
+// order. If r has a limit, the result may end one version after it.
 func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	if hasRevisionBounds(r) {
 		versions = slices.DeleteFunc(versions, func(v *version) bool {
@@ -165,13 +171,38 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	if inKeyOrder(order, r.Target) {
 		return versions
 	}
-	slices.SortStableFunc(versions, func(a, b *version) int {
-		if order == kv.SortDescend {
-			a, b = b, a
+	sign := 1
+	if order == kv.SortDescend {
+		sign = -1
+	}
+	compare := func(a, b *version) int {
+		if c := compareBy(r.Target, a, b); c != 0 {
+			return sign * c
 		}
-		return compareBy(r.Target, a, b)
-	})
+		return strings.Compare(a.key, b.key)
+	}
+	if r.Limit > 0 && r.Limit < int64(len(versions)) {
+		return smallest(versions, int(r.Limit)+1, compare)
+	}
+	slices.SortFunc(versions, compare)
 	return versions
+}
+
+// smallest returns the n smallest of versions in order, in O(len(versions) log n) time. It overwrites versions.
+func smallest(versions []*version, n int, compare func(a, b *version) int) []*version {
+	best := versions[:0]
+	var cutoff *version // the n-th smallest so far
+	for _, v := range versions {
+		if cutoff != nil && compare(v, cutoff) > 0 {
+			continue
+		}
+		if best = append(best, v); len(best) == 2*n {
+			slices.SortFunc(best, compare)
+			best, cutoff = best[:n], best[n-1]
+		}
+	}
+	slices.SortFunc(best, compare)
+	return best[:n]
 }
 
 // outOfBounds reports whether r is outside [lower, upper]. A bound of 0 is no limit.

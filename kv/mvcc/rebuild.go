@@ -44,7 +44,7 @@ func (s *Store) Versions() iter.Seq[Change] {
 func (s *Store) versionsBeforeCompaction() iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(kv.Prefix("")) {
-			if v := newest.newestAt(s.compacted); v != nil && v.mod < s.compacted && !yield(v) {
+			if v := newest.liveAt(s.compacted); v != nil && v.mod < s.compacted && !yield(v) {
 				return
 			}
 		}
@@ -83,7 +83,7 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 	if compacted == neverCompacted {
 		return s, nil
 	}
-	return s, s.compact(compacted)
+	return s, s.compactAndReclaim(compacted)
 }
 
 // describeInconsistency returns why v can't directly follow prev in an MVCC history compacted at compactedRev, or ""

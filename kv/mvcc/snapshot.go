@@ -139,6 +139,7 @@ func (l *loader) load() {
 	}
 	s := l.store
 	s.compacted = kv.Revision(l.Uvarint(uint64(revision+1))) - 1
+	s.reclaimed = s.compacted
 	l.loadBeforeCompaction()
 	l.loadAtCompaction()
 	s.revision = max(s.compacted, 1)

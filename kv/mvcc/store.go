@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -10,13 +11,21 @@ import (
 // Restore.
 type Store struct {
 	index index
-	// log lists the versions written at or after the compacted revision, in revision order.
+	// log lists the versions written at or after the revision reclaimed, in revision order.
 	log changelog
 	// revision is the store's current revision. No version has a higher mod revision.
 	revision kv.Revision
-	// compacted is the oldest revision that can be read. Each key has at most one version at or before it.
+	// compacted is the oldest revision that can be read.
 	compacted kv.Revision
-	// size is the approximate size of all retained versions, in bytes.
+	// superseded holds the sub-revisions of the changes at the compacted revision that a later change of the same
+	// revision replaced. Clones share the map, so it is never modified.
+	superseded map[int64]bool
+	// reclaimed is the revision of the last compaction whose memory has been freed. Each key has at most one version
+	// at or before it. It is at most compacted.
+	reclaimed kv.Revision
+	// rewrite is the progress of Reclaim, or nil if it has not begun.
+	rewrite *rewrite
+	// size is the approximate size of all versions that are not compacted, in bytes.
 	size int64
 }
 
@@ -24,7 +33,9 @@ type Store struct {
 const neverCompacted kv.Revision = -1
 
 // New returns an empty store, at revision 1 as in etcd.
-func New() *Store { return &Store{index: newIndex(), revision: 1, compacted: neverCompacted} }
+func New() *Store {
+	return &Store{index: newIndex(), revision: 1, compacted: neverCompacted, reclaimed: neverCompacted}
+}
 
 // Revision returns the current revision. Every request that changes something raises it by one.
 func (s *Store) Revision() kv.Revision { return s.revision }
@@ -45,10 +56,9 @@ func (s *Store) Len() int64 {
 // Clone returns an independent copy of the store, in constant time. The first writes to
 // either store copy the parts of the index that they change.
 func (s *Store) Clone() *Store {
-	return &Store{
-		index: s.index.clone(), log: s.log.clone(),
-		revision: s.revision, compacted: s.compacted, size: s.size,
-	}
+	c := *s
+	c.index, c.log, c.rewrite = s.index.clone(), s.log.clone(), s.rewrite.clone()
+	return &c
 }
 
 // ErrNotForStore is returned when Apply receives a request on leases or alarms, which the store does not manage.
@@ -80,33 +90,45 @@ func (s *Store) Execute(r kv.Request, leases Leases) (kv.Response, error) {
 	if err := kv.Validate(r); err != nil {
 		return nil, err
 	}
-	return s.ExecuteValid(r, leases)
+	return s.ExecuteValid(r, leases, nil)
 }
 
 // ExecuteValid is like Execute, but skips validation. The request must have passed kv.Limits.Validate.
-func (s *Store) ExecuteValid(r kv.Request, leases Leases) (kv.Response, error) {
-	switch r := r.(type) {
+//
+// It charges its work to budget, unless that is nil. Writes are always executed. Reads that exceed the budget, also
+// those in a transaction that writes, are deferred: the response must then be passed to Finisher.Finish. A compaction
+// that exceeds it leaves the rest to Reclaim.
+func (s *Store) ExecuteValid(r kv.Request, leases Leases, budget *Budget) (kv.Response, error) {
+	switch x := r.(type) {
 	case kv.RangeRequest:
-		if err := s.checkRead(r.Revision); err != nil {
+		if err := s.checkRead(x.Revision); err != nil {
 			return nil, err
 		}
-		return s.read(r, s.revision), nil
+		return s.readOrDefer(x, s.revision, budget), nil
 	case kv.CompactRequest:
-		if err := s.compact(r.Revision); err != nil {
+		if err := s.compact(x.Revision); err != nil {
 			return nil, err
+		}
+		if budget.TrySpend(s.log.len()) {
+			s.Reclaim(math.MaxInt)
 		}
 		return kv.CompactResponse{Header: kv.Header{Revision: s.revision}}, nil
-	case kv.PutRequest, kv.DeleteRangeRequest, kv.TxnRequest:
-		return s.write(r, leases)
+	case kv.TxnRequest:
+		if budget != nil && kv.ReadOnly(r) && s.compareCost(x.Compare, budget) > int(*budget) {
+			return s.Clone().deferTxn(x), nil
+		}
+		return s.write(r, leases, budget)
+	case kv.PutRequest, kv.DeleteRangeRequest:
+		return s.write(r, leases, budget)
 	default:
 		return nil, ErrNotForStore
 	}
 }
 
 // write executes a put, a delete or a transaction.
-func (s *Store) write(r kv.Request, leases Leases) (response kv.Response, err error) {
-	c := precheck{store: s, leases: leases}
-	w := writer{store: s}
+func (s *Store) write(r kv.Request, leases Leases, budget *Budget) (response kv.Response, err error) {
+	c := precheck{store: s, leases: leases, budget: budget}
+	w := writer{store: s, budget: budget}
 	switch r := r.(type) {
 	case kv.PutRequest:
 		if err := c.put(r); err != nil {
@@ -123,7 +145,7 @@ func (s *Store) write(r kv.Request, leases Leases) (response kv.Response, err er
 		txn.Revision = w.revision()
 		response = txn
 	}
-	s.revision = w.revision()
+	w.commit()
 	return response, nil
 }
 
@@ -137,6 +159,6 @@ func (s *Store) Delete(keys []string) (deleted int64) {
 			deleted++
 		}
 	}
-	s.revision = w.revision()
+	w.commit()
 	return deleted
 }

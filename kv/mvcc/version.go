@@ -27,7 +27,8 @@ const maxSubRevision = 1 << 40
 
 // plausible reports whether some sequence of puts can produce v's revisions and version number.
 func (v *version) plausible() bool {
-	return 2 <= v.create && v.create <= v.mod && v.number >= 1 && (v.create == v.mod) == (v.number == 1)
+	return 2 <= v.create && v.create <= v.mod && (v.create == v.mod) == (v.number == 1) &&
+		1 <= v.number && v.number <= int64(v.mod-v.create)+1
 }
 
 // newestAt returns the newest of v and its predecessors that was written at or before rev, or nil if there is none.
@@ -65,6 +66,18 @@ func (v *version) keyValue() kv.KeyValue {
 // versionOverhead is the approximate memory for a version without the bytes of its key and
 // value, including its entries in the index and in the log.
 const versionOverhead = 128
+
+// garbage returns how many bytes a compaction after v's revision frees because of v: the value that v replaces, and v
+// itself if it is a tombstone.
+func (v *version) garbage() (bytes int64) {
+	if v.older.live() {
+		bytes = v.older.size()
+	}
+	if !v.live() {
+		bytes += v.size()
+	}
+	return bytes
+}
 
 // size returns the version's contribution to the size of the store.
 func (v *version) size() int64 { return int64(len(v.key) + len(v.value) + versionOverhead) }

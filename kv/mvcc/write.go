@@ -8,7 +8,8 @@ import (
 
 // writer applies a write request that has passed precheck, and so can't fail. All its writes get the next revision.
 type writer struct {
-	store *Store
+	store  *Store
+	budget *Budget
 	// changes counts the versions that the request has written so far, and so is the next sub-revision.
 	changes int64
 }
@@ -24,6 +25,13 @@ func (w *writer) revision() kv.Revision {
 // nextRevision returns the revision that this request's writes get.
 func (w *writer) nextRevision() kv.Revision { return w.store.revision + 1 }
 
+// commit makes the request's writes the current revision. Each of them pays for reclaiming two changes, so that
+// compaction catches up however fast the store is written.
+func (w *writer) commit() {
+	w.store.revision = w.revision()
+	w.store.Reclaim(2 * int(w.changes))
+}
+
 // header returns a response header whose revision reflects the request's writes so far.
 func (w *writer) header() kv.Header { return kv.Header{Revision: w.revision()} }
 
@@ -32,6 +40,7 @@ func (w *writer) addChange(p keyPosition, v *version) {
 	v.sub = w.changes
 	w.store.add(p, v)
 	w.changes++
+	w.budget.Spend(1)
 }
 
 // add makes v the newest version of the key at index position p, and appends v to the changelog.
@@ -71,6 +80,7 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 
 // deleteRange writes a tombstone at the next revision for every live key in r.Span.
 func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
+	w.budget.Spend(w.store.scanCost(r.Span, 0, w.budget))
 	var deleted []*version
 	for newest := range w.store.index.scan(r.Span) {
 		if newest.live() {
@@ -103,7 +113,7 @@ func (w *writer) txn(r kv.TxnRequest, compareResults []bool) (kv.TxnResponse, []
 		var result kv.Response
 		switch op := op.(type) {
 		case kv.RangeRequest:
-			result = w.store.read(op, w.revision())
+			result = w.store.readOrDefer(op, w.revision(), w.budget)
 		case kv.PutRequest:
 			result = w.put(op)
 		case kv.DeleteRangeRequest:

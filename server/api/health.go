@@ -41,7 +41,7 @@ func unhealthyReason(ctx context.Context, b server.Backend, excluded []string) s
 			return "ALARM " + name
 		}
 	}
-	if err := checkRead(ctx, b); err != nil {
+	if err := checkProgress(ctx, b); err != nil {
 		return "RANGE ERROR:" + err.Error()
 	}
 	return ""
@@ -58,7 +58,7 @@ var (
 	readyChecks = []healthCheck{
 		{"data_corruption", checkNotCorrupt},
 		{"serializable_read", checkRead},
-		{"linearizable_read", checkRead},
+		{"linearizable_read", checkProgress},
 		{"non_learner", checkNotLearner},
 	}
 )
@@ -67,6 +67,14 @@ var (
 func checkRead(ctx context.Context, b server.Backend) error {
 	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}})
 	return err
+}
+
+// checkProgress is like checkRead, but also fails while the disk is stalled. In etcd, that blocks linearizable reads.
+func checkProgress(ctx context.Context, b server.Backend) error {
+	if b.Status().DiskStalled {
+		return fmt.Errorf("%w: the disk does not respond", kv.ErrTimeout)
+	}
+	return checkRead(ctx, b)
 }
 
 // checkNotCorrupt is a health check that fails while the CORRUPT alarm is raised.

@@ -48,8 +48,11 @@ func (*maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb
 	return nil, status.Error(codes.FailedPrecondition, "castaway: this server does not support downgrades")
 }
 
-// Defragment has nothing to do: space is free as soon as a compaction ends.
-func (*maintenanceService) Defragment(context.Context, *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
+// Defragment frees the disk space of deleted and compacted data.
+func (s *maintenanceService) Defragment(ctx context.Context, _ *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
+	if err := s.backend.Defragment(ctx); err != nil {
+		return nil, wireError(err)
+	}
 	return &pb.DefragmentResponse{}, nil
 }
 

@@ -69,6 +69,9 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 	}
 	defer db.Close() //nolint:errcheck // read-only
 	err = db.View(func(tx *bbolt.Tx) error {
+		if err := checkPages(tx); err != nil {
+			return fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
 		if err := o.checkSupported(tx); err != nil {
 			return err
 		}

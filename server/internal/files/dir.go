@@ -3,9 +3,11 @@ package files
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 
 	"github.com/gofrs/flock"
@@ -17,9 +19,19 @@ var ErrLocked = errors.New("the directory is in use by another process: stop tha
 // ErrClosed is returned when a Dir is used after Close.
 var ErrClosed = errors.New("files: closed")
 
+// ErrNoSpace is returned when a snapshot does not fit on the disk. Unlike other errors, it is not permanent.
+var ErrNoSpace = errors.New("files: no space for a snapshot")
+
+// Only the owner has access to the data.
 const (
-	dirMode  = 0o750
-	fileMode = 0o640
+	dirMode  = 0o700
+	fileMode = 0o600
+)
+
+// The small files in a directory, which are written with WriteFile.
+const (
+	IdentityFile   = "identity.json"
+	SyncMarkerFile = "synced.json"
 )
 
 // Dir is the data directory of one member. It is safe for concurrent use.
@@ -67,12 +79,39 @@ func (d *Dir) prepare() error {
 	if err := d.removePartialSnapshots(); err != nil {
 		return err
 	}
+	d.restrictAccess()
 	for _, path := range []string{filepath.Dir(d.path), d.path, d.snapshotPath()} {
 		if err := d.step("sync", func() error { return syncDir(path) }); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// restrictAccess removes the permissions of the group and of others from the log and the snapshots, and from the whole
+// directory if nothing else uses it. That fails for files of another user, such as the root of a mounted volume. It is
+// enough that the log and snapshot directories were created with dirMode.
+func (d *Dir) restrictAccess() {
+	roots := []string{d.path}
+	entries, _ := os.ReadDir(d.path)
+	for _, e := range entries {
+		switch strings.TrimSuffix(e.Name(), partSuffix) {
+		case "log", "snapshot", "lock", IdentityFile, SyncMarkerFile, "lost+found":
+		default:
+			roots = []string{d.logPath(), d.snapshotPath()}
+		}
+	}
+	for _, root := range roots {
+		_ = filepath.WalkDir(root+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
+			if err != nil || e.Type() == fs.ModeSymlink {
+				return nil //nolint:nilerr // continue with the other files
+			}
+			if info, err := e.Info(); err == nil && info.Mode().Perm()&^dirMode != 0 {
+				_ = os.Chmod(path, info.Mode().Perm()&dirMode)
+			}
+			return nil
+		})
+	}
 }
 
 // logPath returns the subdirectory that holds the WAL.

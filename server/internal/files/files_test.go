@@ -412,7 +412,7 @@ func TestManyFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 4 {
-		big := strings.Repeat(string(rune('a'+i)), segmentSize/2+i)
+		big := strings.Repeat(string(rune('a'+i)), SegmentSize/2+i)
 		if err := errors.Join(m.entries(big, big+"."), m.sync()); err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // partSuffix is the file name extension of a snapshot that is being written.
@@ -16,7 +17,8 @@ const partSuffix = ".part"
 
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
 // the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. SaveSnapshot can
-// run at the same time as all other methods except SaveSnapshot itself.
+// run at the same time as all other methods except SaveSnapshot itself. If the disk is full, or save returns
+// ErrNoSpace, the error matches ErrNoSpace and the directory remains usable.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
 	d.mu.Lock()
 	failed := d.err
@@ -26,6 +28,13 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	}
 	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)
 	name, err := d.writeSnapshot(path, save)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		err = fmt.Errorf("%w: %w", ErrNoSpace, err)
+	}
+	if errors.Is(err, ErrNoSpace) {
+		_ = os.Remove(path) // if this fails, the next snapshot overwrites it
+		return err
+	}
 	return d.mutate("saving a snapshot", func() error {
 		if err != nil {
 			return err
@@ -47,7 +56,7 @@ func (d *Dir) writeSnapshot(path string, saveFn func(w io.Writer) (string, error
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	err = d.step("save", func() (err error) {
-		w := bufio.NewWriterSize(f, 1<<16)
+		w := bufio.NewWriterSize(&syncingWriter{file: f}, 1<<16)
 		if name, err = saveFn(w); err != nil {
 			return err
 		}
@@ -57,6 +66,23 @@ func (d *Dir) writeSnapshot(path string, saveFn func(w io.Writer) (string, error
 		return fsync(f) // outside the mutex, so that other methods need not wait
 	})
 	return name, err
+}
+
+// syncingWriter syncs a file as it grows. One large sync at the end would delay the syncs of the log.
+type syncingWriter struct {
+	file     *os.File
+	unsynced int
+}
+
+func (w *syncingWriter) Write(b []byte) (int, error) {
+	const syncEvery = 8 << 20
+	if w.unsynced += len(b); w.unsynced > syncEvery {
+		if err := fsync(w.file); err != nil {
+			return 0, err
+		}
+		w.unsynced = 0
+	}
+	return w.file.Write(b)
 }
 
 // snapshotFile returns the path of the snapshot called name, or an error if name is not valid.

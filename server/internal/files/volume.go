@@ -13,9 +13,9 @@ import (
 	tidwall "github.com/tidwall/wal"
 )
 
-// segmentSize is the size in bytes at which tidwall/wal starts a new file. It is small because the library keeps the
+// SegmentSize is the size in bytes at which tidwall/wal starts a new file. It is small because the library keeps the
 // newest file in memory, and copies it as it grows.
-const segmentSize = 1 << 20
+const SegmentSize = 1 << 20
 
 // volumeLog is the write side of the WAL, which is a sequence of tidwall/wal logs (volumes), each in its own
 // directory.
@@ -197,7 +197,7 @@ func (d *Dir) write(records []wal.Encoded) error {
 	}
 	v.next += uint64(len(records))
 	err := d.step("write", func() error { return v.current.WriteBatch(&v.batch) })
-	if size > segmentSize {
+	if size > SegmentSize {
 		v.batch = tidwall.Batch{} // release the large buffer
 	}
 	return err
@@ -207,7 +207,7 @@ func (d *Dir) write(records []wal.Encoded) error {
 // file, so that Sync knows when to sync the directory.
 func (v *volumeLog) trackSize(recordBytes int) {
 	var prefix [binary.MaxVarintLen64]byte
-	if v.size += binary.PutUvarint(prefix[:], uint64(recordBytes)) + recordBytes; v.size >= segmentSize {
+	if v.size += binary.PutUvarint(prefix[:], uint64(recordBytes)) + recordBytes; v.size >= SegmentSize {
 		v.numFiles, v.size = v.numFiles+1, 0
 	}
 }
@@ -234,7 +234,7 @@ func (d *Dir) startVolume(number uint64) error {
 		}
 	}
 	log, err := tidwall.Open(v.path, &tidwall.Options{
-		NoSync: true, AllowEmpty: true, SegmentSize: segmentSize, SegmentCacheSize: 1, NoCopy: true,
+		NoSync: true, AllowEmpty: true, SegmentSize: SegmentSize, SegmentCacheSize: 1, NoCopy: true,
 		DirPerms: dirMode, FilePerms: fileMode,
 	})
 	if err != nil {

@@ -1,0 +1,8 @@
+//go:build !linux && !darwin && !freebsd
+
+package files
+
+import "math"
+
+// Free returns math.MaxInt64, because the free space is unknown on this system.
+func (*Dir) Free() int64 { return math.MaxInt64 }

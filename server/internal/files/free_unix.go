@@ -1,0 +1,17 @@
+//go:build linux || darwin || freebsd
+
+package files
+
+import (
+	"math"
+	"syscall"
+)
+
+// Free returns how many bytes can still be written to the directory, or math.MaxInt64 if that is unknown.
+func (d *Dir) Free() int64 {
+	var s syscall.Statfs_t
+	if err := syscall.Statfs(d.path, &s); err != nil || s.Blocks == 0 {
+		return math.MaxInt64
+	}
+	return int64(s.Bavail) * int64(s.Bsize) //nolint:gosec,unconvert // the types depend on the system
+}

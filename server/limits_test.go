@@ -1,0 +1,429 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+func do(t *testing.T, n *Node, r kv.Request) kv.Response {
+	t.Helper()
+	response, err := n.Do(t.Context(), r)
+	if err != nil {
+		t.Fatalf("%.80v: %v", r, err)
+	}
+	return response
+}
+
+// fill puts the keys k00000, k00001, …, a hundred per transaction.
+func fill(t *testing.T, n *Node, keys int) {
+	t.Helper()
+	for i := 0; i < keys; i += 100 {
+		var txn kv.TxnRequest
+		for j := range 100 {
+			txn.Success = append(txn.Success, kv.PutRequest{Key: fmt.Sprintf("k%05d", i+j)})
+		}
+		do(t, n, txn)
+	}
+}
+
+// allocatedBy returns how many bytes f allocates.
+func allocatedBy(f func()) uint64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
+// Nobody waits for the responses of replayed transactions, so their ranges are not computed.
+func TestReplaySkipsLongReads(t *testing.T) {
+	c := Config{Dir: t.TempDir(), NoSync: true}
+	n := open(t, c)
+	fill(t, n, 10_000)
+	served := allocatedBy(func() {
+		for range 200 {
+			do(t, n, kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "a"}, kv.RangeRequest{Span: kv.Prefix("k")}}})
+		}
+	})
+	_ = n.Close()
+	verified := allocatedBy(func() { _, _ = Verify(c.Dir) })
+	replayed := allocatedBy(func() { n = open(t, c) })
+	if max(replayed, verified) > served/10 || n.Status().Revision != 301 {
+		t.Errorf("serving allocated %d bytes, replay %d, Verify %d; revision %d", served, replayed, verified, n.Status().Revision)
+	}
+}
+
+// While a long read waits for its turn, other requests are served, and it does not see them.
+func TestLongReadBlocksNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Config{})
+		fill(t, n, 2*machine.DefaultBudget/100*100)
+		want := count(t, n, "k")
+		for range cap(n.longReads) {
+			n.longReads <- struct{}{}
+		}
+		got := make(chan int64, 1)
+		go func() { got <- count(t, n, "k") }()
+		synctest.Wait()
+		deleted := do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
+		do(t, n, kv.CompactRequest{Revision: deleted.At()})
+		do(t, n, kv.RangeRequest{Span: kv.Span{Key: "k00000"}})
+		if synctest.Wait(); len(got) > 0 {
+			t.Fatal("the long read did not wait for its turn")
+		}
+		<-n.longReads
+		if got := <-got; got != want {
+			t.Errorf("the long read found %d keys, want %d", got, want)
+		}
+	})
+}
+
+func TestResponseLimit(t *testing.T) {
+	n := open(t, Config{})
+	for i := range 4 {
+		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 1<<20))
+	}
+	ranges := func(times int) []kv.Request {
+		return slices.Repeat([]kv.Request{kv.RangeRequest{Span: kv.Prefix("k")}}, times)
+	}
+	do(t, n, kv.TxnRequest{Success: ranges(16)})
+	_, err := n.Do(t.Context(), kv.TxnRequest{Success: append(ranges(100), kv.PutRequest{Key: "a"})})
+	if !errors.Is(err, kv.ErrResponseTooLarge) || !MayHaveApplied(err) || count(t, n, "a") != 1 {
+		t.Errorf("a response of 100 times the store: %v", err)
+	}
+}
+
+// A transaction that the log's decoder would reject is never logged, however high the limit on operations is.
+func TestNestingWithRaisedLimit(t *testing.T) {
+	n := open(t, Config{Limits: Limits{Limits: kv.Limits{TxnOps: 1000}}})
+	var r kv.Request = kv.PutRequest{Key: "a"}
+	for depth := 1; depth < 200; depth++ {
+		r = kv.TxnRequest{Success: []kv.Request{r}}
+		if _, err := n.Do(t.Context(), r); err != nil && (depth <= kv.MaxTxnOps || !errors.Is(err, kv.ErrTooManyOps)) {
+			t.Fatalf("depth %d: %v", depth, err)
+		}
+	}
+}
+
+func TestStatusIncludesAcknowledgedWrites(t *testing.T) {
+	n := open(t, Config{})
+	var clients sync.WaitGroup
+	for range 16 {
+		clients.Go(func() {
+			for range 500 {
+				r, err := n.Do(t.Context(), kv.PutRequest{Key: "a"})
+				if err != nil || n.Status().Revision < r.At() {
+					t.Errorf("the status is at revision %d after the response %v (%v)", n.Status().Revision, r, err)
+					return
+				}
+			}
+		})
+	}
+	clients.Wait()
+}
+
+// gatedStorage keeps nothing. Its syncs and snapshots wait while the test holds their gate.
+type gatedStorage struct {
+	nopStorage
+	syncGate, snapshotGate chan struct{}
+}
+
+func (s *gatedStorage) Sync() error {
+	s.syncGate <- struct{}{}
+	<-s.syncGate
+	return nil
+}
+
+func (s *gatedStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	s.snapshotGate <- struct{}{}
+	<-s.snapshotGate
+	return s.nopStorage.SaveSnapshot(save)
+}
+
+func openGated(t *testing.T, c Config) (*Node, *gatedStorage) {
+	t.Helper()
+	s := &gatedStorage{syncGate: make(chan struct{}, 1), snapshotGate: make(chan struct{}, 1)}
+	c.open = func(string) (storage, error) { return s, nil }
+	return open(t, c), s
+}
+
+// logBuffer collects a node's log.
+type logBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (b *logBuffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+func (b *logBuffer) contains(text string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return strings.Contains(b.text.String(), text)
+}
+
+func TestHungSync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log logBuffer
+		n, disk := openGated(t, Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
+		grant(t, n, 7)
+		disk.syncGate <- struct{}{}
+		if _, err := n.Do(t.Context(), kv.PutRequest{Key: "a"}); !errors.Is(err, kv.ErrTimeout) || !MayHaveApplied(err) {
+			t.Errorf("a put on a hung disk: %v", err)
+		}
+		if !n.Status().DiskStalled || !log.contains("the disk does not respond") || count(t, n, "a") != 0 {
+			t.Errorf("status %+v, %d keys, log %s", n.Status(), count(t, n, "a"), &log.text)
+		}
+		do(t, n, kv.LeaseKeepAliveRequest{ID: 7})
+		<-disk.syncGate
+		if synctest.Wait(); n.Status().DiskStalled || !log.contains("slow disk") || count(t, n, "a") != 1 {
+			t.Errorf("afterwards: status %+v, %d keys, log %s", n.Status(), count(t, n, "a"), &log.text)
+		}
+	})
+}
+
+// Clients that give up at once and send again can't pile up writes behind a slow disk, nor displace reads.
+func TestBackpressure(t *testing.T) {
+	for valueBytes, wantAtMost := range map[int]int{1: maxWaitingForWrite, 1 << 20: maxUnsyncedBytes>>20 + 1} {
+		synctest.Test(t, func(t *testing.T) {
+			n, disk := openGated(t, Config{})
+			disk.syncGate <- struct{}{}
+			request := kv.PutRequest{Key: "a", Value: strings.Repeat("v", valueBytes)}
+			for range 2 * wantAtMost {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Microsecond)
+				_, _ = n.Do(ctx, request)
+				cancel()
+			}
+			s := n.Status()
+			if pending := int(s.Index - s.Applied); pending > wantAtMost || count(t, n, "a") != 0 {
+				t.Errorf("%d puts of %d bytes are in the log, want at most %d", pending, valueBytes, wantAtMost)
+			}
+			time.AfterFunc(time.Second, func() { <-disk.syncGate })
+			do(t, n, request)
+		})
+	}
+}
+
+// During a snapshot, large writes are held back so that the checkpoint after it stays small. Small ones are not.
+func TestSnapshotPacesLargeWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{snapshotBytes: 1 << 20})
+		disk.snapshotGate <- struct{}{}
+		var acknowledged atomic.Int64
+		var client sync.WaitGroup
+		client.Go(func() {
+			for range 50 {
+				put(t, n, "a", strings.Repeat("v", 1<<20))
+				acknowledged.Add(1)
+			}
+		})
+		if synctest.Wait(); acknowledged.Load() > 2+maxUnsyncedBytes>>20 {
+			t.Errorf("%d MiB were written during a snapshot that makes no progress", acknowledged.Load())
+		}
+		put(t, n, "small", "v")
+		<-disk.snapshotGate
+		client.Wait()
+	})
+}
+
+// walkFiles calls f for each file and directory in dir.
+func walkFiles(dir string, f func(path string, info fs.FileInfo)) {
+	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err == nil { // the node may have just deleted the file
+			f(path, info)
+		}
+		return nil
+	})
+}
+
+func bytesIn(dir string) (total int64) {
+	walkFiles(dir, func(_ string, info fs.FileInfo) { total += info.Size() })
+	return total
+}
+
+// smallDisk is a data directory on a disk with a capacity. If hidden is set, it does not report its free space.
+type smallDisk struct {
+	*files.Dir
+	path     string
+	capacity int64
+	hidden   bool
+}
+
+func (d smallDisk) Free() int64 {
+	if d.hidden {
+		return d.Dir.Free()
+	}
+	return d.capacity - bytesIn(d.path)
+}
+
+func (d smallDisk) Sync() error {
+	if !d.hidden && d.Free() < 0 {
+		return syscall.ENOSPC
+	}
+	return d.Dir.Sync()
+}
+
+func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	return d.Dir.SaveSnapshot(func(w io.Writer) (string, error) {
+		name, err := save(w)
+		if err == nil && bytesIn(d.path) > d.capacity {
+			err = syscall.ENOSPC
+		}
+		return name, err
+	})
+}
+
+// awaitIdle waits until the node has applied its log, and has finished any snapshot.
+func awaitIdle(t *testing.T, n *Node) {
+	t.Helper()
+	if err := n.lockWhen(t.Context(), func() bool {
+		core := n.replica.Node()
+		return !n.snapshot.saving && n.snapshot.trimmed == core.Snapshot().Last.Index && n.replica.Applied() == core.Last().Index
+	}); err != nil {
+		t.Fatal(err)
+	}
+	n.mu.Unlock()
+}
+
+// On a full disk, the node raises NoSpace and keeps serving reads and deletes, also after restarts. Deleting, compacting
+// and defragmenting makes room again.
+func TestNoRoomOnDisk(t *testing.T) {
+	useTmpfs(t)
+	for name, c := range map[string]struct {
+		snapshotBytes int64
+		hidden        bool
+	}{
+		"for a snapshot":           {4 << 20, false},
+		"for a snapshot, unwarned": {4 << 20, true},
+		"for the log":              {1 << 30, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := Config{Dir: t.TempDir(), snapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
+				dir, err := files.Open(path)
+				return smallDisk{dir, path, 36 << 20, c.hidden}, err
+			}}
+			n, value := open(t, config), strings.Repeat("v", 1<<20)
+			var keys int64
+			for ; ; keys++ {
+				if _, err := n.Do(t.Context(), kv.PutRequest{Key: fmt.Sprint("k", keys), Value: value}); errors.Is(err, kv.ErrNoSpace) {
+					break
+				} else if err != nil || keys > 100 {
+					t.Fatalf("after %d MiB: %v", keys, err)
+				}
+				awaitIdle(t, n)
+			}
+			for range 3 {
+				for range 30 { // refused writes take up no space
+					if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k", Value: value}); !errors.Is(err, kv.ErrNoSpace) {
+						t.Fatal(err)
+					}
+				}
+				if err := n.Defragment(t.Context()); !errors.Is(err, kv.ErrNoSpace) || count(t, n, "k") != keys {
+					t.Fatalf("Defragment: %v; %d keys, want %d", err, count(t, n, "k"), keys)
+				}
+				if err := n.Close(); err != nil {
+					t.Fatal(err)
+				}
+				n = open(t, config)
+			}
+			do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
+			do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
+			if err := n.Defragment(t.Context()); err != nil || bytesIn(config.Dir) > 2*files.SegmentSize {
+				t.Fatalf("Defragment: %v; %d bytes are left on disk", err, bytesIn(config.Dir))
+			}
+			do(t, n, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: n.Identity().Member, Alarm: kv.NoSpace})
+			put(t, n, "k", value)
+		})
+	}
+}
+
+func TestDefragmentErasesDeletedValues(t *testing.T) {
+	c := Config{Dir: t.TempDir()}
+	n := open(t, c)
+	put(t, n, "kept", "value")
+	put(t, n, "deleted", "a secret")
+	do(t, n, kv.CompactRequest{Revision: do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "deleted"}}).At()})
+	for range 2 {
+		if err := n.Defragment(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	walkFiles(c.Dir, func(path string, _ fs.FileInfo) {
+		if data, _ := os.ReadFile(path); bytes.Contains(data, []byte("a secret")) {
+			t.Errorf("%s still has the deleted value", path)
+		}
+	})
+	if _ = n.Close(); count(t, open(t, c), "kept") != 1 {
+		t.Error("the other key is lost")
+	}
+}
+
+func TestStartsDoNotAddUp(t *testing.T) {
+	useTmpfs(t)
+	c := Config{Dir: t.TempDir()}
+	for i := range 80 {
+		n := open(t, c)
+		if got := count(t, n, "k"); got != int64(i) {
+			t.Fatalf("start %d finds %d keys", i, got)
+		}
+		put(t, n, fmt.Sprint("k", i), "")
+		_ = n.Close()
+		if log, err := files.Read(c.Dir); err != nil || len(log.Files) > 26 {
+			t.Fatalf("after %d starts, the log has %d files (%v)", i, len(log.Files), err)
+		}
+	}
+}
+
+// Only the owner has access, also to a directory from an earlier version. A shared directory keeps its own mode.
+func TestPermissions(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("there are no permission bits")
+	}
+	c := Config{Dir: filepath.Join(t.TempDir(), "data")}
+	accessible := func() (paths []string) {
+		n := open(t, c)
+		put(t, n, "a", "1")
+		if err := errors.Join(n.Defragment(t.Context()), n.Close()); err != nil {
+			t.Fatal(err)
+		}
+		walkFiles(c.Dir, func(path string, info fs.FileInfo) {
+			if info.Mode().Perm()&0o077 != 0 {
+				paths = append(paths, filepath.Base(path))
+			}
+			_ = os.Chmod(path, info.Mode().Perm()|0o055)
+		})
+		return paths
+	}
+	for _, name := range []string{"a new directory", "an old directory"} {
+		if paths := accessible(); paths != nil {
+			t.Errorf("%s: others have access to %v", name, paths)
+		}
+	}
+	_ = os.WriteFile(filepath.Join(c.Dir, "notes"), nil, 0o644)
+	if paths := accessible(); !slices.Contains(paths, "data") || !slices.Contains(paths, "notes") || slices.Contains(paths, "log") {
+		t.Errorf("a shared directory: others have access to %v", paths)
+	}
+}

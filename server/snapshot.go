@@ -1,0 +1,161 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// minSnapshotLogBytes is how much the log must grow before the next snapshot. Until then its entries also stay in
+// memory.
+const minSnapshotLogBytes = 16 << 20
+
+// A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
+// writes that grow the store, then snapshots, and then deletes and compactions.
+const (
+	minFreeToGrow     = 8 << 20
+	minFreeToSnapshot = 4 << 20
+	minFreeToShrink   = 2 << 20
+)
+
+// snapshotState tracks the node's snapshots.
+type snapshotState struct {
+	// size is the size in bytes of the last snapshot.
+	size int64
+	// saving is set while a snapshot is being written, and written counts its bytes so far.
+	saving  bool
+	written int64
+	// trimmed is the index of the newest snapshot whose predecessors and log records have been deleted.
+	trimmed raft.Index
+	// aborted counts the snapshots for which there was no space.
+	aborted int
+}
+
+// noSpaceAlarm returns the request that raises this member's NoSpace alarm.
+func (n *Node) noSpaceAlarm() kv.Request {
+	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
+}
+
+// hasSpace reports whether the quota and the disk have space for a write of the given size in bytes.
+func (n *Node) hasSpace(r kv.Request, bytes int) bool {
+	need := n.unsyncedBytes + int64(bytes) + minFreeToShrink
+	if kv.Grows(r) {
+		need += minFreeToGrow - minFreeToShrink
+	}
+	if n.freeBytes < need {
+		n.freeBytes = n.storage.Free() // somebody may have made space
+	}
+	return n.freeBytes >= need && n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
+}
+
+// wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
+// by more than minSnapshotLogBytes.
+func (n *Node) wantsSnapshot() bool { return !n.snapshot.saving && n.logBytes > n.maxLogBytes() }
+
+func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapshot.size) }
+
+// outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
+// a snapshot repeats all entries since it began, in one step.
+func (n *Node) outrunsSnapshot() bool {
+	const ratio = 8
+	return n.snapshot.saving && n.logBytes > maxUnsyncedBytes+n.snapshot.written/ratio
+}
+
+// Defragment frees the disk space of deleted and compacted data: it writes a snapshot, and deletes the older one and
+// the log. It returns kv.ErrNoSpace if the snapshot does not fit on the disk, and otherwise the errors of Do.
+func (n *Node) Defragment(ctx context.Context) error {
+	if err := n.lockWhen(ctx, func() bool { return !n.snapshot.saving }); err != nil {
+		return err
+	}
+	index, aborted := n.replica.Applied(), n.snapshot.aborted
+	if n.replica.Node().Snapshot().Last.Index < index {
+		n.step(replica.TakeSnapshot{})
+	}
+	n.mu.Unlock()
+	isDone := func() bool { return n.snapshot.trimmed >= index }
+	if err := n.lockWhen(ctx, func() bool { return isDone() || n.snapshot.aborted > aborted }); err != nil {
+		return err
+	}
+	defer n.mu.Unlock()
+	if !isDone() {
+		return kv.ErrNoSpace
+	}
+	return nil
+}
+
+// saveSnapshot writes a snapshot in the background.
+func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
+	n.snapshot.saving, n.snapshot.written, n.logBytes = true, 0, 0
+	n.workers.Go(func() {
+		var taken raft.Snapshot
+		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
+			size, checksum, err := s.Encode(&snapshotWriter{node: n, to: w})
+			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
+			return snapshotName(&taken), err
+		})
+		n.locked(func() { n.endSnapshot(&taken, err) })
+	})
+}
+
+// endSnapshot tells the replica that a snapshot was saved, or that it failed with err.
+func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
+	n.snapshot.saving = false
+	n.reportProgress()
+	switch {
+	case err == nil:
+		n.snapshot.size = int64(taken.Size) //nolint:gosec // no file is that large
+		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
+	case errors.Is(err, files.ErrNoSpace):
+		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete keys, "+
+			"compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+		n.snapshot.aborted++
+		n.step(replica.SnapshotAborted{})
+		if n.hasSpace(n.noSpaceAlarm(), 0) {
+			n.lastTicket++
+			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm()})
+		}
+	default:
+		n.fail(err)
+	}
+}
+
+// snapshotWriter writes a snapshot. It gives up if the node stops, and before it takes the space that the log needs.
+type snapshotWriter struct {
+	node *Node
+	to   io.Writer
+	// unchecked counts the bytes written since the last check.
+	unchecked int64
+}
+
+func (w *snapshotWriter) Write(b []byte) (int, error) {
+	const checkEvery = 1 << 20
+	if w.unchecked += int64(len(b)); w.unchecked >= checkEvery {
+		if err := w.check(); err != nil {
+			return 0, err
+		}
+		w.unchecked = 0
+	}
+	return w.to.Write(b)
+}
+
+// check reports the writer's progress, and returns an error if it must not continue.
+func (w *snapshotWriter) check() error {
+	n, need := w.node, w.unchecked+minFreeToSnapshot
+	if !n.locked(func() {
+		n.snapshot.written += w.unchecked
+		n.reportProgress()
+		need += n.logBytes // for the checkpoint
+	}) {
+		return ErrStopped
+	}
+	if free := n.storage.Free(); free < need {
+		return fmt.Errorf("%w: %d bytes are left", files.ErrNoSpace, free)
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package server
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// maxSleep bounds the delay of the node's timer, because the replica may have no deadline at all.
+const maxSleep = time.Hour
+
+// locked calls f with n.mu held, and reports true, unless the node has stopped.
+func (n *Node) locked(f func()) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.isStopped() {
+		return false
+	}
+	f()
+	return true
+}
+
+func (n *Node) isStopped() bool {
+	select {
+	case <-n.stopped:
+		return true
+	default:
+		return false
+	}
+}
+
+// runTimer wakes the replica for its deadlines and its background work, until the node stops.
+func (n *Node) runTimer() {
+	defer n.timer.Stop()
+	for {
+		select {
+		case <-n.stopped:
+			return
+		case <-n.timer.C:
+		}
+		n.locked(func() {
+			n.wakeAt = raft.Never
+			n.step(replica.Wake{})
+		})
+	}
+}
+
+// wakeBy makes the timer fire no later than deadline.
+func (n *Node) wakeBy(now, deadline time.Duration) {
+	if deadline < n.wakeAt || n.wakeAt == raft.Never {
+		n.wakeAt = min(deadline, now+maxSleep)
+		n.timer.Reset(n.wakeAt - now)
+	}
+}
+
+// step passes an input to the replica, and carries out the resulting work, such as WAL writes and client replies. The
+// caller must hold n.mu. The effects are valid until the next step.
+func (n *Node) step(in replica.Input) *replica.Effects {
+	now := time.Since(n.startTime)
+	e := n.replica.Step(now, in)
+	n.wakeBy(now, e.Wake)
+	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
+	for i := range e.Write {
+		n.logBytes += int64(len(e.Write[i].Data))
+		n.unsyncedBytes += int64(len(e.Write[i].Data))
+	}
+	n.unwritten = append(n.unwritten, e.Write...)
+	if e.Sync {
+		n.jobs <- storageJob{records: n.unwritten}
+		n.unwritten = nil
+	}
+	if e.Trim > 0 {
+		n.trim(e.Trim)
+	}
+	if e.Save != nil {
+		n.saveSnapshot(e.Save)
+	}
+	for i := range e.Replies {
+		if replies := n.waiting[e.Replies[i].Ticket]; replies != nil {
+			replies <- e.Replies[i]
+			delete(n.waiting, e.Replies[i].Ticket)
+		}
+	}
+	for i := range e.WatchResponses {
+		if s := n.streams[e.WatchResponses[i].Stream]; s != nil {
+			s.responses <- e.WatchResponses[i].Response
+		}
+	}
+	if len(e.Applied) > 0 {
+		n.reportProgress()
+	}
+	if e.Violation != nil {
+		n.fail(fmt.Errorf("server: a bug, please report it: %w", e.Violation))
+	}
+	return e
+}
+
+// trim has the storage goroutine delete the WAL records before recordNumber, and the obsolete snapshots.
+func (n *Node) trim(recordNumber uint64) {
+	var keep []string
+	for _, s := range n.replica.Node().Snapshots() {
+		keep = append(keep, snapshotName(&s))
+	}
+	n.jobs <- storageJob{trim: recordNumber, keep: keep, snapshot: n.replica.Node().Snapshot().Last.Index}
+}
