@@ -65,7 +65,8 @@ func TestImpossibleHistories(t *testing.T) {
 		change("b", 2, 2, 2, 1): "a change before it is missing",
 		change("b", 0, 3, 0, 0): "deletes a key that does not exist",
 		change("a", 2, 2, 1, 1): "a second put",
-		change("a", 2, 3, 0, 3): "expected 2 and 2",
+		change("a", 2, 3, 0, 3): "version 3 and create revision 2",
+		change("a", 3, 3, 0, 1): "expected 2 and 2",
 	} {
 		if _, err := rebuild([]Change{change("a", 2, 2, 0, 1), second}, -1); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%#v: %v, want %q", second, err, want)
