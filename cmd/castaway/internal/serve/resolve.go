@@ -67,7 +67,7 @@ func (r *resolver) apply(a assignment) error {
 	case s.treatment == ignored && !isRepeated:
 		r.warnings = append(r.warnings, fmt.Sprintf("--%s has no effect: %s", s.name, s.description))
 	case s.treatment != implemented || !isRepeated || earlier.value == a.value:
-	case earlier.source == fromCommandLine && a.source == fromCommandLine:
+	case earlier.origin == a.origin: // only the command line can repeat a name
 		r.warnings = append(r.warnings, a.origin+" is given more than once: the last value applies")
 	case s.isSecurity:
 		return fmt.Errorf("%s is %q, but %s is %q: a security setting can't be overridden, so remove one",

@@ -173,6 +173,7 @@ func TestRejectedInput(t *testing.T) {
 	}{
 		{input{flags: "--client-cert-ath"}, "not defined: -client-cert-ath"},
 		{input{flags: "--enable-grpc-gateway false"}, `"false" is not a flag`},
+		{input{flags: "--peer-crl-file --client-crl-file=crl"}, "the value is probably missing"},
 		{input{flags: "--client-cert-auth="}, "expected true or false"},
 		{input{flags: "--snapshot-count many"}, "--snapshot-count=many: expected an integer"},
 		{input{flags: "--max-concurrent-streams -1"}, "expected an integer from 0"},

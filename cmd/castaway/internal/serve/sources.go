@@ -16,20 +16,10 @@ import (
 	"github.com/castaway-kv/castaway/internal/spell"
 )
 
-// source is where a value comes from. A later source overrides an earlier one.
-type source int
-
-const (
-	fromEnvironment source = iota
-	fromCommandLine
-	fromFile
-)
-
 // assignment is a value that one source gives to a setting.
 type assignment struct {
 	setting *setting
 	value   string
-	source  source
 	// origin names the assignment in messages: "--name", "ETCD_NAME" or "etcd.yaml: name".
 	origin string
 }
@@ -46,7 +36,10 @@ func parseCommandLine(table []*setting, args []string) (assignments []assignment
 		}
 		for _, name := range s.names() {
 			define(name, "", func(value string) error {
-				assignments = append(assignments, assignment{s, value, fromCommandLine, "--" + name})
+				if strings.HasPrefix(value, "--") { // as after an unset shell variable; the next flag would be lost
+					return errors.New("it looks like another flag, so the value is probably missing")
+				}
+				assignments = append(assignments, assignment{s, value, "--" + name})
 				return nil
 			})
 		}
@@ -78,7 +71,7 @@ func parseEnvironment(table []*setting, environ []string) (assignments []assignm
 			continue
 		}
 		if s := settings[name]; s != nil {
-			assignments = append(assignments, assignment{s, value, fromEnvironment, name})
+			assignments = append(assignments, assignment{s, value, name})
 			continue
 		}
 		for _, s := range table {
@@ -155,7 +148,7 @@ func (p *fileParser) parseSection(prefix string, section map[string]yamlValue) e
 		case value.section != nil, value.isList && s.treatment == implemented && s.value.Type() != "list":
 			return fmt.Errorf("%s: %s: expected a single value", p.path, key)
 		default:
-			p.assignments = append(p.assignments, assignment{s, value.format(s), fromFile, p.path + ": " + key})
+			p.assignments = append(p.assignments, assignment{s, value.format(s), p.path + ": " + key})
 		}
 	}
 	return nil
