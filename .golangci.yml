@@ -81,6 +81,9 @@ linters:
       - linters: [errcheck]
         path: etcdtest/programs/
         text: "session.Close"
+      - linters: [errcheck]
+        path: server/embed/example_test\.go
+        source: '^\s*defer '
 
 formatters:
   enable:

@@ -66,7 +66,8 @@ func TestUpdateRetriesAfterConflict(t *testing.T) {
 	f := newUpdateFixture(t)
 	f.mustDo(kv.LeaseGrantRequest{ID: 7, TTL: 3600})
 	rivals := []kv.Request{
-		kv.PutRequest{Key: "k"}, kv.DeleteRangeRequest{Span: kv.Span{Key: "k"}},
+		kv.PutRequest{Key: "k"},
+		kv.DeleteRangeRequest{Span: kv.Span{Key: "k"}},
 		kv.PutRequest{Key: "k", Value: "rival", Lease: 7},
 	}
 	var seen []string
