@@ -27,7 +27,7 @@ func (m *Member) Open(ctx context.Context, address string, nextClientName func()
 	}
 	p := &Port{URL: "http://" + l.Addr().String(), done: make(chan struct{})}
 	m.advertise(p.URL)
-	p.server, err = api.New(m, api.Config{Name: raft.Name(m.id), ClientURLs: []string{p.URL}})
+	p.server, err = api.New(m, api.Config{Name: raft.Name(m.id), ClientURLs: []string{p.URL}, Unlimited: true})
 	if err != nil {
 		_ = l.Close() // report the first error
 		return nil, err

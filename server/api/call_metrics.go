@@ -1,29 +1,29 @@
 package api
 
 import (
-	"context"
+	"path"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// callCounter counts gRPC calls by method, under the conventional grpc_server_* metric names.
+// callCounter counts gRPC calls by method, under the conventional grpc_server_* metric names, and their bytes under
+// etcd's names.
 type callCounter struct {
 	started, handled *prometheus.CounterVec
-	// methods caches the counters by full method name, to avoid a label lookup per call.
-	methods map[string]*methodCounter
+	received, sent   prometheus.Counter
 }
 
-// methodCounter holds one gRPC method's counters: calls started, and calls handled by status code.
+// methodCounter holds one gRPC method's counters: calls started, and calls handled by status code. It saves a lookup of
+// labels for each call.
 type methodCounter struct {
 	started prometheus.Counter
 	handled [codes.Unauthenticated + 1]prometheus.Counter
 }
 
-// newCallCounter returns Prometheus counters for started and finished gRPC calls, with no methods added yet.
+// newCallCounter returns Prometheus counters for gRPC calls, with no methods added yet.
 func newCallCounter() *callCounter {
 	labels := []string{"grpc_type", "grpc_service", "grpc_method"}
 	return &callCounter{
@@ -33,62 +33,31 @@ func newCallCounter() *callCounter {
 		handled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "grpc_server_handled_total", Help: "Number of RPCs completed, by status code.",
 		}, append(labels, "grpc_code")),
-		methods: map[string]*methodCounter{},
+		received: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "etcd_network_client_grpc_received_bytes_total", Help: "Bytes received from gRPC clients.",
+		}),
+		sent: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "etcd_network_client_grpc_sent_bytes_total", Help: "Bytes sent to gRPC clients.",
+		}),
 	}
 }
 
-// add creates the counters for a method. It must be called before the server starts serving.
-func (c *callCounter) add(name string, clientStreams, serverStreams bool) {
+// forMethod returns the counters of a method, which it creates if necessary.
+func (c *callCounter) forMethod(m *method) *methodCounter {
 	kind := "unary"
 	switch {
-	case clientStreams && serverStreams:
+	case m.is(manyRequests):
 		kind = "bidi_stream"
-	case clientStreams:
-		kind = "client_stream"
-	case serverStreams:
+	case m.stream != nil:
 		kind = "server_stream"
 	}
-	service, method, _ := strings.Cut(strings.TrimPrefix(name, "/"), "/")
-	m := &methodCounter{started: c.started.WithLabelValues(kind, service, method)}
-	for code := range m.handled {
-		m.handled[code] = c.handled.WithLabelValues(kind, service, method, codes.Code(code).String())
+	service, name := path.Split(m.name)
+	service = strings.Trim(service, "/")
+	counter := &methodCounter{started: c.started.WithLabelValues(kind, service, name)}
+	for code := range counter.handled {
+		counter.handled[code] = c.handled.WithLabelValues(kind, service, name, codes.Code(code).String())
 	}
-	c.methods[name] = m
-}
-
-// addAll creates the counters for all methods of a server.
-func (c *callCounter) addAll(s *grpc.Server) {
-	for service, info := range s.GetServiceInfo() {
-		for _, m := range info.Methods {
-			c.add("/"+service+"/"+m.Name, m.IsClientStream, m.IsServerStream)
-		}
-	}
-	c.add(rangeStreamMethod, false, true)
-}
-
-// unary is a gRPC interceptor that counts unary calls.
-func (c *callCounter) unary(
-	ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler,
-) (any, error) {
-	m := c.methods[info.FullMethod]
-	m.started.Inc()
-	resp, err := next(ctx, r)
-	m.countHandled(err)
-	return resp, err
-}
-
-// stream is a gRPC interceptor that counts streaming calls.
-func (c *callCounter) stream(
-	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler,
-) error {
-	m := c.methods[info.FullMethod]
-	if m == nil {
-		return next(srv, stream) // there is no such method
-	}
-	m.started.Inc()
-	err := next(srv, stream)
-	m.countHandled(err)
-	return err
+	return counter
 }
 
 // countHandled counts a finished gRPC call under the status code of err.

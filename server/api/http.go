@@ -1,142 +1,132 @@
 package api
 
 import (
-	"context"
+	"bytes"
 	"encoding/json"
-	"errors"
-	"io"
+	"fmt"
+	"maps"
+	"net"
 	"net/http"
+	"net/http/pprof"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
-	"go.etcd.io/etcd/api/v3/etcdserverpb/gw"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
-
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
-// marshaler writes JSON as etcd's gateway does.
-var marshaler = &runtime.HTTPBodyMarshaler{Marshaler: &runtime.JSONPb{
-	MarshalOptions:   protojson.MarshalOptions{UseProtoNames: true},
-	UnmarshalOptions: protojson.UnmarshalOptions{DiscardUnknown: true},
-}}
+// The paths of the gateway that need special treatment.
+const (
+	txnPath       = "/v3/kv/txn"
+	watchPath     = "/v3/watch"
+	keepAlivePath = "/v3/lease/keepalive"
+	snapshotPath  = "/v3/maintenance/snapshot"
+	lockPath      = "/v3/lock/lock"
+	campaignPath  = "/v3/election/campaign"
+	observePath   = "/v3/election/observe"
+)
 
-// newGateway returns the JSON gateway, which translates for the gRPC services behind conn.
-func newGateway(ctx context.Context, conn *grpc.ClientConn) (*runtime.ServeMux, error) {
-	mux := runtime.NewServeMux(runtime.WithMarshalerOption(runtime.MIMEWildcard, marshaler),
-		runtime.WithMetadata(func(_ context.Context, r *http.Request) metadata.MD {
-			return metadata.Pairs(server.ClientKey, r.RemoteAddr)
-		}))
-	for _, register := range []func(context.Context, *runtime.ServeMux, *grpc.ClientConn) error{
-		gw.RegisterKVHandler, gw.RegisterWatchHandler, gw.RegisterLeaseHandler, gw.RegisterClusterHandler,
-		gw.RegisterMaintenanceHandler, gw.RegisterAuthHandler,
-	} {
-		if err := register(ctx, mux, conn); err != nil {
+// newHTTPHandler returns the handler for all HTTP requests of clients. status serves the paths that are not the API's.
+func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
+	mux := http.NewServeMux()
+	mux.Handle("/", status)
+	if !s.config.NoGateway {
+		gateway, err := s.newGateway()
+		if err != nil {
 			return nil, err
 		}
+		mux.Handle("/v3/", gateway)
 	}
-	return mux, nil
+	if s.config.V2 != nil {
+		mux.HandleFunc("/v2/", s.serveV2)
+	}
+	if s.config.Profile {
+		mux.HandleFunc("/debug/pprof/", pprof.Index)
+		mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+		mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
+		mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
+		mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
+	}
+	return s.limit(mux, s.checkAccess), nil
 }
 
-// serveCoordination registers the JSON endpoints of etcd's Lock and Election services on gateway.
-func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
-	for path, handler := range map[string]runtime.HandlerFunc{
-		"/v3/lock/lock":         jsonMethod(gateway, c.lock),
-		"/v3/lock/unlock":       jsonMethod(gateway, c.unlock),
-		"/v3/election/campaign": jsonMethod(gateway, c.campaign),
-		"/v3/election/proclaim": jsonMethod(gateway, c.proclaim),
-		"/v3/election/leader":   jsonMethod(gateway, c.findLeader),
-		"/v3/election/resign":   jsonMethod(gateway, c.resign),
-		"/v3/election/observe":  jsonStream(gateway, c.observe),
-	} {
-		if err := gateway.HandlePath(http.MethodPost, path, handler); err != nil {
-			return err
+// checkAccess applies etcd's rules for hosts and origins. It returns false if it has responded to the request.
+func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
+	for _, old := range []string{"/v3alpha/", "/v3beta/"} { // the prefixes of older clients
+		if rest, ok := strings.CutPrefix(r.URL.Path, old); ok {
+			r.URL.Path = "/v3/" + rest
 		}
 	}
-	return nil
-}
-
-// jsonMethod returns an HTTP handler that decodes a JSON request, calls the unary method rpc, and encodes its
-// response.
-func jsonMethod[Q, A any](gateway *runtime.ServeMux, rpc func(context.Context, *Q) (*A, error)) runtime.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-		var resp *A
-		request, err := decodeJSON[Q](r)
-		if err == nil {
-			resp, err = rpc(r.Context(), request)
-		}
-		if err != nil {
-			runtime.DefaultHTTPErrorHandler(r.Context(), gateway, marshaler, w, r, err)
-			return
-		}
-		w.Header().Set("Content-Type", "application/json")
-		_ = marshaler.NewEncoder(w).Encode(resp) // fails only if the client has disconnected
+	host, _, err := net.SplitHostPort(r.Host)
+	if err != nil {
+		host = r.Host
 	}
-}
-
-// jsonStream serves a server-streaming method to JSON clients, one response per line.
-func jsonStream[Q, A any](
-	gateway *runtime.ServeMux, do func(context.Context, *Q, func(*A) error) error,
-) runtime.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-		request, err := decodeJSON[Q](r)
-		if err == nil {
-			err = do(r.Context(), request, func(resp *A) error {
-				w.Header().Set("Content-Type", "application/json")
-				err := marshaler.NewEncoder(w).Encode(map[string]any{"result": resp})
-				return errors.Join(err, http.NewResponseController(w).Flush())
-			})
-		}
-		if r.Context().Err() == nil { // otherwise the client has disconnected
-			runtime.DefaultHTTPErrorHandler(r.Context(), gateway, marshaler, w, r, err)
-		}
+	// With TLS, the certificate already shows the client whether it has reached the host that it meant.
+	if r.TLS == nil && !allows(s.config.Hosts, host) {
+		s.clientGate.Warn("rejected an HTTP request for a host that is not on the whitelist",
+			"host", host, "remote-addr", r.RemoteAddr)
+		http.Error(w, fmt.Sprintf("castaway: the host %q is not in --host-whitelist, which protects against DNS "+
+			"rebinding (CVE-2018-5702); add it there, or use TLS", host), http.StatusMisdirectedRequest)
+		return false
 	}
-}
-
-// decodeJSON decodes r's body into a new request of type Q. An empty body yields the zero request.
-func decodeJSON[Q any](r *http.Request) (*Q, error) {
-	request := new(Q)
-	if err := marshaler.NewDecoder(r.Body).Decode(request); err != nil && !errors.Is(err, io.EOF) {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+	origin := "*"
+	if !allows(s.config.Origins, origin) {
+		origin = r.Header.Get("Origin")
 	}
-	return request, nil
+	if allows(s.config.Origins, origin) {
+		w.Header().Set("Access-Control-Allow-Origin", origin)
+		w.Header().Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
+		w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
+	}
+	return r.Method != http.MethodOptions
 }
 
-// allowOrigins adds CORS headers for the given origins; * allows all.
-func allowOrigins(origins []string, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		allowed := r.Header.Get("Origin")
-		if slices.Contains(origins, "*") {
-			allowed = "*"
-		}
-		if allowed == "*" || slices.Contains(origins, allowed) {
-			w.Header().Set("Access-Control-Allow-Origin", allowed)
-			w.Header().Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
-			w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
-		}
-		if r.Method != http.MethodOptions {
-			next.ServeHTTP(w, r)
-		}
+// allows reports whether a list of hosts or origins admits name. An empty list admits all, and so does *.
+func allows(list []string, name string) bool {
+	return len(list) == 0 || slices.Contains(list, "*") || slices.Contains(list, name)
+}
+
+// serveV2 serves the v2 API. Any read may list a directory, so it is a scan.
+func (s *Server) serveV2(w http.ResponseWriter, r *http.Request) {
+	x := w.(*exchange)
+	isWatch, _ := strconv.ParseBool(r.URL.Query().Get("wait")) // the v2 handler reports an invalid value
+	if isWatch {
+		defer x.endOnShutdown()()
+	}
+	if isWatch || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		s.config.V2.ServeHTTP(w, r)
+		return
+	}
+	response, grant, err := scan(r.Context(), &s.budgets, x.conn, func() (*bufferedResponse, int64, error) {
+		response := &bufferedResponse{header: http.Header{}, code: http.StatusOK}
+		s.config.V2.ServeHTTP(response, r)
+		return response, int64(max(response.Cap(), minBufferBytes)), nil
 	})
+	if err != nil {
+		writeError(w, r, err)
+		return
+	}
+	x.expect(grant)
+	maps.Copy(w.Header(), response.header)
+	w.WriteHeader(response.code)
+	_, _ = w.Write(response.Bytes()) // fails only if the client has disconnected
 }
 
-// newHTTPMux routes to the JSON gateway, also under the prefixes of older clients, and to the status endpoints.
-func newHTTPMux(b server.Backend, gateway, metrics http.Handler) *http.ServeMux {
-	mux := http.NewServeMux()
-	mux.Handle("/v3/", gateway)
-	for _, old := range []string{"/v3alpha/", "/v3beta/"} {
-		mux.HandleFunc(old, func(w http.ResponseWriter, r *http.Request) {
-			r.URL.Path = "/v3/" + strings.TrimPrefix(r.URL.Path, old)
-			gateway.ServeHTTP(w, r)
-		})
-	}
-	mux.Handle("/", newStatusHandler(b, metrics))
-	return mux
+// bufferedResponse is an http.ResponseWriter that keeps the response in memory.
+type bufferedResponse struct {
+	bytes.Buffer
+	header http.Header
+	code   int
+}
+
+func (b *bufferedResponse) Header() http.Header  { return b.header }
+func (b *bufferedResponse) WriteHeader(code int) { b.code = code }
+
+// connOf returns the connection on which r arrived, or nil if it did not pass a gate.
+func connOf(r *http.Request) *admission.Conn {
+	c, _ := r.Context().Value(connKey{}).(*admission.Conn)
+	return c
 }
 
 // newStatusHandler serves the health checks, /version and /metrics.

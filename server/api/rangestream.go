@@ -3,19 +3,14 @@ package api
 import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // rangeStreamMethod was added in etcd 3.7. This module requires only the 3.6 API, so as not to force an upgrade on
-// its users. The method is therefore served by an interceptor, and its responses are encoded manually.
+// its users. Its responses are therefore encoded manually.
 const rangeStreamMethod = "/etcdserverpb.KV/RangeStream"
 
 // A RangeStream message ends after maxPageKeys keys or maxPageBytes bytes of keys and values, whichever comes first.
@@ -23,23 +18,6 @@ const (
 	maxPageKeys  = 1000
 	maxPageBytes = 512 << 10
 )
-
-// rangeStreamer returns an interceptor that serves RangeStream, whether the generated code knows it or not.
-func rangeStreamer(b server.Backend) grpc.StreamServerInterceptor {
-	s := &service{backend: b}
-	return func(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-		if info.FullMethod != rangeStreamMethod {
-			return next(srv, stream)
-		}
-		return s.rangeStream(stream)
-	}
-}
-
-// unknownMethod rejects calls to methods that are not registered.
-func unknownMethod(_ any, stream grpc.ServerStream) error {
-	method, _ := grpc.MethodFromServerStream(stream)
-	return status.Errorf(codes.Unimplemented, "unknown method %s", method)
-}
 
 // rangeStream streams a Range response in pages. Only the last one has Header, More and Count.
 func (s *service) rangeStream(stream grpc.ServerStream) error {
@@ -74,15 +52,13 @@ func pageLength(pairs []kv.KeyValue) (n int) {
 
 // sendPage sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
 func sendPage(stream grpc.ServerStream, part *pb.RangeResponse) error {
-	data, err := marshal(part)
-	if err != nil {
+	r := newResponse(part)
+	data := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.BytesType), uint64(r.size))
+	data = append(data, make([]byte, r.size)...)
+	if err := r.marshalTo(data[len(data)-r.size:]); err != nil {
 		return err
 	}
 	var message emptypb.Empty
-	tag := protowire.AppendTag(nil, 1, protowire.BytesType)
-	message.ProtoReflect().SetUnknown(protowire.AppendBytes(tag, data))
+	message.ProtoReflect().SetUnknown(data)
 	return stream.SendMsg(&message)
 }
-
-// marshal encodes an etcdserverpb message. It works with the generated types of both etcd 3.6 and 3.7.
-func marshal(m protoadapt.MessageV1) ([]byte, error) { return proto.Marshal(protoadapt.MessageV2Of(m)) }

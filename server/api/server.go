@@ -1,156 +1,266 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
+	"log"
+	"log/slog"
+	"math"
 	"net"
 	"net/http"
-	_ "net/http/pprof" // for Config.Profile
-	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/soheilhy/cmux"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
-// Server serves etcd's API on any number of listeners.
+const (
+	// maxStatusConns bounds the connections of ServeStatus. They have a limit of their own, so that health checks still
+	// work when clients have used up theirs.
+	maxStatusConns = 32
+	// idleTimeout is the time after which an HTTP connection without requests is closed.
+	idleTimeout = 10 * time.Minute
+	// pipeBytes is the buffer of an in-process connection, in each direction.
+	pipeBytes = 256 << 10
+)
+
+// Server serves etcd's API on any number of listeners. It limits what clients can make it keep in memory; see
+// docs/serve/limits.md.
 type Server struct {
-	grpc     *grpc.Server
-	http     *http.Server
-	https    *http.Server
-	status   *http.Server
-	loopback *bufconn.Listener
-	gateway  *grpc.ClientConn
+	config  Config
+	budgets budgets
+	calls   *callCounter
+
+	// The gates admit the connections of Serve, of ServeStatus and of Dial.
+	clientGate, statusGate, pipeGate *admission.Gate
+	pipes                            *bufconn.Listener
+	grpc                             *grpc.Server
+	http, status                     *http.Server
+	// The JSON gateway calls a gRPC server of its own through the connection gateway, which all HTTP clients share.
+	gatewayServer *grpc.Server
+	gateway       *grpc.ClientConn
+	// exchanges holds the HTTP requests that the gateway is serving, by ID.
+	exchanges    sync.Map
+	lastExchange atomic.Uint64
+
+	// stopping ends when the server takes no more requests, and stopped when it abandons those in progress.
+	stopping, stopped     context.Context
+	beginStop, finishStop context.CancelFunc
+	// running counts the goroutines of the servers, and HTTP handlers. mu orders additions before the end of stopped.
+	mu      sync.Mutex
+	running sync.WaitGroup
+	// stop is Stop, run once.
+	stop func() error
 }
 
-// New returns a server for a backend. Call Stop to release its resources.
+// New returns a server for a backend. Call Shutdown or Stop to release its resources.
 func New(b server.Backend, c Config) (*Server, error) {
-	if c.ProgressInterval <= 0 {
-		c.ProgressInterval = 10 * time.Minute
+	c = c.withDefaults()
+	s := &Server{config: c, calls: newCallCounter(), pipes: bufconn.Listen(pipeBytes)}
+	if !c.Unlimited {
+		s.budgets = newBudgets()
 	}
-	if c.RequestBytes <= 0 {
-		c.RequestBytes = kv.MaxRequestBytes
-	}
-	// As in etcd, the message size limit allows for gRPC's overhead.
-	const overhead = 512 << 10
-	calls, messages := newCallCounter(), newCodec()
-	s := &Server{
-		grpc: grpc.NewServer(
-			grpc.MaxRecvMsgSize(c.RequestBytes+overhead), grpc.MaxConcurrentStreams(1<<31-1),
-			grpc.ForceServerCodecV2(messages),
-			grpc.NumStreamWorkers(256), // reuse goroutines, to avoid growing a new stack for each RPC
-			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}),
-			grpc.UnknownServiceHandler(unknownMethod),
-			grpc.UnaryInterceptor(calls.unary), grpc.ChainStreamInterceptor(calls.stream, rangeStreamer(b)),
-		),
-		loopback: bufconn.Listen(1 << 20),
-	}
-	Register(s.grpc, b, c)
-	calls.addAll(s.grpc)
+	s.stopping, s.beginStop = context.WithCancel(context.Background())
+	s.stopped, s.finishStop = context.WithCancel(context.Background())
+	s.stop = sync.OnceValue(s.release)
+
+	loopback := bufconn.Listen(pipeBytes)
 	var err error
 	s.gateway, err = grpc.NewClient("passthrough:gateway", grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
-			return s.loopback.DialContext(ctx)
+			return loopback.DialContext(ctx)
 		}),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<31-1)),
+		grpc.WithStaticStreamWindowSize(streamWindowBytes), grpc.WithStaticConnWindowSize(connWindowBytes),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32)),
 	)
 	if err != nil {
 		return nil, err
 	}
-	gateway, err := newGateway(context.Background(), s.gateway)
+	status := newStatusHandler(b, newMetrics(b, c.Quota,
+		append(c.Metrics, s.calls.started, s.calls.handled, s.calls.received, s.calls.sent)...))
+	handler, err := s.newHTTPHandler(status)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.gateway.Close())
 	}
-	if err := serveCoordination(gateway, &coordinator{service{c, b}}); err != nil {
-		return nil, err
+	s.http, s.status = s.newHTTPServer(handler), s.newHTTPServer(s.limit(status, nil))
+	s.grpc, s.gatewayServer = s.newGRPCServer(s.clientOptions()...), s.newGRPCServer()
+	methods := service{c, b, s.stopping}.methods()
+	register(s.grpc, methods, s.describe(false))
+	register(s.gatewayServer, methods, s.describe(true))
+
+	calls, requests, checks := admission.NewQueue(), admission.NewQueue(), admission.NewQueue()
+	gate := func(maxConns int, grpc, http *admission.Queue) *admission.Gate {
+		return admission.NewGate(admission.Config{
+			MaxConns: maxConns, MaxStreams: c.MaxConcurrentStreams, GRPC: grpc, HTTP: http, Log: c.Log,
+		})
 	}
-	metrics := newMetrics(b, c.Quota,
-		append(c.Metrics, calls.started, calls.handled, messages.received, messages.sent)...)
-	handler := newHTTPMux(b, gateway, metrics)
-	if c.Profile {
-		handler.Handle("/debug/pprof/", http.DefaultServeMux)
-	}
-	if c.V2 != nil {
-		handler.Handle("/v2/", c.V2)
-	}
-	s.http = &http.Server{Handler: allowOrigins(c.Origins, handler), ReadHeaderTimeout: time.Minute}
-	s.https = &http.Server{
-		Handler:           http.HandlerFunc(s.serveGRPCOrHTTP),
-		ReadHeaderTimeout: time.Minute,
-		TLSConfig:         withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 1 << 20},
-	}
-	s.status = &http.Server{Handler: newStatusHandler(b, metrics), ReadHeaderTimeout: time.Minute}
-	go func() { _ = s.grpc.Serve(s.loopback) }() // returns when Stop is called
+	s.clientGate, s.pipeGate = gate(c.MaxConnections, calls, requests), gate(math.MaxInt, calls, requests)
+	s.statusGate = gate(maxStatusConns, nil, checks)
+	// These only return when the server stops, because their listeners can't fail.
+	s.running.Go(func() { _ = s.grpc.Serve(calls) })
+	s.running.Go(func() { _ = s.gatewayServer.Serve(loopback) })
+	s.running.Go(func() { _ = s.http.Serve(requests) })
+	s.running.Go(func() { _ = s.status.Serve(checks) })
+	s.running.Go(func() { _ = s.pipeGate.Serve(s.pipes, nil) })
 	return s, nil
 }
 
-// Serve serves gRPC and HTTP on a listener, with TLS if tlsConfig is not nil. It returns nil after Stop.
+func (s *Server) newGRPCServer(options ...grpc.ServerOption) *grpc.Server {
+	return grpc.NewServer(append(options,
+		grpc.ForceServerCodecV2(rawCodec{}), grpc.MaxRecvMsgSize(s.config.maxMessageBytes()),
+		grpc.StaticStreamWindowSize(streamWindowBytes), grpc.StaticConnWindowSize(connWindowBytes),
+		grpc.WaitForHandlers(true),
+	)...)
+}
+
+// clientOptions returns the options of the gRPC server that clients connect to.
+func (s *Server) clientOptions() []grpc.ServerOption {
+	c := &s.config
+	return []grpc.ServerOption{
+		grpc.Creds(gateCredentials{insecure.NewCredentials()}),
+		grpc.ConnectionTimeout(admission.HandshakeTimeout),
+		grpc.MaxConcurrentStreams(c.MaxConcurrentStreams), grpc.MaxHeaderListSize(maxMetadataBytes),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: c.KeepAliveMinTime}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: c.KeepAliveInterval, Timeout: c.KeepAliveTimeout}),
+		grpc.NumStreamWorkers(256), // reuse goroutines, to avoid growing a new stack for each RPC
+	}
+}
+
+// gateCredentials tells gRPC the result of the TLS handshake that a gate has completed, for peer.Peer.AuthInfo.
+type gateCredentials struct {
+	credentials.TransportCredentials
+}
+
+// ServerHandshake implements credentials.TransportCredentials.
+func (g gateCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	state := c.(*admission.Conn).TLS
+	if state == nil {
+		return g.TransportCredentials.ServerHandshake(c)
+	}
+	level := credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}
+	return c, credentials.TLSInfo{State: *state, CommonAuthInfo: level}, nil
+}
+
+// connKey is the key of the *admission.Conn in the context of an HTTP request.
+type connKey struct{}
+
+func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
+	var protocols http.Protocols
+	protocols.SetHTTP1(true)
+	protocols.SetUnencryptedHTTP2(true) // the gate has removed TLS
+	headerBytes := maxHeaderBytes
+	if s.config.V2 != nil {
+		headerBytes = http.DefaultMaxHeaderBytes // clients of v2 put values into URLs
+	}
+	return &http.Server{
+		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
+		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytes,
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams:      int(min(s.config.MaxConcurrentStreams, math.MaxInt32)),
+			MaxReceiveBufferPerStream: streamWindowBytes, MaxReceiveBufferPerConnection: connWindowBytes,
+		},
+		BaseContext: func(net.Listener) context.Context { return s.stopped },
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, c)
+		},
+		ConnState: func(c net.Conn, state http.ConnState) {
+			if state == http.StateActive || state == http.StateIdle {
+				admission.ConnAt(c.LocalAddr()).SetIdle(state == http.StateIdle)
+			}
+		},
+	}
+}
+
+// httpErrorLog returns the log for net/http, whose messages any client can provoke.
+func (s *Server) httpErrorLog() *log.Logger {
+	return slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug)
+}
+
+// Serve serves gRPC and HTTP on a listener, with TLS if tlsConfig is not nil. Shutdown and Stop close the listener, and
+// Serve then returns nil.
 func (s *Server) Serve(l net.Listener, tlsConfig *tls.Config) error {
-	if tlsConfig != nil {
-		return ignoreClosed(s.https.Serve(tls.NewListener(l, withHTTP2(tlsConfig))))
-	}
-	m := cmux.New(l)
-	m.SetReadTimeout(time.Minute)
-	calls := m.Match(cmux.HTTP2())
-	requests := m.Match(cmux.Any())
-	go func() { _ = s.grpc.Serve(calls) }()    // returns after Stop, or when l is closed
-	go func() { _ = s.http.Serve(requests) }() // returns after Stop, or when l is closed
-	return ignoreClosed(m.Serve())
+	return s.clientGate.Serve(l, tlsConfig)
 }
 
-// withHTTP2 returns a copy of c that offers HTTP/2 and HTTP/1.1 through ALPN.
-func withHTTP2(c *tls.Config) *tls.Config {
-	c = c.Clone()
-	c.NextProtos = []string{"h2", "http/1.1"}
-	return c
-}
-
-// serveGRPCOrHTTP dispatches a request that arrived over TLS. There, plain HTTP clients also speak HTTP/2, so only
-// the content type identifies gRPC. This path is slower than gRPC's own transport.
-func (s *Server) serveGRPCOrHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
-		s.grpc.ServeHTTP(w, r)
-		return
-	}
-	s.http.Handler.ServeHTTP(w, r)
-}
-
-// ServeStatus serves only the health checks, /version and /metrics, with TLS if tlsConfig is not nil.
+// ServeStatus is like Serve, but serves only the health checks, /version and /metrics.
 func (s *Server) ServeStatus(l net.Listener, tlsConfig *tls.Config) error {
-	if tlsConfig != nil {
-		l = tls.NewListener(l, tlsConfig)
-	}
-	return ignoreClosed(s.status.Serve(l))
+	return s.statusGate.Serve(l, tlsConfig)
 }
 
-// Dial opens a connection to the gRPC services from within the process.
-func (s *Server) Dial(ctx context.Context) (net.Conn, error) { return s.loopback.DialContext(ctx) }
+// Dial opens a connection to the gRPC services from within the process. It does not count towards MaxConnections.
+func (s *Server) Dial(ctx context.Context) (net.Conn, error) { return s.pipes.DialContext(ctx) }
 
-// Shutdown stops the server after it has responded to the requests in progress, or when ctx ends.
-func (s *Server) Shutdown(context.Context) error { return s.Stop() }
+// Conn returns a client connection to the gRPC services from within the process. It ends with Stop.
+func (s *Server) Conn() grpc.ClientConnInterface { return s.gateway }
 
-// ignoreClosed returns nil if err only reports that the server was stopped.
-func ignoreClosed(err error) error {
-	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) ||
-		errors.Is(err, cmux.ErrServerClosed) || errors.Is(err, cmux.ErrListenerClosed) {
-		return nil
+// Shutdown stops the server after it has responded to the requests in progress. New requests, watches, keep-alive
+// streams, and waits for a lock or an election fail with etcd's "server stopped". It does not wait for clients that are
+// idle or don't read. If ctx ends first, Shutdown stops as Stop does, and returns the context's error.
+func (s *Server) Shutdown(ctx context.Context) error {
+	s.beginStop()
+	s.budgets.stop()
+	// The servers tell their clients to go away, and close each connection after its last response.
+	var servers, gates sync.WaitGroup
+	servers.Go(s.grpc.GracefulStop)
+	servers.Go(func() { _ = s.http.Shutdown(s.stopped) })   // ends with abandon
+	servers.Go(func() { _ = s.status.Shutdown(s.stopped) }) // ends with abandon
+	var errs [3]error
+	for i, g := range s.gates() {
+		gates.Go(func() { errs[i] = g.Drain(ctx) })
 	}
+	gates.Wait()
+	s.abandon()
+	servers.Wait()
+	return errors.Join(cmp.Or(errs[:]...), s.Stop())
+}
+
+// Stop closes all listeners and connections, and waits for the server's goroutines. Requests that are in progress may
+// take effect without a response. It may be called more than once, and during or after Shutdown.
+func (s *Server) Stop() error { return s.stop() }
+
+func (s *Server) gates() [3]*admission.Gate {
+	return [...]*admission.Gate{s.clientGate, s.statusGate, s.pipeGate}
+}
+
+// abandon closes all connections, which cancels their requests.
+func (s *Server) abandon() {
+	s.beginStop()
+	for _, g := range s.gates() {
+		g.Close()
+	}
+	s.budgets.stop()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.finishStop()
+}
+
+// release implements Stop.
+func (s *Server) release() error {
+	s.abandon()
+	err := errors.Join(s.gateway.Close(), s.http.Close(), s.status.Close())
+	s.grpc.Stop()
+	s.gatewayServer.Stop()
+	s.running.Wait()
 	return err
 }
 
-// Conn returns a connection to the gRPC services from within the process. It ends with Stop.
-func (s *Server) Conn() grpc.ClientConnInterface { return s.gateway }
-
-// Stop ends all connections. Requests that are in progress may take effect without a response.
-func (s *Server) Stop() error {
-	s.grpc.Stop() // may also close the listener that the HTTP server shares, hence ignoreClosed
-	return errors.Join(s.gateway.Close(), ignoreClosed(s.http.Close()), s.https.Close(), s.status.Close())
+// enter counts a goroutine for which Stop must wait. It returns false if it is too late for that.
+func (s *Server) enter() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopped.Err() != nil {
+		return false
+	}
+	s.running.Add(1)
+	return true
 }

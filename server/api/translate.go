@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unsafe"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -83,12 +84,12 @@ func enumFromWire(n int32) uint8 {
 }
 
 func txnFromWire(r *pb.TxnRequest) kv.TxnRequest {
-	var txn kv.TxnRequest
+	txn := kv.TxnRequest{Compare: slices.Grow([]kv.Compare(nil), len(r.Compare))}
 	for _, c := range r.Compare {
 		txn.Compare = append(txn.Compare, kv.Compare{
-			Key: string(c.Key), End: string(c.RangeEnd),
-			Target:   kv.Target(enumFromWire(int32(c.Target))),
-			Operator: kv.Operator(enumFromWire(int32(c.Result))),
+			Key: string(c.GetKey()), End: string(c.GetRangeEnd()),
+			Target:   kv.Target(enumFromWire(int32(c.GetTarget()))),
+			Operator: kv.Operator(enumFromWire(int32(c.GetResult()))),
 			Number:   compareOperand(c),
 			Value:    string(c.GetValue()),
 		})
@@ -100,7 +101,7 @@ func txnFromWire(r *pb.TxnRequest) kv.TxnRequest {
 
 // compareOperand returns the numeric operand for the comparison's target, or 0 if there is none.
 func compareOperand(c *pb.Compare) int64 {
-	switch c.Target {
+	switch c.GetTarget() {
 	case pb.Compare_VERSION:
 		return c.GetVersion()
 	case pb.Compare_CREATE:
@@ -116,24 +117,34 @@ func compareOperand(c *pb.Compare) int64 {
 
 // operationsFromWire converts the operations of a transaction branch from etcd's protobuf types.
 func operationsFromWire(ops []*pb.RequestOp) (requests []kv.Request) {
+	requests = slices.Grow(requests, len(ops))
 	for _, op := range ops {
-		var r kv.Request
-		switch op := op.Request.(type) {
-		case *pb.RequestOp_RequestRange:
-			r = RequestFromWire(op.RequestRange)
-		case *pb.RequestOp_RequestPut:
-			r = RequestFromWire(op.RequestPut)
-		case *pb.RequestOp_RequestDeleteRange:
-			r = RequestFromWire(op.RequestDeleteRange)
-		case *pb.RequestOp_RequestTxn:
-			r = RequestFromWire(op.RequestTxn)
+		var r kv.Request // validation rejects nil
+		if request := operationOf(op); request != nil {
+			r = RequestFromWire(request)
 		}
 		requests = append(requests, r)
 	}
 	return requests
 }
 
+// operationOf returns the request in an operation of a transaction, or nil if there is none.
+func operationOf(op *pb.RequestOp) any {
+	switch {
+	case op.GetRequestPut() != nil:
+		return op.GetRequestPut()
+	case op.GetRequestRange() != nil:
+		return op.GetRequestRange()
+	case op.GetRequestDeleteRange() != nil:
+		return op.GetRequestDeleteRange()
+	case op.GetRequestTxn() != nil:
+		return op.GetRequestTxn()
+	}
+	return nil
+}
+
 // ResponseToWire converts a response to a pointer to an etcdserverpb message. Its header has only the revision.
+// Its keys and values share their memory with the response, and must not be modified.
 func ResponseToWire(response kv.Response) any {
 	header := &pb.ResponseHeader{Revision: int64(response.At())}
 	switch r := response.(type) {
@@ -144,11 +155,7 @@ func ResponseToWire(response kv.Response) any {
 	case kv.DeleteRangeResponse:
 		return &pb.DeleteRangeResponse{Header: header, Deleted: r.Deleted, PrevKvs: pairsToWire(r.PrevKVs)}
 	case kv.TxnResponse:
-		txn := &pb.TxnResponse{Header: header, Succeeded: r.Succeeded}
-		for _, op := range r.Responses {
-			txn.Responses = append(txn.Responses, operationToWire(op))
-		}
-		return txn
+		return &pb.TxnResponse{Header: header, Succeeded: r.Succeeded, Responses: operationsToWire(r.Responses)}
 	case kv.CompactResponse:
 		return &pb.CompactionResponse{Header: header}
 	case kv.LeaseGrantResponse:
@@ -162,7 +169,7 @@ func ResponseToWire(response kv.Response) any {
 			Header: header, ID: int64(r.ID), TTL: int64(r.TTL), GrantedTTL: int64(r.Granted),
 		}
 		for _, k := range r.Keys {
-			out.Keys = append(out.Keys, []byte(k))
+			out.Keys = append(out.Keys, readOnlyBytes(k))
 		}
 		return out
 	case kv.LeaseListResponse:
@@ -182,25 +189,42 @@ func ResponseToWire(response kv.Response) any {
 	}
 }
 
-// operationToWire converts the result of one operation in a transaction to etcd's protobuf type.
-func operationToWire(response kv.Response) *pb.ResponseOp {
-	switch r := ResponseToWire(response).(type) {
-	case *pb.RangeResponse:
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}
-	case *pb.PutResponse:
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponsePut{ResponsePut: r}}
-	case *pb.DeleteRangeResponse:
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: r}}
-	case *pb.TxnResponse:
-		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseTxn{ResponseTxn: r}}
-	default:
-		panic(fmt.Sprintf("api: %T in a transaction", response))
+// operationsToWire converts the results of the operations in a transaction to etcd's protobuf types.
+func operationsToWire(responses []kv.Response) []*pb.ResponseOp {
+	out := newMessages[pb.ResponseOp](len(responses))
+	for i, response := range responses {
+		switch r := ResponseToWire(response).(type) {
+		case *pb.RangeResponse:
+			out[i].Response = &pb.ResponseOp_ResponseRange{ResponseRange: r}
+		case *pb.PutResponse:
+			out[i].Response = &pb.ResponseOp_ResponsePut{ResponsePut: r}
+		case *pb.DeleteRangeResponse:
+			out[i].Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: r}
+		case *pb.TxnResponse:
+			out[i].Response = &pb.ResponseOp_ResponseTxn{ResponseTxn: r}
+		default:
+			panic(fmt.Sprintf("api: %T in a transaction", response))
+		}
 	}
+	return out
 }
 
-func pairsToWire(pairs []kv.KeyValue) (out []*mvccpb.KeyValue) {
+// newMessages returns n zero messages, in two allocations instead of one for each. It returns nil if n is 0.
+func newMessages[M any](n int) []*M {
+	if n == 0 {
+		return nil
+	}
+	messages, pointers := make([]M, n), make([]*M, n)
+	for i := range messages {
+		pointers[i] = &messages[i]
+	}
+	return pointers
+}
+
+func pairsToWire(pairs []kv.KeyValue) []*mvccpb.KeyValue {
+	out := newMessages[mvccpb.KeyValue](len(pairs))
 	for i := range pairs {
-		out = append(out, pairToWire(&pairs[i]))
+		setPair(out[i], &pairs[i])
 	}
 	return out
 }
@@ -209,11 +233,18 @@ func pairToWire(pair *kv.KeyValue) *mvccpb.KeyValue {
 	if pair == nil {
 		return nil
 	}
-	return &mvccpb.KeyValue{
-		Key: []byte(pair.Key), Value: []byte(pair.Value), Lease: int64(pair.Lease), Version: pair.Version,
-		CreateRevision: int64(pair.CreateRevision), ModRevision: int64(pair.ModRevision),
-	}
+	return setPair(&mvccpb.KeyValue{}, pair)
 }
+
+func setPair(out *mvccpb.KeyValue, pair *kv.KeyValue) *mvccpb.KeyValue {
+	out.Key, out.Value = readOnlyBytes(pair.Key), readOnlyBytes(pair.Value)
+	out.Lease, out.Version = int64(pair.Lease), pair.Version
+	out.CreateRevision, out.ModRevision = int64(pair.CreateRevision), int64(pair.ModRevision)
+	return out
+}
+
+// readOnlyBytes returns the bytes of s without copying them, for a message that is only going to be encoded.
+func readOnlyBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
 func eventToWire(e *kv.Event) *mvccpb.Event {
 	out := &mvccpb.Event{Kv: pairToWire(&e.KV), PrevKv: pairToWire(e.Prev)}
@@ -237,7 +268,8 @@ func WatchFromWire(r *pb.WatchCreateRequest) watch.CreateRequest {
 	}
 }
 
-// WatchToWire translates a response of a watch stream. Its header has only the revision.
+// WatchToWire translates a response of a watch stream. Its header has only the revision. Its keys and values share
+// their memory with the response, and must not be modified.
 func WatchToWire(r watch.Response) *pb.WatchResponse {
 	response := &pb.WatchResponse{
 		Header:          &pb.ResponseHeader{Revision: int64(r.Revision)},

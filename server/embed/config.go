@@ -131,6 +131,7 @@ func (c *Config) apiConfig(metrics ...prometheus.Collector) api.Config {
 		ClientURLs:           c.AdvertiseURLs,
 		Quota:                cmp.Or(c.Limits.Quota, machine.DefaultQuota),
 		RequestBytes:         c.Limits.RequestBytes,
+		TxnOps:               c.Limits.TxnOps,
 		ProgressInterval:     c.ProgressInterval,
 		Metrics:              metrics,
 		Origins:              c.Origins,

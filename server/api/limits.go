@@ -1,0 +1,187 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"math"
+	"net"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/castaway-kv/castaway/server/internal/admission"
+)
+
+const (
+	// maxCallsPerConn bounds the requests in progress and the open streams of one connection.
+	maxCallsPerConn = 1 << 16
+	// maxMetadataBytes bounds the headers of a gRPC call, and maxHeaderBytes those of an HTTP request.
+	maxMetadataBytes = 16 << 10
+	maxHeaderBytes   = 64 << 10
+	// streamWindowBytes is the HTTP/2 flow-control window of a stream, and so the most that a request occupies while
+	// it waits to be read. gRPC widens the window for a message that is being read. With static windows, gRPC sends no
+	// pings to estimate the bandwidth.
+	streamWindowBytes = 64 << 10
+	connWindowBytes   = 2 << 20
+	// A request of at most freeRequestBytes and freeElements needs no grant, apart from its place among the calls.
+	freeRequestBytes = 4 << 10
+	freeElements     = 64
+	// elementBytes is the memory that one message in a transaction takes once it is decoded and translated.
+	elementBytes = 256
+	// maxSmallResponseBytes separates small responses from large ones.
+	maxSmallResponseBytes = 64 << 10
+	// maxFewKeys is the most keys that a response may have without its request counting as a scan.
+	maxFewKeys = 256
+	// chunkBytes is the unit in which a client's progress with a large message is measured.
+	chunkBytes = 256 << 10
+	// slotBytes is the amount for which one call counts where only the number of calls is limited. It sets the rate at
+	// which the client of such a call must read, if others are waiting.
+	slotBytes = 1 << 20
+)
+
+// budgets holds the resources that clients compete for. A call takes them in the order of the fields, so calls can't
+// deadlock. The exception is scans, whose holders never wait for anything else. docs/serve/limits.md explains the
+// amounts.
+type budgets struct {
+	// calls counts requests in progress and open streams. There is no waiting for it.
+	calls *admission.Budget
+	// requests is the memory for encoded requests, and decoded that for decoded transactions.
+	requests, decoded *admission.Budget
+	// scans has a slot for each read of many keys that is executing.
+	scans *admission.Budget
+	// results has a slot for each call that keeps a result of many keys until the client has made room for it.
+	results *admission.Budget
+	// clones has a slot for each snapshot or hash.
+	clones *admission.Budget
+	// small, large and streamed are the memory for encoded responses that clients have yet to read. They are separate
+	// so that neither large responses nor stalled streams can hold up a small response.
+	small, large, streamed *admission.Budget
+}
+
+func newBudgets() budgets {
+	budget := func(total, share, guaranteed int64) *admission.Budget {
+		return admission.NewBudget(admission.Limits{Total: total, Share: share, Guaranteed: guaranteed})
+	}
+	return budgets{
+		calls:    budget(2*maxCallsPerConn, maxCallsPerConn, 64),
+		requests: budget(128<<20, 32<<20, 64<<10),
+		decoded:  budget(64<<20, 16<<20, 256<<10),
+		scans:    budget(64*slotBytes, 16*slotBytes, 0),
+		results:  budget(64*slotBytes, 16*slotBytes, 0),
+		clones:   budget(4*slotBytes, 2*slotBytes, 0),
+		small:    budget(128<<20, 32<<20, 256<<10),
+		large:    budget(256<<20, 64<<20, 1<<20),
+		streamed: budget(256<<20, 64<<20, 2<<20),
+	}
+}
+
+// stop ends all waiting for the budgets.
+func (b *budgets) stop() {
+	for _, budget := range []*admission.Budget{
+		b.calls, b.requests, b.decoded, b.scans, b.results, b.clones, b.small, b.large, b.streamed,
+	} {
+		budget.Stop()
+	}
+}
+
+// forResponse returns the budget for the only response to a request.
+func (b *budgets) forResponse(bytes int64) *admission.Budget {
+	if bytes <= maxSmallResponseBytes {
+		return b.small
+	}
+	return b.large
+}
+
+// acquire waits for an amount of a budget. Its errors are gRPC statuses.
+func acquire(ctx context.Context, b *admission.Budget, c *admission.Conn, amount int64) (admission.Grant, error) {
+	grant, err := b.Acquire(ctx, c, amount)
+	return grant, admissionError(err)
+}
+
+// admissionError converts an error from a budget to a gRPC status error. It returns nil for nil.
+func admissionError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, admission.ErrExhausted):
+		return rpctypes.ErrGRPCRequestTooManyRequests
+	case errors.Is(err, admission.ErrStopping):
+		return rpctypes.ErrGRPCStopped
+	case errors.Is(err, net.ErrClosed):
+		return wireError(context.Canceled)
+	}
+	return wireError(err)
+}
+
+// scan executes a read of many keys, and returns its result with a grant for the response. read returns the result and
+// the memory that the response needs.
+//
+// That amount is only known afterwards, and results that wait for a grant take memory too. So if there is no room, scan
+// drops the result, waits, and reads again.
+func scan[R any](
+	ctx context.Context, b *budgets, c *admission.Conn, read func() (R, int64, error),
+) (result R, grant admission.Grant, err error) {
+	attempt := func() (result R, bytes int64, err error) {
+		slot, err := acquire(ctx, b.scans, c, slotBytes)
+		if err != nil {
+			return result, 0, err
+		}
+		defer slot.Release()
+		return read()
+	}
+	for granted := int64(0); ; {
+		var bytes int64
+		var none R
+		if result, bytes, err = attempt(); err != nil {
+			grant.Release()
+			return none, grant, err
+		}
+		if bytes <= 2*granted { // the result may have grown a little in the meantime
+			return result, grant, nil
+		}
+		grant.Release()
+		if grant, ok := b.forResponse(bytes).TryAcquire(c, bytes); ok {
+			return result, grant, nil
+		}
+		result, granted = none, bytes
+		if grant, err = acquire(ctx, b.forResponse(bytes), c, bytes); err != nil {
+			return none, grant, err
+		}
+	}
+}
+
+// estimate returns the most keys or leases that the response to an etcdserverpb request can have, and whether the
+// request may change anything.
+func estimate(request any) (keys int64, writes bool) {
+	const unbounded = math.MaxInt32
+	switch r := request.(type) {
+	case *pb.RangeRequest:
+		switch {
+		case len(r.GetRangeEnd()) == 0 || r.CountOnly:
+			return 1, false
+		case r.Limit > 0:
+			return min(r.Limit, unbounded), false
+		}
+		return unbounded, false
+	case *pb.DeleteRangeRequest:
+		if len(r.GetRangeEnd()) > 0 && r.PrevKv {
+			return unbounded, true
+		}
+	case *pb.TxnRequest:
+		for _, ops := range [...][]*pb.RequestOp{r.GetSuccess(), r.GetFailure()} {
+			for _, op := range ops {
+				k, w := estimate(operationOf(op))
+				keys, writes = keys+k, writes || w
+			}
+		}
+		return keys, writes
+	case *pb.LeaseLeasesRequest:
+		return unbounded, false
+	case *pb.LeaseTimeToLiveRequest:
+		if r.Keys {
+			return unbounded, false
+		}
+		return 0, false
+	}
+	return 1, true
+}

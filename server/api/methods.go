@@ -1,0 +1,159 @@
+package api
+
+import (
+	"context"
+	"path"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/castaway-kv/castaway/server"
+)
+
+// method is a gRPC method. The methods are listed here, instead of being registered by etcd's generated code, because
+// that code reads and decodes a request before any limit can be applied.
+type method struct {
+	// name is the full name, such as /etcdserverpb.KV/Range.
+	name   string
+	traits trait
+	// A unary method has newRequest and unary, and a streaming method has stream.
+	newRequest func() any
+	unary      func(ctx context.Context, request any) (any, error)
+	stream     func(grpc.ServerStream) error
+}
+
+// trait is a set of properties of a method.
+type trait uint8
+
+const (
+	// manyRequests: the client sends a stream of requests.
+	manyRequests trait = 1 << iota
+	// endless: the stream only ends when the client wants it to.
+	endless
+	// blocking: the response waits for other clients.
+	blocking
+	// clones: the method works on a clone of the whole state.
+	clones
+)
+
+func (m *method) is(t trait) bool { return m.traits&t != 0 }
+
+// methods returns all methods of etcd's gRPC services and of the gRPC health service.
+func (s service) methods() (all []method) {
+	add := func(service string, methods ...method) {
+		for _, m := range methods {
+			m.name = "/" + service + "/" + m.name
+			all = append(all, m)
+		}
+	}
+	k, l, m := &kvService{service: s}, &leaseService{service: s}, &maintenanceService{service: s}
+	c, a, co := &clusterService{service: s}, &authService{service: s}, &coordinator{s}
+	w, h := &watchService{service: s}, health.NewServer()
+	add("etcdserverpb.KV", unary("Range", k.Range), unary("Put", k.Put), unary("DeleteRange", k.DeleteRange),
+		unary("Txn", k.Txn), unary("Compact", k.Compact), method{name: "RangeStream", stream: s.rangeStream})
+	add("etcdserverpb.Watch", bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", w.Watch))
+	add("etcdserverpb.Lease", unary("LeaseGrant", l.LeaseGrant), unary("LeaseRevoke", l.LeaseRevoke),
+		unary("LeaseTimeToLive", l.LeaseTimeToLive), unary("LeaseLeases", l.LeaseLeases),
+		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", l.LeaseKeepAlive))
+	add("etcdserverpb.Maintenance", unary("Alarm", m.Alarm), unary("Status", m.Status),
+		unary("Defragment", m.Defragment), unary("MoveLeader", m.MoveLeader), unary("Downgrade", m.Downgrade),
+		unary("Hash", m.Hash).with(clones), unary("HashKV", m.HashKV).with(clones),
+		serverStream[pb.SnapshotResponse]("Snapshot", m.Snapshot).with(clones))
+	add("etcdserverpb.Cluster", unary("MemberList", c.MemberList), unary("MemberAdd", c.MemberAdd),
+		unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
+		unary("MemberPromote", c.MemberPromote))
+	add("etcdserverpb.Auth", unary("AuthStatus", a.AuthStatus), unary("AuthEnable", a.AuthEnable),
+		unary("AuthDisable", a.AuthDisable), unary("Authenticate", a.Authenticate),
+		unary("UserAdd", a.UserAdd), unary("UserGet", a.UserGet), unary("UserList", a.UserList),
+		unary("UserDelete", a.UserDelete), unary("UserChangePassword", a.UserChangePassword),
+		unary("UserGrantRole", a.UserGrantRole), unary("UserRevokeRole", a.UserRevokeRole),
+		unary("RoleAdd", a.RoleAdd), unary("RoleGet", a.RoleGet), unary("RoleList", a.RoleList),
+		unary("RoleDelete", a.RoleDelete), unary("RoleGrantPermission", a.RoleGrantPermission),
+		unary("RoleRevokePermission", a.RoleRevokePermission))
+	add(lockService, unary("Lock", co.lock).with(blocking), unary("Unlock", co.unlock))
+	add(electionService, unary("Campaign", co.campaign).with(blocking), unary("Proclaim", co.proclaim),
+		unary("Leader", co.leader), unary("Resign", co.resign),
+		method{name: "Observe", traits: endless, stream: co.serveObserve})
+	add("grpc.health.v1.Health", unary("Check", h.Check), unary("List", h.List),
+		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless))
+	return all
+}
+
+func (m method) with(t trait) method {
+	m.traits |= t
+	return m
+}
+
+// unary describes a method with the request type Q and the response type A.
+func unary[Q, A any](name string, handle func(context.Context, *Q) (*A, error)) method {
+	return method{
+		name: name, newRequest: func() any { return new(Q) },
+		unary: func(ctx context.Context, request any) (any, error) { return handle(ctx, request.(*Q)) },
+	}
+}
+
+// serverStream describes a method that sends a stream of A. S is the interface of the stream in the generated code.
+func serverStream[A, Q, S any](name string, handle func(*Q, S) error) method {
+	return method{name: name, stream: func(stream grpc.ServerStream) error {
+		request := new(Q)
+		if err := stream.RecvMsg(request); err != nil {
+			return err
+		}
+		return handle(request, any(&grpc.GenericServerStream[Q, A]{ServerStream: stream}).(S))
+	}}
+}
+
+// bidiStream describes a method that receives a stream of Q and sends a stream of A.
+func bidiStream[Q, A, S any](name string, handle func(S) error) method {
+	return method{name: name, traits: manyRequests | endless, stream: func(stream grpc.ServerStream) error {
+		return handle(any(&grpc.GenericServerStream[Q, A]{ServerStream: stream}).(S))
+	}}
+}
+
+// register registers methods on g. describe adds a method, under its short name, to the description of its service.
+func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc, string, *method)) {
+	services := map[string]*grpc.ServiceDesc{}
+	for i := range methods {
+		service, name := path.Split(methods[i].name)
+		if services[service] == nil {
+			services[service] = &grpc.ServiceDesc{ServiceName: strings.Trim(service, "/")}
+		}
+		describe(services[service], name, &methods[i])
+	}
+	for _, d := range services {
+		g.RegisterService(d, nil)
+	}
+}
+
+// Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b. Unlike a Server, it
+// does not protect the process from its clients.
+func Register(g *grpc.Server, b server.Backend, c Config) {
+	methods := service{c, b, context.Background()}.methods()
+	register(g, methods, func(d *grpc.ServiceDesc, name string, m *method) {
+		if m.unary != nil {
+			d.Methods = append(d.Methods, grpc.MethodDesc{MethodName: name, Handler: m.handleUnary})
+			return
+		}
+		d.Streams = append(d.Streams, grpc.StreamDesc{
+			StreamName: name, ServerStreams: true, ClientStreams: m.is(manyRequests),
+			Handler: func(_ any, stream grpc.ServerStream) error { return m.stream(stream) },
+		})
+	})
+}
+
+// handleUnary is a grpc.MethodHandler, as protoc-gen-go-grpc would generate it.
+func (m *method) handleUnary(
+	_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor, //nolint:revive // gRPC's
+) (any, error) {
+	request := m.newRequest()
+	if err := decode(request); err != nil {
+		return nil, err
+	}
+	if intercept == nil {
+		return m.unary(ctx, request)
+	}
+	return intercept(ctx, request, &grpc.UnaryServerInfo{FullMethod: m.name}, m.unary)
+}

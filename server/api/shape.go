@@ -1,0 +1,138 @@
+package api
+
+import (
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Decoding a transaction takes stack for each level of nesting, and up to a hundred times its size in memory. The
+// functions in this file measure an encoded transaction first, in linear time.
+
+const (
+	// maxTxnDepth is the deepest nesting that kv.DecodeRequest reads back from the log. Each level uses up one of a
+	// transaction's operations, so only a raised limit on operations lets a valid transaction reach it.
+	maxTxnDepth = kv.MaxTxnOps + 1
+	// maxCheapElements is the number of messages up to which a transaction with too many operations is still decoded,
+	// so that it gets the first of its errors in etcd's order.
+	maxCheapElements = 4096
+)
+
+// Field numbers in TxnRequest, and in RequestOp.
+const (
+	compareField, successField, failureField protowire.Number = 1, 2, 3
+	nestedTxnField                           protowire.Number = 4
+)
+
+// txnShape is what has been measured of a transaction.
+type txnShape struct {
+	// elements is the number of messages in the transaction, at all levels.
+	elements int
+	// tooWide is set if it has more operations than are allowed.
+	tooWide bool
+}
+
+// result returns the number of messages in the transaction, or kv.ErrTooManyOps if it is not worth decoding.
+func (s *txnShape) result() (elements int, err error) {
+	if s.tooWide && s.elements > maxCheapElements {
+		return 0, kv.ErrTooManyOps
+	}
+	return s.elements, nil
+}
+
+// checkTxn returns the number of messages in an encoded TxnRequest. maxOps is the limit of kv.Limits. It fails with
+// kv.ErrTooManyOps, or with a gRPC status if the encoding is malformed.
+func checkTxn(data []byte, maxOps int) (elements int, err error) {
+	var s txnShape
+	if err := s.measure(data, maxOps, 1); err != nil {
+		return 0, err
+	}
+	return s.result()
+}
+
+func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
+	if depth > maxTxnDepth {
+		return kv.ErrTooManyOps
+	}
+	var lengths [failureField + 1]int
+	err := forEachMessage(txn, func(field protowire.Number, _ []byte) error {
+		if field <= failureField {
+			s.elements++
+			lengths[field]++
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	used := max(lengths[compareField], lengths[successField], lengths[failureField])
+	s.tooWide = s.tooWide || used > maxOps
+	return forEachMessage(txn, func(field protowire.Number, op []byte) error {
+		if field != successField && field != failureField {
+			return nil
+		}
+		return forEachMessage(op, func(field protowire.Number, request []byte) error {
+			if s.elements++; field != nestedTxnField {
+				return nil
+			}
+			return s.measure(request, maxOps-used, depth+1)
+		})
+	})
+}
+
+// forEachMessage calls visit for each length-delimited field of an encoded message. It skips other fields, among them
+// groups, whose nesting package protowire limits.
+func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) error {
+	for len(data) > 0 {
+		field, kind, n := protowire.ConsumeTag(data)
+		if n < 0 {
+			return malformed(protowire.ParseError(n))
+		}
+		data = data[n:]
+		var value []byte
+		if kind == protowire.BytesType {
+			value, n = protowire.ConsumeBytes(data)
+		} else {
+			n = protowire.ConsumeFieldValue(field, kind, data)
+		}
+		if n < 0 {
+			return malformed(protowire.ParseError(n))
+		}
+		if data = data[n:]; kind == protowire.BytesType {
+			if err := visit(field, value); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkJSONTxn is checkTxn for JSON. It leaves syntax errors to the decoder. It does not tell the lists of a
+// transaction apart, so it only finds those that are too long by themselves.
+func checkJSONTxn(data []byte, maxOps int) (elements int, err error) {
+	var s txnShape
+	// commas counts those of each open object or array. A level of transactions opens three: {"success":[{
+	var commas [3*maxTxnDepth + 2]int
+	depth, inString := 0, false
+	for i := 0; i < len(data); i++ {
+		switch c := data[i]; {
+		case inString && c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case inString:
+		case c == '{' || c == '[':
+			if depth++; depth == len(commas) {
+				return 0, kv.ErrTooManyOps
+			}
+			commas[depth] = 0
+			s.elements++
+		case c == ',':
+			commas[depth]++
+		case (c == '}' || c == ']') && depth > 0:
+			s.tooWide = s.tooWide || c == ']' && commas[depth] >= maxOps
+			depth--
+		}
+	}
+	return s.result()
+}

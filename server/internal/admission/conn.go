@@ -1,0 +1,142 @@
+package admission
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"net"
+	"sync/atomic"
+)
+
+// Conn is a client connection that a Gate has admitted. It reads and writes plain text. BeginWork and EndWork may be
+// called on a nil Conn.
+type Conn struct {
+	net.Conn
+	// TLS is the state after the handshake, or nil without TLS.
+	TLS *tls.ConnectionState
+
+	gate *Gate
+	// raw is the connection below TLS.
+	raw net.Conn
+	// closed ends when the connection is closed.
+	closed     context.Context
+	markClosed context.CancelFunc
+
+	// unread holds the bytes that were read to identify the protocol, and that the server has yet to see.
+	unread          []byte
+	readAck, ownAck ackFilter
+
+	// spare is the list of the Gate that holds the connection at place, or nil if the connection is in use. The Gate's
+	// mutex protects changes.
+	spare atomic.Pointer[list.List]
+	place *list.Element
+	// working counts the requests that the server is executing. activity grows with the bytes written, and by
+	// minDrainBytes with each request that ends.
+	working, activity atomic.Int64
+}
+
+// localAddr is the local address of a Conn. It carries the Conn, because gRPC only shows addresses to its handlers.
+type localAddr struct {
+	net.Addr
+	conn *Conn
+}
+
+// LocalAddr returns an address from which ConnAt recovers c.
+func (c *Conn) LocalAddr() net.Addr { return localAddr{c.raw.LocalAddr(), c} }
+
+// ConnAt returns the Conn whose LocalAddr method returned addr, or nil if there is none.
+func ConnAt(addr net.Addr) *Conn {
+	local, _ := addr.(localAddr)
+	return local.conn
+}
+
+// Read implements net.Conn.
+func (c *Conn) Read(p []byte) (int, error) {
+	for len(c.unread) == 0 && c.readAck.active && len(p) > 0 {
+		n, err := c.Conn.Read(p)
+		if c.unread = c.readAck.filter(p[:n]); err != nil && len(c.unread) == 0 {
+			return 0, err
+		}
+	}
+	if len(c.unread) == 0 {
+		return c.Conn.Read(p)
+	}
+	n := copy(p, c.unread)
+	if c.unread = c.unread[n:]; len(c.unread) == 0 {
+		c.unread = nil
+	}
+	return n, nil
+}
+
+// Write implements net.Conn.
+func (c *Conn) Write(p []byte) (int, error) {
+	if c.ownAck.active {
+		if _, err := c.Conn.Write(c.ownAck.filter(p)); err != nil {
+			return 0, err
+		}
+		return len(p), nil
+	}
+	n, err := c.Conn.Write(p)
+	c.activity.Add(int64(n))
+	return n, err
+}
+
+// CloseWrite shuts down the sending side if the connection can. net/http uses it to deliver an error response to a
+// client that is still sending.
+func (c *Conn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return nil
+}
+
+// Close implements net.Conn.
+func (c *Conn) Close() error {
+	defer c.gate.remove(c)
+	return c.Conn.Close()
+}
+
+// abort closes the connection without TLS's closing message, which blocks if the client does not read.
+func (c *Conn) abort() {
+	_ = c.raw.Close() // it may be closed already
+	c.gate.remove(c)
+}
+
+// SetIdle says whether the connection may be closed to make room for another. A new connection may.
+func (c *Conn) SetIdle(idle bool) {
+	if !idle && c.spare.Load() == nil {
+		return
+	}
+	g := c.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	c.setSpare(nil)
+	if _, open := g.conns[c]; open && idle {
+		c.setSpare(&g.idle)
+	}
+}
+
+// setSpare moves c to the end of one of its Gate's lists, or to none.
+func (c *Conn) setSpare(to *list.List) {
+	if from := c.spare.Swap(to); from != nil {
+		from.Remove(c.place)
+	}
+	if to != nil {
+		c.place = to.PushBack(c)
+	}
+}
+
+// BeginWork reports that the server is executing a request of this connection. Gate.Drain waits for EndWork.
+func (c *Conn) BeginWork() {
+	if c != nil {
+		c.working.Add(1)
+	}
+}
+
+// EndWork reports that a response is ready, so that the rest is up to the client.
+func (c *Conn) EndWork() {
+	if c != nil {
+		c.activity.Add(minDrainBytes)
+		c.working.Add(-1)
+	}
+}
