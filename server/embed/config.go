@@ -47,7 +47,7 @@ type Config struct {
 	// TLS applies to all https and unixs URLs.
 	TLS TLS
 
-	// Origins lists the web origins that may use the HTTP endpoints (--cors); * means all, and empty means none.
+	// Origins lists the web origins that may use the HTTP endpoints (--cors). As in etcd, empty or * means all.
 	Origins []string
 	// Hosts lists the host names that HTTP requests without TLS may be addressed to (--host-whitelist), as a defense
 	// against DNS rebinding. Empty or * means all.
