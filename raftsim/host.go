@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
@@ -123,6 +124,10 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	core.KeepEntries, core.MaxChunk, core.ClockDrift = c.Snapshots.Keep, c.Snapshots.Chunk, c.Clocks.Drift
 	state := machine.DefaultConfig(uint64(h.id))
 	state.Quota, state.Budget = c.Quota, c.StepBudget
+	if c.StepBudget > 0 && c.StepBudget < machine.DefaultBudget { // so that watchers lag and their events are evicted
+		state.Watch.Buffer = c.StepBudget * (watch.DefaultBuffer / machine.DefaultBudget)
+		state.Watch.TotalBuffer = 2 * state.Watch.Buffer
+	}
 	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
 	state.Watch.Rules, state.User = c.Rules.Watch, wrapUserMachine(c.Machine)
 	return replica.Config{

@@ -84,7 +84,8 @@ type WatchCreate struct {
 }
 
 // WatchCredit is flow control for a watch stream: it allows N more responses. A stream starts with no credit. Without
-// credit its watchers lag, so a slow client does not grow the member's memory.
+// credit its watchers lag, so a slow client does not grow the member's memory. The driver must return the credit for a
+// response once it has sent it, because until then the response counts against the limit on buffered events.
 type WatchCredit struct {
 	Stream uint64
 	N      int

@@ -15,6 +15,8 @@ import (
 type leaderlessState struct {
 	// requests holds the client requests that wait for a leader to be elected, oldest first.
 	requests []waitingRequest
+	// streams lists the IDs of the watch streams that require a leader, in ascending order.
+	streams []uint64
 	// since is when the member lost its leader. It is valid if noLeader is set.
 	since    time.Duration
 	noLeader bool
@@ -93,18 +95,33 @@ func (r *Replica) cancelLeaderlessWatches(now time.Duration) {
 	if now < r.watchCancelTime() {
 		return
 	}
-	for _, s := range slices.Clone(r.streams) {
-		if s.requireLeader {
-			r.closeStream(WatchClose{s.number})
-			end := watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}
-			r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{s.number, end})
-		}
+	// The deadline stays in the past until the following steps have canceled the rest.
+	n := min(len(l.streams), int(r.machine.Budget()))
+	for _, id := range l.streams[:n] {
+		r.findStream(id).Close()
+		end := watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}
+		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{id, end})
+	}
+	l.streams = l.streams[n:]
+}
+
+// addStream records that a watch stream requires a leader.
+func (l *leaderlessState) addStream(id uint64) {
+	if i, found := slices.BinarySearch(l.streams, id); !found {
+		l.streams = slices.Insert(l.streams, i, id)
+	}
+}
+
+// removeStream forgets a closed watch stream.
+func (l *leaderlessState) removeStream(id uint64) {
+	if i, found := slices.BinarySearch(l.streams, id); found {
+		l.streams = slices.Delete(l.streams, i, i+1)
 	}
 }
 
 // watchCancelTime returns when this leaderless member will cancel the watch streams that set RequireLeader.
 func (r *Replica) watchCancelTime() time.Duration {
-	if !r.leaderless.noLeader || !slices.ContainsFunc(r.streams, func(s watchStream) bool { return s.requireLeader }) {
+	if !r.leaderless.noLeader || len(r.leaderless.streams) == 0 {
 		return never
 	}
 	return r.leaderless.since + 3*r.config.Raft.MinElectionTimeout

@@ -39,7 +39,6 @@ type Replica struct {
 	// read index is applied.
 	queries         []raft.ReadReady
 	corruptionCheck corruptionCheck
-	streams         []watchStream
 	leaderless      leaderlessState
 	// sequence is the last RequestID.Sequence assigned to a proposal or read since Open.
 	sequence uint64
@@ -118,6 +117,7 @@ func (r *Replica) beginStep() {
 	o.Sync, o.Trim, o.Save, o.Installed, o.Removed = false, 0, nil, nil, false
 	r.budget = r.machine.Budget()
 	clear(o.Replies) // they may hold large responses and clones
+	clear(o.WatchResponses) // their events may be large
 	o.Sends, o.Replies, o.WatchResponses, o.Chunks = o.Sends[:0], o.Replies[:0], o.WatchResponses[:0], o.Chunks[:0]
 	clear(o.Applied)
 	o.Applied, o.Appended = o.Applied[:0], 0
@@ -224,7 +224,7 @@ func (r *Replica) Clone() *Replica {
 	c.pending = slices.Clone(r.pending)
 	c.reads = slices.Clone(r.reads)
 	c.queries = slices.Clone(r.queries)
-	c.streams = slices.Clone(r.streams)
+	c.leaderless.streams = slices.Clone(r.leaderless.streams)
 	c.leaderless.requests = slices.Clone(r.leaderless.requests)
 	c.out = Effects{}
 	if !r.disk.started {

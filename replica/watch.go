@@ -1,23 +1,9 @@
 package replica
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
-
-// watchStream is one client's stream of watch responses.
-type watchStream struct {
-	// number is the stream ID that the caller of Step chose. The id field is the watch.Hub's ID for the same stream.
-	number uint64
-	id     watch.StreamID
-	// credit is how many more responses the client accepts.
-	credit int
-	// requireLeader means that the stream is canceled if the member stays without a leader.
-	requireLeader bool
-}
 
 // createWatcher adds a watcher to a client's stream, opening the stream if necessary. It rejects the watch on a
 // learner, or if the client requires a leader and none is known.
@@ -29,8 +15,9 @@ func (r *Replica) createWatcher(in WatchCreate) {
 		r.refuseWatch(in.Stream, kv.ErrNoLeader)
 	default:
 		r.openStream(in.Stream).Create(in.Create)
-		s := r.findStream(in.Stream)
-		s.requireLeader = s.requireLeader || in.RequireLeader
+		if in.RequireLeader {
+			r.leaderless.addStream(in.Stream)
+		}
 	}
 }
 
@@ -43,80 +30,62 @@ func (r *Replica) refuseWatch(streamID uint64, err error) {
 // openStream returns the client's watch stream with streamID, creating it if necessary.
 func (r *Replica) openStream(streamID uint64) *watch.Stream {
 	if s := r.findStream(streamID); s != nil {
-		return r.machine.Watches().Stream(s.id)
+		return s
 	}
-	s := r.machine.Watches().Open()
-	r.streams = append(r.streams, watchStream{number: streamID, id: s.ID()})
-	return s
+	return r.machine.Watches().OpenAs(watch.StreamID(streamID))
+}
+
+// findStream returns the client's watch stream with streamID, or nil if there is none.
+func (r *Replica) findStream(streamID uint64) *watch.Stream {
+	return r.machine.Watches().Stream(watch.StreamID(streamID))
 }
 
 // cancelWatcher removes watcher in.ID from a client's watch stream, if that stream is open.
 func (r *Replica) cancelWatcher(in WatchCancel) {
 	if s := r.findStream(in.Stream); s != nil {
-		r.machine.Watches().Stream(s.id).Cancel(in.ID)
+		s.Cancel(in.ID)
 	}
 }
 
 // tickStream sends periodic progress notifications to the stream's idle watchers that requested them.
 func (r *Replica) tickStream(in WatchTick) {
 	if s := r.findStream(in.Stream); s != nil {
-		r.machine.Watches().Stream(s.id).Tick()
+		s.Tick()
 	}
 }
 
-// addCredit allows a watch stream to deliver in.N more responses.
+// addCredit allows a watch stream to deliver in.N more responses, and releases the memory of as many earlier ones.
 func (r *Replica) addCredit(in WatchCredit) {
 	if s := r.findStream(in.Stream); s != nil {
-		s.credit += in.N
+		s.Grant(in.N)
 	}
 }
 
 // requestProgress requests a progress notification on a client's watch stream, if that stream is open.
 func (r *Replica) requestProgress(in WatchProgress) {
 	if s := r.findStream(in.Stream); s != nil {
-		r.machine.Watches().Stream(s.id).RequestProgress()
+		s.RequestProgress()
 	}
 }
 
 // closeStream closes a client's watch stream and removes its watchers.
 func (r *Replica) closeStream(in WatchClose) {
 	if s := r.findStream(in.Stream); s != nil {
-		r.machine.Watches().Stream(s.id).Close()
-		r.streams = slices.DeleteFunc(r.streams, func(x watchStream) bool { return x.number == in.Stream })
+		s.Close()
+		r.leaderless.removeStream(in.Stream)
 	}
 }
 
-// findStream returns the client's watch stream with streamID, or nil if there is none.
-func (r *Replica) findStream(streamID uint64) *watchStream {
-	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == streamID })
-	if i < 0 {
-		return nil
-	}
-	return &r.streams[i]
+// WatchCongested reports whether the client of a watch stream has left so many answers unread that the driver must not
+// accept further requests from it. A WatchCredit may end that.
+func (r *Replica) WatchCongested(streamID uint64) bool {
+	s := r.findStream(streamID)
+	return s != nil && s.Congested()
 }
 
 // deliverWatchResponses moves queued watch responses to the effects, as far as each stream's flow control allows.
 func (r *Replica) deliverWatchResponses() {
-	if len(r.streams) == 0 {
-		return
-	}
-	for s := range r.machine.Watches().Ready() {
-		i, _ := slices.BinarySearchFunc(r.streams, s.ID(), func(x watchStream, id watch.StreamID) int {
-			return cmp.Compare(x.id, id)
-		})
-		r.deliverTo(&r.streams[i], s)
-	}
-}
-
-// deliverTo moves responses from s to Effects.WatchResponses, until s is empty or clientStream has no flow-control
-// credit left.
-func (r *Replica) deliverTo(clientStream *watchStream, s *watch.Stream) {
-	for clientStream.credit > 0 {
-		response, ok := s.Next()
-		if !ok {
-			return
-		}
-		clientStream.credit--
-		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{clientStream.number, response})
-	}
+	r.machine.Watches().Flush(func(id watch.StreamID, response watch.Response) {
+		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{uint64(id), response})
+	})
 }

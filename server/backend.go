@@ -45,6 +45,9 @@ type WatchStream interface {
 	// Next acknowledges one response, so that the member may send another. Call it after each response.
 	Next()
 
+	// AwaitCapacity blocks while the reader has left many answers to requests unread, so that a server can stop reading
+	// the client's requests. It returns the context's error if that ends first. The reader itself must not call it.
+	AwaitCapacity(ctx context.Context) error
 	// Create adds a watcher to the stream. The watcher's first response says whether it was created.
 	Create(watch.CreateRequest)
 	// Cancel removes the watcher with the given ID.

@@ -34,6 +34,7 @@ func (n *Node) isStopped() bool {
 // runTimer wakes the replica for its deadlines and its background work, until the node stops.
 func (n *Node) runTimer() {
 	defer n.timer.Stop()
+	defer n.endStreams()
 	for {
 		select {
 		case <-n.stopped:

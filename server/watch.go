@@ -2,34 +2,51 @@ package server
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// watchBufferLen is how many responses a stream buffers. A slower reader lags, and later catches up from the store's
-// history at no cost in memory.
+// watchBufferLen is how many responses a stream's channel holds. Further ones wait in the replica, or in the store's
+// history.
 const watchBufferLen = 16
 
 // nodeStream implements WatchStream for a Node. It is safe for concurrent use.
 type nodeStream struct {
-	node      *Node
+	node *Node
+	// number is the stream's ID in the replica.
+	number    uint64
 	responses chan watch.Response
-	// number is the stream's ID in the replica. Only the node's event loop may access it.
-	number uint64
-	// open is set once the replica has created the stream. Only the node's event loop may access it.
+	// numSent counts the calls of Next for which the replica has not been given credit yet.
+	numSent atomic.Int64
+	// credited signals AwaitCapacity that the replica has been given credit, or that the stream has ended.
+	credited chan struct{}
+	// open is set once the replica has created the stream. Node.mu guards it.
 	open bool
 }
 
 // Watch opens a watch stream without watchers. The caller must close it.
 func (n *Node) Watch(context.Context) WatchStream {
-	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen)}
-	n.locked(func() {
+	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen), credited: make(chan struct{}, 1)}
+	if !n.locked(func() {
 		n.lastStream++
 		s.number = n.lastStream
 		n.streams[s.number] = s
-	})
+	}) {
+		close(s.responses)
+	}
 	return s
+}
+
+// endStreams ends all watch streams of a node that has stopped.
+func (n *Node) endStreams() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, s := range n.streams {
+		close(s.responses)
+	}
+	clear(n.streams)
 }
 
 // Responses returns the stream's responses in order. The reader must call Next after each of them.
@@ -38,14 +55,47 @@ func (s *nodeStream) Responses() <-chan watch.Response { return s.responses }
 // Err returns ErrStopped, because a stream only ends when the node stops.
 func (*nodeStream) Err() error { return ErrStopped }
 
-// Next acknowledges one response, so that the replica may send another.
+// Next acknowledges one response. The replica is told once the channel is empty, which saves a step for each of the
+// other responses.
 func (s *nodeStream) Next() {
-	s.submit(func() replica.Input { return replica.WatchCredit{Stream: s.number, N: 1} })
+	if s.numSent.Add(1); len(s.responses) > 0 {
+		return
+	}
+	s.step(replica.WatchCredit{Stream: s.number, N: int(s.numSent.Swap(0))})
+	s.signalCredit()
+}
+
+// signalCredit makes AwaitCapacity look at the stream again.
+func (s *nodeStream) signalCredit() {
+	select {
+	case s.credited <- struct{}{}:
+	default: // a signal is already pending
+	}
+}
+
+// AwaitCapacity blocks while the reader has left many answers unread, and the stream is open. It returns ErrStopped or
+// the context's error. Only one goroutine may call it at a time.
+func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
+	for congested := false; s.node.locked(func() { congested = s.node.replica.WatchCongested(s.number) }); {
+		if !congested {
+			return nil
+		}
+		select {
+		case <-s.credited:
+		case <-s.node.stopped:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return ErrStopped
 }
 
 // Create adds a watcher. The first response about it says that it was created, or why not.
 func (s *nodeStream) Create(r watch.CreateRequest) {
 	s.node.locked(func() {
+		if s.node.streams[s.number] == nil {
+			return // the replica would open the closed stream again, and nobody would close it
+		}
 		s.node.step(replica.WatchCreate{Stream: s.number, Create: r})
 		if !s.open {
 			s.open = true // the replica has just created the stream
@@ -55,19 +105,13 @@ func (s *nodeStream) Create(r watch.CreateRequest) {
 }
 
 // Cancel removes a watcher. There is a response if the stream has one with that ID.
-func (s *nodeStream) Cancel(id watch.ID) {
-	s.submit(func() replica.Input { return replica.WatchCancel{Stream: s.number, ID: id} })
-}
+func (s *nodeStream) Cancel(id watch.ID) { s.step(replica.WatchCancel{Stream: s.number, ID: id}) }
 
 // RequestProgress requests a notification that all events so far have been sent. There is none while a watcher lags.
-func (s *nodeStream) RequestProgress() {
-	s.submit(func() replica.Input { return replica.WatchProgress{Stream: s.number} })
-}
+func (s *nodeStream) RequestProgress() { s.step(replica.WatchProgress{Stream: s.number}) }
 
 // Tick sends a progress notification to each watcher that requested them and has had no events since the last one.
-func (s *nodeStream) Tick() {
-	s.submit(func() replica.Input { return replica.WatchTick{Stream: s.number} })
-}
+func (s *nodeStream) Tick() { s.step(replica.WatchTick{Stream: s.number}) }
 
 // Close removes all watchers. There are no more responses.
 func (s *nodeStream) Close() {
@@ -75,10 +119,8 @@ func (s *nodeStream) Close() {
 		s.node.step(replica.WatchClose{Stream: s.number})
 		delete(s.node.streams, s.number)
 	})
+	s.signalCredit()
 }
 
-// submit builds an input and passes it to the replica, both on the node's event loop. The input can't be built
-// earlier, because the event loop assigns the stream's ID.
-func (s *nodeStream) submit(in func() replica.Input) {
-	s.node.locked(func() { s.node.step(in()) })
-}
+// step passes an input to the replica, unless the node has stopped.
+func (s *nodeStream) step(in replica.Input) { s.node.locked(func() { s.node.step(in) }) }

@@ -94,6 +94,10 @@ func (s *watchStream) Next() {
 	s.flush()
 }
 
+// AwaitCapacity implements server.WatchStream. It never blocks, because the simulation must not depend on how fast the
+// client reads.
+func (*watchStream) AwaitCapacity(context.Context) error { return nil }
+
 // send queues r for the Responses channel, without blocking.
 func (s *watchStream) send(r watch.Response) {
 	s.queue = append(s.queue, r)

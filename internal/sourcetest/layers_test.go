@@ -48,7 +48,8 @@ var alone = []string{"raftsim/internal/disk"}
 // package belongs here if its results depend only on its arguments, and if it does
 // I/O only with a Reader, Writer or file system that it receives.
 var pureImports = []string{
-	"bufio", "bytes", "cmp", "compress/flate", "container/heap", "embed", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
+	"bufio", "bytes", "cmp", "compress/flate", "container/heap", "container/list",
+	"embed", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
 	"errors", "fmt", "hash", "hash/crc32", "hash/crc64", "hash/fnv", "io", "io/fs", "iter", "maps", "math", "math/bits", "slices",
 	"sort", "strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
 	"github.com/google/btree",

@@ -134,6 +134,7 @@ func (s *script) doMore(word string, a *arguments) error {
 
 func (s *script) begin(a *arguments) {
 	config := testConfig()
+	config.Budget = 1 << 20 // the end of a step also ends a batch of events
 	for len(a.words) > 0 {
 		switch word := a.next(); word {
 		case "quota":

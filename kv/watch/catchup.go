@@ -6,115 +6,157 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// maxBatchRevisions limits how many revisions with matching events lagging watchers catch up on at a time, as in etcd.
-const maxBatchRevisions = 1000
-
-// catchUp reads the next batch of history for all watchers of the stream that lag, and adds the events to the queue.
-// Watchers that have reached the newest revision are up to date again.
-func (s *Stream) catchUp() {
-	s.cancelCompacted()
-	if len(s.lagging) == 0 {
-		s.full = false
-		return
-	}
-	from := s.lagging[0].next
-	for _, w := range s.lagging {
-		from = min(from, w.next)
-	}
-	s.hub.ensureIndexes()
-	b := catchUpBatch{stream: s, reached: s.hub.revision}
-	b.read(from)
-	for _, w := range b.watchers {
-		s.push(w, Response{ID: w.id, Revision: s.hub.revision, Events: w.batch})
-		w.batch = nil
-	}
-	s.advance(b.reached)
+// scan reads the store's history for the lagging watchers of all streams. It works in passes, like an elevator that
+// only carries passengers upward. A pass starts at the oldest revision that a watcher waits for, picks up the others on
+// its way, and ends when no watcher is left in it.
+type scan struct {
+	// waiting contains the watchers that wait to be picked up, ordered by their next revision.
+	waiting tree
+	// index contains the watchers in the pass, ordered by span.
+	index tree
+	// position is the next revision to read.
+	position kv.Revision
+	// end is the last revision at which the pass picks up watchers. Without it, newcomers could prolong a pass forever.
+	end      kv.Revision
+	dispatch dispatch
+	// numStreams counts the streams that have watchers in waiting or index.
+	numStreams int
 }
 
-// cancelCompacted cancels the watchers whose next events have been compacted.
-func (s *Stream) cancelCompacted() {
-	compacted := s.hub.history.Compacted()
-	var lost []*watcher
-	for _, w := range s.lagging {
-		if s.hub.config.Rules.IsCompacted(w.next, compacted) {
-			lost = append(lost, w)
+// busy reports whether the scan has work to do.
+func (c *scan) busy() bool { return c.waiting.len() > 0 || c.index.len() > 0 || c.dispatch.active() }
+
+// nextWaiting returns the next watcher that this pass picks up, or nil.
+func (c *scan) nextWaiting() *watcher {
+	w, _ := c.waiting.search(func(w *watcher) bool { return w.next >= c.position })
+	if w == nil || w.next > c.end {
+		return nil
+	}
+	return w
+}
+
+// runScan continues the scan as far as the budget allows.
+func (h *Hub) runScan() {
+	for c := &h.scan; c.busy() && h.budget.available(); {
+		switch w := c.nextWaiting(); {
+		case c.dispatch.active():
+			h.deliverPast()
+		case w != nil && (c.index.len() == 0 || w.next == c.position):
+			h.pickUp(w)
+		case c.index.len() == 0:
+			c.position = c.waiting.first().next
+			c.end = max(c.position, h.revision)
+		case c.position > h.fanOut.begun:
+			w = c.index.first()
+			w.move(upToDate, c.position)
+		case h.isCompacted(c.position):
+			h.cancelCompacted(c.index.first())
+		case w != nil:
+			h.readHistory(min(w.next-1, h.fanOut.begun))
+		default:
+			h.readHistory(h.fanOut.begun)
 		}
 	}
-	for _, w := range lost {
-		s.drop(w)
-		s.push(nil, Response{ID: w.id, Canceled: true, CompactRevision: compacted})
+}
+
+// pickUp adds the waiting watcher w to the pass, unless it needs no history or its history is gone.
+func (h *Hub) pickUp(w *watcher) {
+	switch {
+	case h.isCompacted(w.next):
+		h.cancelCompacted(w)
+	case w.next > h.fanOut.begun:
+		w.move(upToDate, w.next)
+	default:
+		h.scan.position = w.next
+		w.move(scanning, w.next)
 	}
 }
 
-// advance moves all lagging watchers past lastReadRev, and marks them up to date if that is the newest revision.
-func (s *Stream) advance(lastReadRev kv.Revision) {
-	still := s.lagging[:0]
-	for _, w := range s.lagging {
-		w.next = max(w.next, lastReadRev+1)
-		w.lagging = lastReadRev < s.hub.revision
-		if w.lagging {
-			still = append(still, w)
-		}
-	}
-	clear(s.lagging[len(still):])
-	s.lagging = still
-	if len(still) == 0 {
-		s.full = false
+// isCompacted reports whether the events of a revision are gone.
+func (h *Hub) isCompacted(revision kv.Revision) bool {
+	return h.config.Rules.IsCompacted(revision, h.history.Compacted())
+}
+
+// cancelCompacted cancels w because its next events have been compacted.
+func (h *Hub) cancelCompacted(w *watcher) {
+	w.move(canceled, w.next)
+	if !w.stream.closed {
+		w.stream.push(Response{ID: w.id, Canceled: true, CompactRevision: h.history.Compacted()})
 	}
 }
 
-// catchUpBatch collects one bounded batch of past events for the lagging watchers of a stream.
-type catchUpBatch struct {
-	stream *Stream
-	// watchers lists the lagging watchers that have at least one event in this batch.
-	watchers []*watcher
-	// revisions counts the store revisions that have contributed events to this batch.
-	revisions int
-	// last is the revision of the newest event in this batch.
-	last kv.Revision
-	// size is the size of the batch's events in bytes, counted once for each watcher that receives them.
-	size int
-	// reached is the last store revision that was scanned for this batch, whether or not it had matching events.
-	reached kv.Revision
-}
-
-// read collects the store's events, starting at startRev, until the batch is full or history ends.
-func (b *catchUpBatch) read(startRev kv.Revision) {
-	store := b.stream.hub.history
-	history, err := store.Events(max(startRev, store.Compacted()))
+// readHistory delivers the revisions from the scan's position to last, as far as the budget allows.
+func (h *Hub) readHistory(last kv.Revision) {
+	c := &h.scan
+	history, err := h.history.Events(max(c.position, h.history.Compacted()))
 	if err != nil {
-		panic(fmt.Sprintf("watch: the events from revision %d on: %v", startRev, err))
+		panic(fmt.Sprintf("watch: the events from revision %d on: %v", c.position, err))
 	}
-	last := startRev - 1
+	h.budget.spend(1)
 	for revision, events := range history {
-		for _, e := range events {
-			if b.isFull() && b.stream.hub.config.Rules.MayEndBatch(last, revision) {
-				b.reached = last
-				return
-			}
-			b.stream.index.find(e.KV.Key, func(w *watcher) { b.add(w, e) })
-			last = revision
+		h.budget.spend(len(events) / 2) // the store builds them, which costs more than a copy
+		if revision > last {
+			break
+		}
+		c.position = revision + 1
+		c.dispatch.start(events)
+		if h.deliverPast(); revision == last || !h.budget.available() || c.index.len() == 0 {
+			return
+		}
+	}
+	c.position = last + 1
+}
+
+// deliverPast queues the events of the revision that the scan has read, as far as the budget allows. A watcher whose
+// stream has no room leaves the pass.
+func (h *Hub) deliverPast() {
+	c := &h.scan
+	for {
+		w := c.dispatch.next(&c.index, &h.budget)
+		if w == nil {
+			return
+		}
+		s, selected := w.stream, c.dispatch.selectFor(w, &h.budget)
+		// Streams that catch up together share half of the total, so that they don't evict each other's events.
+		limit := min(h.config.Buffer>>s.backoff, h.config.TotalBuffer/2/c.numStreams)
+		switch {
+		case s.closed:
+			w.move(canceled, w.next)
+		case len(selected.events) == 0:
+		case w.batch != nil && s.hasRoom(selected.size, limit):
+			s.extend(w.batch, selected)
+		case s.hasRoom(overhead+selected.size, limit):
+			w.batch = s.pushEvents(w, h.revision, selected)
+		default:
+			s.full = true
+			w.move(lagging, c.dispatch.revision())
 		}
 	}
 }
 
-// isFull reports whether the batch has reached its limit on revisions or on bytes.
-func (b *catchUpBatch) isFull() bool {
-	return b.revisions >= maxBatchRevisions || b.size >= b.stream.hub.config.Buffer
+// mayCatchUp reports whether s has lagging watchers, and has finished the last round of catching up.
+func (s *Stream) mayCatchUp() bool {
+	return s.lagging.len() > 0 && s.numToEnlist == 0 && s.numInScan == 0
 }
 
-// add adds e to w's next response, if w is lagging and e passes its filters.
-func (b *catchUpBatch) add(w *watcher, e kv.Event) {
-	if !w.lagging || !w.wantsEvent(&e) {
+// catchUp begins a round, in which the stream's oldest lagging watchers read history until they are up to date or the
+// queue is full. Their number is limited, because a few large events may end the round for all of them.
+func (s *Stream) catchUp() {
+	s.numToEnlist = min(s.lagging.len(), s.hub.config.Budget)
+	s.backoff = max(0, s.backoff-1)
+	busy := s.hub.scan.busy()
+	if s.work(); !busy { // otherwise this step would do the work of other streams
+		s.hub.runScan()
+	}
+}
+
+// enlist passes the stream's oldest lagging watcher to the scan.
+func (s *Stream) enlist() {
+	w := s.lagging.first()
+	if w == nil { // the client has canceled the rest
+		s.numToEnlist = 0
 		return
 	}
-	if len(w.batch) == 0 {
-		b.watchers = append(b.watchers, w)
-	}
-	w.addToBatch(e)
-	b.size += eventSize(&e)
-	if b.last != e.KV.ModRevision {
-		b.last = e.KV.ModRevision
-		b.revisions++
-	}
+	s.numToEnlist--
+	w.move(waiting, w.next)
 }

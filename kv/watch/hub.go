@@ -2,9 +2,8 @@ package watch
 
 import (
 	"cmp"
-	"fmt"
+	"container/list"
 	"iter"
-	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -21,18 +20,27 @@ type History interface {
 	Events(from kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], error)
 }
 
-// Config configures a hub.
+// Config configures a hub. A limit of 0 means its default.
 type Config struct {
-	// Buffer limits the memory that a stream uses for unread responses, in bytes. Only a
-	// single revision can exceed it. It also limits how much history is read at a time.
+	// Buffer limits the unread responses of one stream, in bytes. Only a single response can exceed it.
 	Buffer int
-	// Budget is the most work that one call does, in changes scanned and watchers visited.
+	// TotalBuffer limits the unread events of all streams together, in bytes. Those that have been read but not
+	// acknowledged are limited to half of it in addition, plus one response per stream.
+	TotalBuffer int
+	// MaxWatchers limits the number of watchers. A watcher counts once more for every 256 bytes of its span.
+	MaxWatchers int
+	// Budget limits the work of one step, in units such as one event looked up or one watcher visited.
 	Budget int
 	Rules  Rules
 }
 
-// DefaultBuffer is a suitable Config.Buffer for production.
-const DefaultBuffer = 1 << 20
+// The defaults of Config, which suit production.
+const (
+	DefaultBuffer      = 1 << 20
+	DefaultTotalBuffer = 64 << 20
+	DefaultMaxWatchers = 1_000_000
+	DefaultBudget      = 4096
+)
 
 // StreamID identifies a stream within its hub and in clones of the hub.
 type StreamID uint64
@@ -43,144 +51,128 @@ type Hub struct {
 	history History
 	// revision is the newest store revision of which the hub has been notified.
 	revision kv.Revision
-	// index finds the active watchers of a key, across all streams.
-	index index
-	// unindexed is set in a fresh clone, whose key-to-watcher indexes are built lazily by ensureIndexes.
-	unindexed bool
+	budget   budget
+	fanOut   fanOut
+	scan     scan
 
 	streams      map[StreamID]*Stream
 	lastStreamID StreamID
 	// numCreated counts the watchers created so far, and provides their sequence numbers.
 	numCreated uint64
-	// ready lists the streams that may have responses to read: exactly those with inReadyList set (invariant 1).
-	ready []*Stream
-	// notified is Notify's scratch list of the watchers that match an event of the current revision.
-	notified []*watcher
+	// weight is the total weight of all watchers, which Config.MaxWatchers limits.
+	weight int
+	// ready lists the streams that Ready has yet to return: exactly those with inReady set.
+	ready fifo[*Stream]
+	// working lists the streams with unfinished work of their own: exactly those with inWorking set.
+	working fifo[*Stream]
+
+	// buffering lists the streams whose evictable size is not 0, the least recently read first.
+	buffering list.List
+	// evictable and unacknowledged are the sums of the sizes that the open streams record under these names, in bytes.
+	evictable, unacknowledged int
 }
+
+// budget accounts for the work of the current step.
+type budget struct {
+	// spent counts all units of work so far. The step must end when it reaches limit.
+	spent, limit int64
+}
+
+// eventsPerUnit is how many events are copied or measured in the time that it takes to visit a watcher.
+const eventsPerUnit = 8
+
+// available reports whether the step may begin another unit of work.
+func (b *budget) available() bool { return b.spent < b.limit }
+
+// allow lets the step do n more units of work.
+func (b *budget) allow(n int) { b.limit = b.spent + int64(n) }
+
+// spend records n units of work.
+func (b *budget) spend(n int) { b.spent += int64(n) }
+
+// spendOnEvents records that n events were copied or measured.
+func (b *budget) spendOnEvents(n int) { b.spend(n / eventsPerUnit) }
 
 // New returns a hub without streams, for a store at its newest revision.
 func New(config Config, history History) *Hub {
-	return &Hub{
-		config: config, history: history, revision: history.Revision(),
-		index: newIndex(), streams: map[StreamID]*Stream{},
+	config.Buffer = cmp.Or(config.Buffer, DefaultBuffer)
+	config.TotalBuffer = cmp.Or(config.TotalBuffer, DefaultTotalBuffer)
+	config.MaxWatchers = cmp.Or(config.MaxWatchers, DefaultMaxWatchers)
+	config.Budget = cmp.Or(config.Budget, DefaultBudget)
+	revision := history.Revision()
+	h := &Hub{
+		config: config, history: history, revision: revision, streams: map[StreamID]*Stream{},
+		fanOut: fanOut{index: tree{compare: bySpan}, begun: revision, finished: revision},
+		scan:   scan{index: tree{compare: bySpan}, waiting: tree{compare: byNext}},
 	}
+	h.budget.allow(config.Budget)
+	return h
 }
 
 // Open creates a watch stream without watchers. Usually each client has one stream.
-func (h *Hub) Open() *Stream {
-	h.lastStreamID++
-	s := &Stream{hub: h, id: h.lastStreamID, watchers: map[ID]*watcher{}, index: newIndex()}
-	h.streams[s.id] = s
+func (h *Hub) Open() *Stream { return h.OpenAs(h.lastStreamID + 1) }
+
+// OpenAs is like Open, but the caller chooses the ID. No open stream may have it.
+func (h *Hub) OpenAs(id StreamID) *Stream {
+	h.lastStreamID = max(h.lastStreamID, id)
+	s := &Stream{hub: h, id: id, watchers: tree{compare: byID}, lagging: tree{compare: byNext}}
+	h.streams[id] = s
 	return s
 }
 
 // Stream returns the open stream with the given id, or nil if there is none.
 func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 
-// Notify sends the events of one revision to the watchers. The events are in order and contain their previous pairs.
-// Call it for every revision, directly after the store has made it.
-func (h *Hub) Notify(events []kv.Event) {
-	revision := events[0].KV.ModRevision
-	if revision != h.revision+1 {
-		panic(fmt.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
-	}
-	h.revision = revision
-	h.ensureIndexes()
-	for _, e := range events {
-		h.index.find(e.KV.Key, func(w *watcher) {
-			if w.lagging || !w.wantsEvent(&e) {
-				return
-			}
-			if len(w.batch) == 0 {
-				h.notified = append(h.notified, w)
-			}
-			w.addToBatch(e)
-		})
-	}
-	for _, w := range h.notified {
-		w.stream.offer(w, w.batch)
-		w.batch = nil
-	}
-	clear(h.notified)
-	h.notified = h.notified[:0]
-}
-
-// Restore replaces the store that the hub reads, after a newer snapshot was installed.
-// Watchers continue where they were.
-func (h *Hub) Restore(history History) {
-	h.history = history
-	for _, w := range h.watchersByAge() {
-		if w.canceled || w.lagging {
-			continue
-		}
-		w.fallBehind(max(w.next, h.revision+1))
-	}
-	h.revision = history.Revision()
-}
-
-// Busy reports whether there is work left for Work.
-func (h *Hub) Busy() bool { return false }
-
-// Work continues the work that earlier calls have left, up to Config.Budget.
-func (h *Hub) Work() {}
-
-// Ready iterates over the streams that have something to read. A stream is returned until
-// its Next returns false. Streams can be read and closed during the iteration.
+// Ready iterates over the streams that have got something new to read. A stream that is not read to the end is not
+// returned again for the same responses, so a stalled stream costs nothing. Streams can be read and closed during the
+// iteration.
 func (h *Hub) Ready() iter.Seq[*Stream] {
 	return func(yield func(*Stream) bool) {
-		h.ready = slices.DeleteFunc(h.ready, func(s *Stream) bool {
-			s.inReadyList = s.pending()
-			return !s.inReadyList
-		})
-		for _, s := range slices.Clone(h.ready) {
-			if s.pending() && !yield(s) {
+		for h.ready.len() > 0 {
+			s := h.ready.pop()
+			if s.inReady = false; s.pending() && !yield(s) {
 				return
 			}
 		}
 	}
 }
 
-// Clone returns an independent copy of the hub that reads another history, which must be a clone of the store. The cost
-// depends on the number of watchers and unread responses; events are shared.
-func (h *Hub) Clone(history History) *Hub {
-	c := New(h.config, history)
-	c.revision, c.lastStreamID, c.numCreated, c.unindexed = h.revision, h.lastStreamID, h.numCreated, true
-	copies := map[*watcher]*watcher{}
-	//castaway:unordered the loop only fills a map, so iteration order has no effect
-	for id, s := range h.streams {
-		c.streams[id] = s.clone(c, copies)
-	}
-	for _, s := range h.ready {
-		if twin := c.streams[s.id]; twin != nil {
-			c.ready = append(c.ready, twin)
-		}
-	}
-	return c
+// Busy reports whether work is left that did not fit into the budget. The caller must then call Work soon.
+func (h *Hub) Busy() bool {
+	return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy() || h.evictable > h.config.TotalBuffer
 }
 
-// ensureIndexes builds the key-to-watcher indexes if they are missing, as they are after Clone.
-func (h *Hub) ensureIndexes() {
-	if !h.unindexed {
-		return
-	}
-	h.unindexed = false
-	for _, w := range h.watchersByAge() {
-		if !w.canceled {
-			h.index.add(w)
-			w.stream.index.add(w)
-		}
-	}
+// Work begins a new step, and spends its budget on the work that earlier steps have left. Each kind of work has its own
+// share, so that none can starve another.
+func (h *Hub) Work() {
+	h.endStep()
+	share := max(1, h.config.Budget/4)
+	h.budget.allow(share)
+	h.runStreams()
+	h.budget.allow(2 * share)
+	h.runFanOut()
+	h.budget.allow(share)
+	h.runScan()
+	h.budget.allow(share) // for the readers of the new responses
 }
 
-// watchersByAge returns all watchers, the oldest first.
-func (h *Hub) watchersByAge() (all []*watcher) {
-	//castaway:unordered the collected watchers are sorted afterwards
-	for _, s := range h.streams {
-		//castaway:unordered the collected watchers are sorted afterwards
-		for _, w := range s.watchers {
-			all = append(all, w)
-		}
+// endStep enforces Config.TotalBuffer and renews the budget. Responses are evicted only between steps, so a reader that
+// is waiting always gets one first.
+func (h *Hub) endStep() {
+	h.budget.allow(h.config.Budget)
+	for h.evictable > h.config.TotalBuffer && h.budget.available() {
+		h.leastRecentlyRead().evict()
 	}
-	slices.SortFunc(all, func(a, b *watcher) int { return cmp.Compare(a.sequence, b.sequence) })
-	return all
+	h.budget.allow(h.config.Budget)
+}
+
+// runStreams continues the streams' own work, taking turns.
+func (h *Hub) runStreams() {
+	for h.working.len() > 0 && h.budget.available() {
+		s := h.working.pop()
+		s.inWorking = false
+		h.budget.spend(1)
+		s.step() // with a budget of 1, work would do nothing
+		s.work()
+	}
 }

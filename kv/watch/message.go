@@ -14,12 +14,14 @@ type ID int64
 // NoID is the ID in responses that concern no watcher or the whole stream.
 const NoID ID = -1
 
-// The reasons for refusing a watcher, with etcd's texts.
+// The reasons for refusing a watcher, with etcd's texts where it has them.
 var (
 	// ErrDuplicateID is returned when the stream already has a watcher with the requested ID.
 	ErrDuplicateID = errors.New("mvcc: duplicate watch ID provided on the WatchStream")
 	// ErrEmptyRange is returned when a watch's range end is not after its key.
 	ErrEmptyRange = errors.New("mvcc: watcher range is empty")
+	// ErrTooManyWatchers is returned when another watcher would exceed Config.MaxWatchers.
+	ErrTooManyWatchers = errors.New("castaway: the server has too many watchers; cancel some, or watch a prefix")
 )
 
 // CreateRequest requests a watcher.

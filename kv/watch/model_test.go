@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"testing"
@@ -12,8 +13,19 @@ import (
 
 // client checks the responses of a stream against the fake history.
 type client struct {
-	id       StreamID
+	id StreamID
+	// watchers holds the watchers according to the responses, and ids their IDs according to the requests.
 	watchers map[ID]*expectation
+	ids      map[ID]bool
+	nextID   ID
+	// answers lists the responses to creations and cancellations that are still due.
+	answers []answer
+}
+
+// answer is a response that a client expects, and what it then expects of the new watcher, if there is one.
+type answer struct {
+	response Response
+	watcher  expectation
 }
 
 // expectation tracks which events one watcher must receive next.
@@ -32,25 +44,34 @@ type world struct {
 	clients []*client
 }
 
-const testBuffer = 1500
+// someLimit generates a limit from 1 up, or the default.
+func someLimit(usual int) *rapid.Generator[int] {
+	return rapid.OneOf(rapid.IntRange(1, 4), rapid.IntRange(1, usual), rapid.Just(usual), rapid.Just(0))
+}
 
-func newWorld(rules Rules) *world {
+func newWorld(t *rapid.T, rules Rules) *world {
 	w := &world{fake: newFake()}
-	w.hub = New(Config{Buffer: testBuffer, Rules: rules}, w.fake)
-	for range 2 {
-		w.clients = append(w.clients, &client{w.hub.Open().ID(), map[ID]*expectation{}})
+	w.hub = New(Config{
+		Buffer: someLimit(3000).Draw(t, "buffer"), TotalBuffer: someLimit(6000).Draw(t, "total"),
+		MaxWatchers: someLimit(30).Draw(t, "watchers"), Budget: someLimit(40).Draw(t, "budget"), Rules: rules,
+	}, w.fake)
+	for range 3 {
+		w.clients = append(w.clients, w.newClient())
 	}
 	return w
+}
+
+func (w *world) newClient() *client {
+	return &client{id: w.hub.Open().ID(), watchers: map[ID]*expectation{}, ids: map[ID]bool{}}
 }
 
 func (w *world) clone() *world {
 	c := &world{fake: w.fake.clone()}
 	c.hub = w.hub.Clone(c.fake)
 	for _, x := range w.clients {
-		twin := &client{x.id, map[ID]*expectation{}}
+		twin := &client{x.id, map[ID]*expectation{}, maps.Clone(x.ids), x.nextID, slices.Clone(x.answers)}
 		for id, e := range x.watchers {
-			copied := *e
-			twin.watchers[id] = &copied
+			twin.watchers[id] = new(*e)
 		}
 		c.clients = append(c.clients, twin)
 	}
@@ -79,71 +100,111 @@ func (w *world) write(t *rapid.T) {
 }
 
 func (w *world) step(t *rapid.T) {
-	c := w.clients[rapid.IntRange(0, len(w.clients)-1).Draw(t, "client")]
-	s := w.hub.Stream(c.id)
-	switch rapid.IntRange(0, 12).Draw(t, "step") {
-	case 0, 1:
-		w.create(t, c)
-	case 2:
-		id := someID.Draw(t, "cancel")
-		s.Cancel(id)
-		for c.watchers[id] != nil {
-			w.read(t, c)
+	i := rapid.IntRange(0, len(w.clients)-1).Draw(t, "client")
+	c, s := w.clients[i], w.hub.Stream(w.clients[i].id)
+	switch rapid.SampledFrom([]string{
+		"create", "create", "create", "write", "write", "write", "grant", "grant", "work", "work",
+		"cancel", "progress", "tick", "compact", "drain", "restore", "close",
+	}).Draw(t, "step") {
+	case "create":
+		for range rapid.IntRange(1, 3).Draw(t, "creations") {
+			w.create(t, c)
 		}
-	case 3:
-		s.RequestProgress()
-	case 4:
-		s.Tick()
-	case 5:
-		w.fake.compacted = kv.Revision(rapid.Int64Range(int64(w.fake.compacted), int64(w.fake.Revision())).Draw(t, "compact"))
-	case 6, 7:
-		for range rapid.IntRange(1, 3).Draw(t, "reads") {
-			w.read(t, c)
-		}
-	case 8:
-		w.restore(t)
-	default:
+	case "write":
 		for range rapid.IntRange(1, 8).Draw(t, "writes") {
 			w.write(t)
 		}
+	case "grant":
+		s.Grant(rapid.IntRange(1, 5).Draw(t, "credit"))
+	case "work":
+		for range rapid.IntRange(1, 10).Draw(t, "steps") {
+			w.hub.Work()
+			w.flush(t)
+		}
+	case "cancel":
+		w.cancel(c, someID.Draw(t, "cancel"))
+	case "progress":
+		s.RequestProgress()
+	case "tick":
+		s.Tick()
+	case "compact":
+		w.fake.compacted = kv.Revision(rapid.Int64Range(int64(w.fake.compacted), int64(w.fake.Revision())).Draw(t, "compact"))
+	case "drain":
+		for r, ok := s.Next(); ok; r, ok = s.Next() {
+			w.check(t, c, r)
+		}
+		w.checkComplete(t, c)
+	case "restore":
+		w.restore(t)
+	case "close":
+		s.Close()
+		w.clients[i] = w.newClient()
 	}
-	w.checkInvariants(t)
+	w.flush(t)
+	checkInvariants(t, w.hub)
+}
+
+// flush ends a step, and checks its responses.
+func (w *world) flush(t *rapid.T) (numResponses int) {
+	w.hub.Flush(func(id StreamID, r Response) {
+		numResponses++
+		w.check(t, w.clients[slices.IndexFunc(w.clients, func(c *client) bool { return c.id == id })], r)
+	})
+	return numResponses
 }
 
 func (w *world) create(t *rapid.T, c *client) {
-	w.drain(t, c)
+	now := w.fake.Revision()
 	r := CreateRequest{
 		Span:  kv.Span{Key: someKey.Draw(t, "key"), End: someEnd.Draw(t, "end")},
 		ID:    someID.Draw(t, "id"),
-		Start: kv.Revision(rapid.Int64Range(-1, int64(w.fake.Revision())+3).Draw(t, "start")),
-		NoPut: rapid.IntRange(0, 5).Draw(t, "noPut") == 0, NoDelete: rapid.IntRange(0, 5).Draw(t, "noDelete") == 0,
+		Start: kv.Revision(rapid.OneOf(rapid.Just[int64](0), rapid.Int64Range(-1, int64(now)+3)).Draw(t, "start")),
+		NoPut: rapid.IntRange(0, 5).Draw(t, "noPut") == 5, NoDelete: rapid.IntRange(0, 5).Draw(t, "noDelete") == 5,
 		PrevKV: rapid.Bool().Draw(t, "prevKV"), ProgressNotify: rapid.Bool().Draw(t, "progress"),
 	}
-	s := w.hub.Stream(c.id)
-	s.Create(r)
-	got, ok := s.Next()
-	want := Response{ID: got.ID, Revision: w.fake.Revision(), Created: true}
+	want := answer{Response{ID: r.ID, Revision: now, Created: true}, expectation{request: r, from: r.Start}}
+	if r.Start == 0 {
+		want.watcher.from = now + 1
+	}
 	if reason := w.refusal(c, r); reason != nil {
-		want.ID, want.Canceled, want.Reason = NoID, true, reason.Error()
+		want.response.ID, want.response.Canceled, want.response.Reason = NoID, true, reason.Error()
 	} else {
-		c.watchers[got.ID] = &expectation{request: r, from: max(r.Start, w.fake.Revision()+1)}
-		if r.Start > 0 && r.Start <= w.fake.Revision() {
-			c.watchers[got.ID].from = r.Start
+		for taken := r.ID == 0; taken; c.nextID++ {
+			want.response.ID, taken = c.nextID, c.ids[c.nextID]
 		}
+		c.ids[want.response.ID] = true
 	}
-	if !ok || !reflect.DeepEqual(got, want) || r.ID != 0 && !want.Canceled && got.ID != r.ID {
-		t.Fatalf("create %+v\ngot  %v\nwant %v", r, got, want)
+	c.answers = append(c.answers, want)
+	w.hub.Stream(c.id).Create(r)
+}
+
+func (w *world) cancel(c *client, id ID) {
+	if c.ids[id] {
+		delete(c.ids, id)
+		c.answers = append(c.answers, answer{response: Response{ID: id, Revision: w.fake.Revision(), Canceled: true}})
 	}
+	w.hub.Stream(c.id).Cancel(id)
 }
 
 func (w *world) refusal(c *client, r CreateRequest) error {
+	numWatchers := 0
+	for _, x := range w.clients {
+		numWatchers += len(x.ids)
+	}
+	for _, s := range w.hub.working.all() {
+		if s.closed { // its watchers count until they have been removed
+			numWatchers += s.watchers.len()
+		}
+	}
 	switch {
 	case r.Start < 0:
 		return kv.ErrCompacted
 	case r.End != "" && r.End != "\x00" && r.Key >= r.End:
 		return ErrEmptyRange
-	case r.ID != 0 && c.watchers[r.ID] != nil:
+	case r.ID != 0 && c.ids[r.ID]:
 		return ErrDuplicateID
+	case numWatchers >= w.hub.config.MaxWatchers:
+		return ErrTooManyWatchers
 	}
 	return nil
 }
@@ -161,23 +222,36 @@ func (w *world) restore(t *rapid.T) {
 	w.hub.Restore(later)
 }
 
-// drain reads and checks all pending responses of a client.
-func (w *world) drain(t *rapid.T, c *client) {
-	for w.read(t, c) {
+// settle acknowledges all responses and does all work, until nothing happens any more.
+func (w *world) settle(t *rapid.T) {
+	for steps, active := 0, true; active; steps++ {
+		if steps > 100_000 {
+			t.Fatal("the hub makes no progress")
+		}
+		for _, c := range w.clients {
+			if s := w.hub.Stream(c.id); s.credit == 0 || s.inFlight.len() > 0 {
+				s.Grant(max(1, s.inFlight.len()))
+			}
+		}
+		w.hub.Work()
+		active = w.flush(t) > 0 || w.hub.Busy()
 	}
 }
 
-// read takes one response and checks it.
-func (w *world) read(t *rapid.T, c *client) bool {
-	r, ok := w.hub.Stream(c.id).Next()
-	if !ok {
-		for id, x := range c.watchers {
-			if missed := w.matching(x, x.from, w.fake.Revision()); !x.compacted && len(missed) > 0 {
-				t.Fatalf("watcher %d is idle and has missed %v", id, missed)
-			}
-		}
-		return false
+// checkComplete checks that a client that gets no more responses has received everything.
+func (w *world) checkComplete(t *rapid.T, c *client) {
+	if len(c.answers) > 0 {
+		t.Fatalf("%v is missing", c.answers[0].response)
 	}
+	for id, x := range c.watchers {
+		if missed := w.matching(x, x.from, w.fake.Revision()); !x.compacted && len(missed) > 0 {
+			t.Fatalf("watcher %d is idle and has missed %v", id, missed)
+		}
+	}
+}
+
+// check checks a client's next response.
+func (w *world) check(t *rapid.T, c *client, r Response) {
 	x := c.watchers[r.ID]
 	switch {
 	case r.CompactRevision != 0:
@@ -185,14 +259,19 @@ func (w *world) read(t *rapid.T, c *client) bool {
 			t.Fatalf("%v to a watcher at %d, compacted at %d", r, x.from, w.fake.compacted)
 		}
 		x.compacted = true
-	case r.Canceled:
-		delete(c.watchers, r.ID)
+	case r.Created || r.Canceled:
+		if len(c.answers) == 0 || !reflect.DeepEqual(r, c.answers[0].response) {
+			t.Fatalf("got %v, want the first of %v", r, c.answers)
+		}
+		if c.watchers[r.ID] = new(c.answers[0].watcher); r.Canceled {
+			delete(c.watchers, r.ID)
+		}
+		c.answers = c.answers[1:]
 	case len(r.Events) > 0:
 		w.checkEvents(t, x, r)
 	default:
 		w.checkProgress(t, c, r)
 	}
-	return true
 }
 
 // checkEvents checks that a response continues the watcher's events without a gap.
@@ -219,7 +298,10 @@ func (w *world) checkProgress(t *rapid.T, c *client, r Response) {
 		if missed := w.matching(x, x.from, r.Revision); x.compacted || len(missed) > 0 || x.request.Start > r.Revision {
 			t.Fatalf("%v overtakes %v of watcher %d", r, missed, id)
 		}
-		x.from = max(x.from, r.Revision+1)
+		if r.Revision+1 < x.from { // the client would resume too early
+			t.Fatalf("%v goes back for watcher %d, which is at %d", r, id, x.from)
+		}
+		x.from = r.Revision + 1
 	}
 	if r.ID != NoID && !c.watchers[r.ID].request.ProgressNotify {
 		t.Fatalf("%v to a watcher that did not request it", r)
@@ -255,56 +337,95 @@ func (w *world) checkPrev(t *rapid.T, x *expectation, e kv.Event) {
 	}
 }
 
-// checkInvariants checks the numbered invariants and the bound on memory.
-func (w *world) checkInvariants(t *rapid.T) {
-	for _, c := range w.clients {
-		s := w.hub.Stream(c.id)
-		if s.pending() && !slices.Contains(w.hub.ready, s) || s.inReadyList != slices.Contains(w.hub.ready, s) {
-			t.Fatalf("invariant 1: stream %d is pending: %v, listed: %v", c.id, s.pending(), s.inReadyList)
+// failer is a *testing.T or a *rapid.T.
+type failer interface {
+	Fatalf(format string, args ...any)
+}
+
+// checkInvariants checks the trees, the lists, the accounting and the limits of a hub between two steps.
+func checkInvariants(t failer, h *Hub) {
+	streams := slices.Collect(maps.Values(h.streams))
+	for _, s := range h.working.all() {
+		if s.closed {
+			streams = append(streams, s)
 		}
-		behind := 0
-		for _, x := range s.watchers {
-			if x.lagging {
-				behind++
+	}
+	var states [scanning + 1]int
+	var evictable, unacknowledged, buffering, weight, inScan int
+	for _, s := range streams {
+		var own [scanning + 1]int
+		for w := s.watchers.first(); w != nil; w = s.watchers.after(w) {
+			own[w.state]++
+			states[w.state]++
+			weight += w.weight()
+			if x := w.tree(); x != nil {
+				if found, _ := x.search(func(y *watcher) bool { return x.compare(y, w) >= 0 }); found != w {
+					t.Fatalf("invariant 1: watcher %d is not in the tree of state %d", w.id, w.state)
+				}
 			}
-			if x.lagging != slices.Contains(s.lagging, x) {
-				t.Fatalf("invariant 2: watcher %d behind: %v, in the list: %v", x.id, x.lagging, !x.lagging)
-			}
 		}
-		if behind != len(s.lagging) {
-			t.Fatalf("invariant 2: %d behind, %d in the list", behind, len(s.lagging))
+		if own[lagging] != s.lagging.len() || own[upToDate] != s.numUpToDate || own[waiting]+own[scanning] != s.numInScan {
+			t.Fatalf("stream %d has the states %v, but records %+v", s.id, own, s)
 		}
-		size := 0
-		for _, d := range s.queue.items[s.queue.head:] {
-			size += d.size
+		checkQueue(t, s)
+		evictable, unacknowledged = evictable+s.evictable, unacknowledged+s.unacknowledged
+		buffering, inScan = buffering+min(1, s.evictable), inScan+min(1, s.numInScan)
+	}
+	got := []int{
+		h.fanOut.index.len(), h.scan.waiting.len(), h.scan.index.len(), h.scan.numStreams, h.weight,
+		h.evictable, h.unacknowledged, h.buffering.Len(),
+	}
+	want := []int{states[upToDate], states[waiting], states[scanning], inScan, weight, evictable, unacknowledged, buffering}
+	if !slices.Equal(got, want) {
+		t.Fatalf("the hub records %v, want %v", got, want)
+	}
+}
+
+// checkQueue checks the accounting and the limit of a stream's queue.
+func checkQueue(t failer, s *Stream) {
+	var size, evictable, answers, events, withEvents int
+	for _, q := range s.queue.all() {
+		size += overhead + eventsSize(q.response.Events)
+		if q.evictable() {
+			evictable += q.size
 		}
-		const responses, revision = 40 * overhead, 5 * 4 * (overhead + 2)
-		if size != s.queue.size || size > testBuffer+responses+5*revision {
-			t.Fatalf("%d bytes buffered (%d by the count)", size, s.queue.size)
+		if q.isAnswer() {
+			answers++
 		}
+		if q.watcher != nil {
+			events, withEvents = events+q.size, withEvents+1
+		}
+	}
+	if size != s.size || evictable != s.evictable || answers != s.numAnswers {
+		t.Fatalf("the queue has %d bytes, %d evictable, and %d answers, but the stream records %+v", size, evictable, answers, s)
+	}
+	if events > s.hub.config.Buffer && withEvents > 1 {
+		t.Fatalf("%d responses have %d bytes of events", withEvents, events)
 	}
 }
 
 func run(t *rapid.T, rules Rules) {
-	worlds := []*world{newWorld(rules)}
-	for range rapid.IntRange(20, 60).Draw(t, "steps") {
+	worlds := []*world{newWorld(t, rules)}
+	for range rapid.IntRange(30, 80).Draw(t, "steps") {
 		w := worlds[rapid.IntRange(0, len(worlds)-1).Draw(t, "world")]
-		if len(worlds) < 3 && rapid.IntRange(0, 9).Draw(t, "clone") == 0 {
+		if len(worlds) < 3 && rapid.IntRange(0, 19).Draw(t, "clone") == 19 {
 			worlds = append(worlds, w.clone())
 		}
 		w.step(t)
 	}
 	for _, w := range worlds {
+		w.settle(t)
 		for _, c := range w.clients {
-			w.drain(t, c)
+			w.checkComplete(t, c)
+			w.hub.Stream(c.id).Close()
 		}
-		for s := range w.hub.Ready() {
-			t.Fatalf("stream %d is read to the end, but ready", s.ID())
-		}
+		w.clients = nil
+		w.settle(t)
+		checkInvariants(t, w.hub)
 	}
 }
 
-// Under random operations, every watcher receives exactly its events.
+// Under random operations and limits, every watcher receives exactly its events.
 func TestHubAgainstRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { run(t, StandardRules()) })
 }

@@ -1,68 +1,37 @@
 package watch
 
-import "github.com/castaway-kv/castaway/kv"
+import (
+	"container/list"
+
+	"github.com/castaway-kv/castaway/kv"
+)
 
 // queuedResponse is a response that has not been read yet.
 type queuedResponse struct {
 	// watcher is the recipient of the response's events, or nil if the response has no events.
 	watcher  *watcher
 	response Response
-	size     int
-}
-
-// queue contains the unread responses of a stream, first in, first out.
-type queue struct {
-	items []queuedResponse
-	head  int
-	// size is the estimated total size of the queued responses, in bytes.
+	// size is the estimated size of the response, in bytes.
 	size int
+	// numCut counts the events that have been read, but still occupy the start of the array of response.Events.
+	numCut int
 }
 
-// len returns the number of unread responses.
-func (q *queue) len() int { return len(q.items) - q.head }
+// evictable reports whether the response may be dropped: events can be read from history again, and a progress
+// notification is optional.
+func (q *queuedResponse) evictable() bool { return !q.response.Created && !q.response.Canceled }
 
-// front returns the oldest unread response. The queue must not be empty.
-func (q *queue) front() *queuedResponse { return &q.items[q.head] }
-
-// push adds d to the back of the queue.
-func (q *queue) push(d queuedResponse) {
-	if q.head > 0 && len(q.items) == cap(q.items) {
-		n := copy(q.items, q.items[q.head:])
-		clear(q.items[n:])
-		q.items, q.head = q.items[:n], 0
-	}
-	q.items = append(q.items, d)
-	q.size += d.size
-}
-
-// pop discards the oldest response. The queue must not be empty.
-func (q *queue) pop() {
-	q.size -= q.front().size
-	q.items[q.head] = queuedResponse{}
-	q.head++
-	if q.len() == 0 {
-		q.items, q.head = q.items[:0], 0
-	}
-}
-
-// clone copies the response queue for the cloned stream s. watcherCopies maps original watchers to their copies.
-func (q *queue) clone(s *Stream, watcherCopies map[*watcher]*watcher) queue {
-	c := queue{items: append([]queuedResponse(nil), q.items[q.head:]...), size: q.size}
-	for i := range c.items {
-		if w := c.items[i].watcher; w != nil {
-			c.items[i].watcher = w.copyTo(s, watcherCopies)
-		}
-	}
-	return c
+// isAnswer reports whether the response is of a kind that a client can cause by a request.
+func (q *queuedResponse) isAnswer() bool {
+	return !q.evictable() || q.watcher == nil && q.response.ID == NoID
 }
 
 // overhead is the estimated size of a response or an event without its strings, in bytes.
 // Its encoding for the network is not larger.
 const overhead = 128
 
-// responseSize estimates the size of a response with these events, in bytes.
-func responseSize(events []kv.Event) int {
-	size := overhead
+// eventsSize estimates the size of events, in bytes.
+func eventsSize(events []kv.Event) (size int) {
 	for i := range events {
 		size += eventSize(&events[i])
 	}
@@ -78,46 +47,117 @@ func eventSize(e *kv.Event) int {
 	return size
 }
 
-// FragmentBytes is the size from which a response is split if its watcher allows it. It is
-// etcd's limit for a request plus 512 KiB for the rest of the message.
-const FragmentBytes = 2 * 1024 * 1024
+// maxAnswers is how many unread answers make a stream congested. etcd buffers as many.
+const maxAnswers = 128
 
-// Next removes and returns the next response. It returns false if there is none at the moment.
-func (s *Stream) Next() (Response, bool) {
-	for s.queue.len() == 0 {
-		if len(s.lagging) == 0 {
-			return Response{}, false
-		}
-		s.catchUp()
+// Congested reports whether the client has left many answers to its requests unread. Answers can't be dropped, so the
+// caller must accept no further requests for the stream until this is false again.
+func (s *Stream) Congested() bool { return s.numAnswers >= maxAnswers }
+
+// hasRoom reports whether the queue can grow by size without exceeding limit, in bytes. An empty queue always can.
+func (s *Stream) hasRoom(size, limit int) bool { return s.size == 0 || size <= limit-s.size }
+
+// push queues r, a response without events.
+func (s *Stream) push(r Response) { s.enqueue(&queuedResponse{response: r, size: overhead}) }
+
+// pushEvents queues a response with the selected events for w, and the given revision in its header.
+func (s *Stream) pushEvents(w *watcher, revision kv.Revision, selected selection) *queuedResponse {
+	q := &queuedResponse{
+		watcher: w, response: Response{ID: w.id, Revision: revision, Events: selected.events},
+		size: overhead + selected.size,
 	}
-	d := s.queue.front()
-	if d.watcher == nil {
-		defer s.queue.pop()
-		return d.response, true
-	}
-	d.watcher.notifyOnTick = false
-	if part, ok := d.split(); ok {
-		return part, true
-	}
-	defer s.queue.pop()
-	return d.response, true
+	s.enqueue(q)
+	return q
 }
 
-// split removes and returns the first fragment of a response larger than FragmentBytes. It returns false if the
-// response fits, or its watcher did not allow fragments.
-func (d *queuedResponse) split() (Response, bool) {
-	if !d.watcher.fragment {
-		return Response{}, false
+// enqueue adds q to the queue.
+func (s *Stream) enqueue(q *queuedResponse) {
+	s.queue.push(q)
+	s.resize(q, q.size)
+	if q.isAnswer() {
+		s.numAnswers++
 	}
-	size := overhead
-	for i := range d.response.Events {
-		size += eventSize(&d.response.Events[i])
-		if i > 0 && size > FragmentBytes {
-			part := d.response
-			part.Fragment = true
-			part.Events, d.response.Events = part.Events[:i:i], part.Events[i:]
-			return part, true
+	s.markReady()
+}
+
+// dequeue removes and returns the oldest response. The queue must not be empty.
+func (s *Stream) dequeue() *queuedResponse {
+	q := s.queue.pop()
+	s.resize(q, -q.size)
+	if q.isAnswer() {
+		s.numAnswers--
+	}
+	if q.watcher != nil && q.watcher.batch == q {
+		q.watcher.batch = nil
+	}
+	return q
+}
+
+// extend appends the selected events to q, which is in the queue.
+func (s *Stream) extend(q *queuedResponse, selected selection) {
+	s.hub.budget.spendOnEvents(len(selected.events))
+	q.response.Revision = s.hub.revision
+	q.response.Events = append(q.response.Events, selected.events...)
+	q.size += selected.size
+	s.resize(q, selected.size)
+}
+
+// resize records that the queue has grown by delta bytes because of q.
+func (s *Stream) resize(q *queuedResponse, delta int) {
+	s.size += delta
+	if q.evictable() {
+		s.addEvictable(delta)
+	}
+}
+
+// addEvictable adds delta to the evictable bytes of the stream and its hub, and keeps Hub.buffering up to date.
+func (s *Stream) addEvictable(delta int) {
+	h := s.hub
+	s.evictable += delta
+	h.evictable += delta
+	switch {
+	case s.evictable > 0 && s.inBuffering == nil:
+		s.inBuffering = h.buffering.PushBack(s)
+	case s.evictable == 0 && s.inBuffering != nil:
+		h.buffering.Remove(s.inBuffering)
+		s.inBuffering = nil
+	}
+}
+
+// streamOf returns the stream in an element of Hub.buffering.
+func streamOf(e *list.Element) *Stream {
+	s, _ := e.Value.(*Stream)
+	return s
+}
+
+// leastRecentlyRead returns the stream that has left evictable responses unread for longest. There must be one.
+func (h *Hub) leastRecentlyRead() *Stream { return streamOf(h.buffering.Front()) }
+
+// maxBackoff is Stream.backoff after an eviction.
+const maxBackoff = 8
+
+// evict drops the stream's unread events and progress notifications. The watchers of those events lag, and will read
+// them from history.
+func (s *Stream) evict() {
+	s.backoff = maxBackoff
+	for range s.queue.len() {
+		s.hub.budget.spend(1)
+		q := s.dequeue()
+		if !q.evictable() {
+			s.enqueue(q)
+		}
+		if w := q.watcher; w != nil && w.state != canceled {
+			// The watcher's first response in the queue has its oldest events.
+			if first := q.response.Events[0].KV.ModRevision; w.state != lagging || first < w.next {
+				w.move(lagging, first)
+			}
 		}
 	}
-	return Response{}, false
+}
+
+// discardResponses releases everything that the stream has buffered.
+func (s *Stream) discardResponses() {
+	s.addEvictable(-s.evictable)
+	s.addUnacknowledged(-s.unacknowledged)
+	s.queue, s.inFlight, s.rest, s.size, s.numAnswers = fifo[*queuedResponse]{}, fifo[int]{}, Response{}, 0, 0
 }

@@ -1,65 +1,71 @@
 package watch
 
 import (
-	"maps"
-	"slices"
+	"container/list"
+	"math"
 
 	"github.com/castaway-kv/castaway/kv"
 )
 
 // Stream contains watchers that share one reader, like the watches on one client connection. Create one with Hub.Open.
 type Stream struct {
-	hub      *Hub
-	id       StreamID
-	watchers map[ID]*watcher
+	hub *Hub
+	id  StreamID
+	// watchers contains all of the stream's watchers, ordered by ID.
+	watchers tree
 	// nextID is the next watch ID to try when a client leaves the choice to the server.
 	nextID ID
-	// index finds this stream's active watchers of a key.
-	index index
-
-	queue queue
-	// lagging lists the watchers that must catch up from the store's history (etcd's "unsynced"; invariant 2).
-	lagging []*watcher
-	// full is set when the stream's response queue overflows. New events are then not queued until all lagging
+	// lagging contains the watchers in that state, ordered by their next revision.
+	lagging tree
+	// numUpToDate counts the watchers that are up to date, and numInScan those that are waiting or scanning.
+	numUpToDate, numInScan int
+	// numToEnlist is how many more lagging watchers the current round of catching up passes to the scan.
+	numToEnlist int
+	// backoff is how many times Config.Buffer is halved for the current round. An eviction raises it and each round
+	// lowers it, so that a stream does not keep reading history that it is too slow for.
+	backoff int
+	// full is set when the stream's response queue overflows. New events are then not queued until the lagging
 	// watchers have caught up, so that those watchers are not starved.
 	full bool
-	// inReadyList is set while the stream is in Hub.ready, the list of streams that may have responses to read.
-	inReadyList bool
-}
 
-// watcher is a subscription to the changes in one span.
-type watcher struct {
-	stream   *Stream
-	id       ID
-	sequence uint64
-	span     kv.Span
-	// start is the requested first revision, or 0 if there is none.
-	start kv.Revision
-	// next is the lowest revision whose events the watcher accepts. A lagging watcher resumes reading history there.
-	// It is not advanced while the watcher is up to date.
-	next    kv.Revision
-	lagging bool
-	// canceled is set once the watcher gets no more events. If a compaction was the cause, the watch ID stays in use
-	// until the client cancels it too.
-	canceled bool
+	// queue contains the unread responses.
+	queue fifo[*queuedResponse]
+	// size is the estimated size of the queue's responses in bytes, and evictable that of those that evict removes.
+	size, evictable int
+	// numAnswers counts the responses in the queue that answer a request.
+	numAnswers int
+	// rest is the unread part of a response whose first fragment has been read. It has no events if there is none.
+	rest Response
+	// credit is how many more responses Hub.Flush may send.
+	credit int
+	// inFlight lists the sizes of the responses that have been read but not acknowledged, in bytes.
+	inFlight fifo[int]
+	// unacknowledged is the total size of the responses in inFlight and rest, in bytes.
+	unacknowledged int
 
-	prevKV, fragment bool
-	noPut, noDelete  bool
-	// progressNotify is set if the client requested periodic progress notifications.
-	progressNotify bool
-	// notifyOnTick is set if the next Stream.Tick should send this watcher a progress notification.
-	notifyOnTick bool
-	// batch collects the events for the watcher's next response.
-	batch []kv.Event
+	// progressRequested is set while the backlog of the fan-out has a progress request of this stream.
+	progressRequested bool
+	// minProgress is the store's revision at the last request to create a watcher or to report progress. A progress
+	// notification must not report less.
+	minProgress kv.Revision
+	// ticking is set while a Tick has not visited all watchers. Those with IDs below tickID have been visited.
+	ticking bool
+	tickID  ID
+	closed  bool
+
+	// inReady and inWorking are set while the stream is in Hub.ready and Hub.working.
+	inReady, inWorking bool
+	// inBuffering is the stream's element of Hub.buffering, or nil.
+	inBuffering *list.Element
 }
 
 // ID returns the stream's ID.
 func (s *Stream) ID() StreamID { return s.id }
 
-// Create adds a watcher. Next returns the response, which has Created set, before any event. If the request is refused,
-// the response also has Canceled set, the ID NoID and a Reason: kv.ErrCompacted for a negative start, ErrEmptyRange or
-// ErrDuplicateID. A watcher whose start has been compacted is first created, and then canceled when its events would be
-// read.
+// Create adds a watcher. The response, which has Created set, precedes any event. If the request is refused, the
+// response also has Canceled set, the ID NoID and a Reason: kv.ErrCompacted for a negative start, ErrEmptyRange,
+// ErrDuplicateID or ErrTooManyWatchers. A watcher whose start has been compacted is first created, and then canceled
+// when its events would be read.
 func (s *Stream) Create(r CreateRequest) {
 	if r.Key == "" {
 		r.Key = "\x00"
@@ -68,206 +74,178 @@ func (s *Stream) Create(r CreateRequest) {
 		s.respond(Response{ID: NoID, Created: true, Canceled: true, Reason: err.Error()})
 		return
 	}
-	s.hub.ensureIndexes()
-	w := s.hub.newWatcher(s, r)
-	s.watchers[w.id] = w
-	s.index.add(w)
-	s.hub.index.add(w)
+	h, w := s.hub, s.newWatcher(r)
+	s.watchers.add(w)
+	h.weight += w.weight()
+	s.minProgress = h.revision
 	s.respond(Response{ID: w.id, Created: true})
-	if w.start > 0 && w.start <= s.hub.revision {
-		w.fallBehind(w.start)
+	if w.start > 0 && w.start <= h.revision {
+		w.move(lagging, w.start)
+	} else {
+		w.move(upToDate, max(w.start, h.revision+1))
 	}
 }
 
-// validateCreate returns an error if r has a negative start revision, an empty key range, or a watch ID in use.
+// validateCreate returns the reason to refuse r, or nil.
 func (s *Stream) validateCreate(r CreateRequest) error {
-	if r.Start < 0 {
+	switch {
+	case r.Start < 0:
 		return kv.ErrCompacted
-	}
-	if r.End != "" && r.End != unbounded && r.Key >= r.End {
+	case r.End != "" && r.End != unbounded && r.Key >= r.End:
 		return ErrEmptyRange
-	}
-	if r.ID != 0 && s.watchers[r.ID] != nil {
+	case r.ID != 0 && s.watchers.get(r.ID) != nil:
 		return ErrDuplicateID
+	case s.hub.weight+spanWeight(r.Span) > s.hub.config.MaxWatchers:
+		return ErrTooManyWatchers
 	}
 	return nil
 }
 
-// newWatcher builds the watcher that r requests on stream s. It allocates a watch ID if r.ID is 0.
-func (h *Hub) newWatcher(s *Stream, r CreateRequest) *watcher {
+// newWatcher builds the watcher that r requests. It allocates a watch ID if r.ID is 0.
+func (s *Stream) newWatcher(r CreateRequest) *watcher {
 	if r.ID == 0 {
-		r.ID = s.allocateID()
+		r.ID = s.watchers.unusedID(s.nextID)
+		s.nextID = r.ID + 1
 	}
-	h.numCreated++
-	return &watcher{
-		stream: s, id: r.ID, sequence: h.numCreated, span: r.Span,
-		start: r.Start, next: max(r.Start, h.revision+1),
-		prevKV: r.PrevKV, fragment: r.Fragment, noPut: r.NoPut, noDelete: r.NoDelete,
-		progressNotify: r.ProgressNotify, notifyOnTick: r.ProgressNotify,
+	s.hub.numCreated++
+	w := &watcher{
+		stream: s, id: r.ID, sequence: s.hub.numCreated, span: r.Span, start: r.Start,
+		fragment: r.Fragment, progressNotify: r.ProgressNotify, notifyOnTick: r.ProgressNotify,
 	}
-}
-
-// allocateID allocates the next unused watch ID.
-func (s *Stream) allocateID() ID {
-	for s.watchers[s.nextID] != nil {
-		s.nextID++
+	if r.PrevKV {
+		w.options |= prevKV
 	}
-	s.nextID++
-	return s.nextID - 1
+	if r.NoPut {
+		w.options |= noPut
+	}
+	if r.NoDelete {
+		w.options |= noDelete
+	}
+	return w
 }
 
 // Cancel removes a watcher. The response has Canceled set. It follows the events that are
 // already in the queue, and no events come after it. There is no response for an unknown ID,
 // but there is one for a watcher that a compaction has canceled.
 func (s *Stream) Cancel(id ID) {
-	w := s.watchers[id]
-	if w == nil {
-		return
+	if w := s.watchers.get(id); w != nil {
+		s.remove(w)
+		s.respond(Response{ID: id, Canceled: true})
 	}
-	s.drop(w)
-	delete(s.watchers, id)
-	s.respond(Response{ID: id, Canceled: true})
 }
 
-// drop marks w canceled and stops its events. Its watch ID stays in use.
-func (s *Stream) drop(w *watcher) {
-	if w.canceled {
-		return
-	}
-	s.hub.ensureIndexes()
-	w.canceled = true
-	s.index.remove(w)
-	s.hub.index.remove(w)
-	if w.lagging {
-		w.lagging = false
-		s.lagging = slices.DeleteFunc(s.lagging, func(x *watcher) bool { return x == w })
-	}
+// remove stops w's events and releases its ID.
+func (s *Stream) remove(w *watcher) {
+	w.move(canceled, w.next)
+	s.watchers.remove(w)
+	s.hub.weight -= w.weight()
 }
 
 // RequestProgress requests a notification that everything up to the current revision has
 // been sent. The stream sends it only if it has watchers, and all of them are up to date
 // and have started. Otherwise there is no response, not even later.
 func (s *Stream) RequestProgress() {
-	if len(s.watchers) == 0 || s.queue.size > s.hub.config.Buffer {
+	s.minProgress = s.hub.revision
+	switch {
+	case s.hub.fanOut.backlog.len() == 0:
+		s.reportProgress()
+	case !s.progressRequested:
+		s.progressRequested = true
+		s.hub.addJob(job{stream: s.id, hasStream: true})
+	}
+}
+
+// reportProgress queues a progress notification for the whole stream, if that is allowed.
+func (s *Stream) reportProgress() {
+	if s.watchers.len() == 0 || s.size > s.hub.config.Buffer {
 		return
 	}
-	//castaway:unordered every watcher must pass the same check, in any order
-	for _, w := range s.watchers {
-		if !w.mayReportProgress() {
-			return
-		}
+	revision := s.hub.fanOut.finished
+	if s.hub.config.Rules.MayReportProgress(s.numUpToDate == s.watchers.len(), s.watchers.root.maxStart, revision) {
+		s.push(Response{ID: NoID, Revision: revision})
 	}
-	s.respond(Response{ID: NoID})
 }
 
 // Tick sends a progress notification to each watcher that requested them, received no events since the last tick, is up
-// to date, and has started. etcd does this every ten minutes, plus a random delay.
+// to date, and has started. etcd does this every ten minutes, plus a random delay. A tick pauses while the queue is
+// full, and another one is ignored until it has finished.
 func (s *Stream) Tick() {
-	for _, id := range slices.Sorted(maps.Keys(s.watchers)) {
-		w := s.watchers[id]
-		if w.notifyOnTick && w.mayReportProgress() && s.queue.size <= s.hub.config.Buffer {
-			s.respond(Response{ID: id})
-		}
-		w.notifyOnTick = w.progressNotify
+	if !s.ticking {
+		s.ticking, s.tickID = true, math.MinInt64
+		s.work()
 	}
 }
 
-// mayReportProgress reports whether w may get a progress notification: it has started, and all its events up to the
-// current revision have been queued.
-func (w *watcher) mayReportProgress() bool {
-	return w.stream.hub.config.Rules.MayReportProgress(!w.lagging && !w.canceled, w.start, w.stream.hub.revision)
+// tickNext visits the next watcher of the current tick.
+func (s *Stream) tickNext() {
+	h := s.hub
+	h.budget.spend(1)
+	w, rank := s.watchers.search(func(w *watcher) bool { return w.id >= s.tickID })
+	if s.ticking = rank+1 < s.watchers.len(); w == nil {
+		return
+	}
+	s.tickID = w.id + 1
+	// The watcher may be ahead of the fan-out: it is new, or has received the revision that is being delivered.
+	revision := min(h.revision, max(h.fanOut.finished, w.next-1))
+	if w.notifyOnTick && h.config.Rules.MayReportProgress(w.state == upToDate, w.start, revision) {
+		s.push(Response{ID: w.id, Revision: revision})
+	}
+	w.notifyOnTick = w.progressNotify
 }
 
 // Close removes the stream and all its watchers. Unread responses are lost.
 func (s *Stream) Close() {
-	for _, id := range slices.Sorted(maps.Keys(s.watchers)) {
-		s.drop(s.watchers[id])
-	}
 	delete(s.hub.streams, s.id)
-	s.watchers, s.queue = nil, queue{}
+	s.closed, s.ticking, s.numToEnlist = true, false, 0
+	s.discardResponses()
+	s.work()
 }
 
-// respond queues r, a response without events, for the client to read.
+// hasWork reports whether the stream has work of its own that it can do now.
+func (s *Stream) hasWork() bool {
+	return s.closed && s.watchers.len() > 0 || s.numToEnlist > 0 || s.ticking && s.size <= s.hub.config.Buffer
+}
+
+// step does one unit of the stream's own work, if there is any.
+func (s *Stream) step() {
+	switch {
+	case !s.hasWork():
+	case s.closed:
+		s.remove(s.watchers.first())
+	case s.numToEnlist > 0:
+		s.enlist()
+	default:
+		s.tickNext()
+	}
+}
+
+// work does the stream's own work as far as the budget allows, and leaves the rest to Hub.Work.
+func (s *Stream) work() {
+	for s.hasWork() && s.hub.budget.available() {
+		s.step()
+	}
+	if s.hasWork() && !s.inWorking {
+		s.inWorking = true
+		s.hub.working.push(s)
+	}
+}
+
+// respond queues r, a response without events, with the current revision.
 func (s *Stream) respond(r Response) {
 	r.Revision = s.hub.revision
-	s.push(nil, r)
+	s.push(r)
 }
 
-// offer queues w's events of the newest revision. If the queue is full, w lags and reads them from history later.
-func (s *Stream) offer(w *watcher, events []kv.Event) {
-	size := responseSize(events)
-	if s.full || s.queue.size > 0 && s.queue.size+size > s.hub.config.Buffer {
-		s.full = true
-		w.fallBehind(s.hub.revision)
-		return
-	}
-	s.push(w, Response{ID: w.id, Revision: s.hub.revision, Events: events})
-}
-
-// push queues r for the client. w is the watcher whose events r carries, or nil if r has none.
-func (s *Stream) push(w *watcher, r Response) {
-	s.queue.push(queuedResponse{watcher: w, response: r, size: responseSize(r.Events)})
-	s.markReady()
-}
-
-// markReady adds the stream to the hub's list of streams with responses to read.
+// markReady makes Hub.Ready return the stream.
 func (s *Stream) markReady() {
-	if !s.inReadyList {
-		s.inReadyList = true
-		s.hub.ready = append(s.hub.ready, s)
+	if !s.inReady && !s.closed {
+		s.inReady = true
+		s.hub.ready.push(s)
 	}
 }
 
-// pending reports whether s has unread responses, or watchers that must still catch up on past events.
-func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.lagging) > 0 }
-
-// fallBehind marks w as lagging, so that it catches up from the store's history starting at nextRev.
-func (w *watcher) fallBehind(nextRev kv.Revision) {
-	w.lagging, w.next = true, nextRev
-	w.stream.lagging = append(w.stream.lagging, w)
-	w.stream.markReady()
-}
-
-// wantsEvent reports whether an event in the watcher's span passes its filters and start revision.
-func (w *watcher) wantsEvent(e *kv.Event) bool {
-	if w.noPut && e.Kind == kv.EventPut || w.noDelete && e.Kind == kv.EventDelete {
-		return false
-	}
-	return e.KV.ModRevision >= w.next
-}
-
-// addToBatch adds e to w's next response. As in etcd, a newly created key has no previous pair, even if the same
-// revision deleted it first.
-func (w *watcher) addToBatch(e kv.Event) {
-	if !w.prevKV || e.Kind == kv.EventPut && e.KV.CreateRevision == e.KV.ModRevision {
-		e.Prev = nil
-	}
-	w.batch = append(w.batch, e)
-}
-
-// clone returns a copy of s for the cloned hub h. It maps each original watcher to its copy in watcherCopies.
-func (s *Stream) clone(h *Hub, watcherCopies map[*watcher]*watcher) *Stream {
-	c := &Stream{
-		hub: h, id: s.id, nextID: s.nextID, full: s.full, inReadyList: s.inReadyList,
-		watchers: make(map[ID]*watcher, len(s.watchers)), index: newIndex(),
-	}
-	//castaway:unordered the loop only fills maps, so iteration order has no effect
-	for id, w := range s.watchers {
-		c.watchers[id] = w.copyTo(c, watcherCopies)
-	}
-	for _, w := range s.lagging {
-		c.lagging = append(c.lagging, watcherCopies[w])
-	}
-	c.queue = s.queue.clone(c, watcherCopies)
-	return c
-}
-
-// copyTo returns w's copy for the cloned stream s. It creates the copy unless watcherCopies already has one.
-func (w *watcher) copyTo(s *Stream, watcherCopies map[*watcher]*watcher) *watcher {
-	if watcherCopies[w] == nil {
-		twin := *w
-		twin.stream = s
-		watcherCopies[w] = &twin
-	}
-	return watcherCopies[w]
+// pending reports whether s has unread responses, or a read would continue its catching up or its tick.
+func (s *Stream) pending() bool {
+	paused := s.ticking && !s.inWorking
+	return !s.closed && (s.queue.len() > 0 || len(s.rest.Events) > 0 || s.mayCatchUp() || paused)
 }

@@ -23,11 +23,11 @@ func readAll(s *Stream) (responses []Response) {
 	return responses
 }
 
-// After random additions and removals, the index finds the same watchers as a linear scan.
-func TestIndexAgainstScan(t *testing.T) {
+// After random additions and removals, a tree is balanced, and finds the same watchers as a linear scan.
+func TestTreeAgainstScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, all := newIndex(), []*watcher{}
-		for range rapid.IntRange(20, 80).Draw(t, "steps") {
+		x, all := tree{compare: bySpan}, []*watcher{}
+		for sequence := range rapid.Uint64Range(20, 80).Draw(t, "steps") {
 			if len(all) > 0 && rapid.IntRange(0, 2).Draw(t, "remove") == 0 {
 				i := rapid.IntRange(0, len(all)-1).Draw(t, "which")
 				x.remove(all[i])
@@ -41,65 +41,53 @@ func TestIndexAgainstScan(t *testing.T) {
 			if span.End != "" && span.End != "\x00" && span.End <= span.Key {
 				continue
 			}
-			all = append(all, &watcher{span: span})
+			all = append(all, &watcher{span: span, sequence: sequence})
 			x.add(all[len(all)-1])
 		}
-		x.ranges.root.check(t)
+		x.root.checkBalance(t)
+		slices.SortFunc(all, bySpan)
 		for _, key := range []string{"\x00", "a", "aa", "b", "ba", "bb", "c", "\xff", "\xff\xff"} {
-			found := map[*watcher]int{}
-			x.find(key, func(w *watcher) { found[w]++ })
-			for _, w := range all {
-				if (found[w] == 1) != w.span.Contains(key) {
-					t.Fatalf("%q: found %v %d times", key, w.span, found[w])
-				}
-				delete(found, w)
+			var got []*watcher
+			for w := x.root.match(key, nil); w != nil; w = x.root.match(key, w) {
+				got = append(got, w)
 			}
-			if len(found) > 0 {
-				t.Fatalf("%q: found %d that were removed", key, len(found))
+			want := slices.DeleteFunc(slices.Clone(all), func(w *watcher) bool { return !w.span.Contains(key) })
+			if !slices.Equal(got, want) {
+				t.Fatalf("%q: found %d watchers, want %d", key, len(got), len(want))
 			}
 		}
 	})
 }
 
-// check verifies the search order, the heap order and maxEnd.
-func (n *intervalNode) check(t *rapid.T) {
+func (n *node) checkBalance(t failer) {
 	if n == nil {
 		return
 	}
-	furthest := n.span.End
-	for i, child := range [...]*intervalNode{n.left, n.right} {
-		if child == nil {
-			continue
-		}
-		child.check(t)
-		if spanLess(child.span, n.span) != (i == 0) || child.priority > n.priority {
-			t.Fatalf("%v is in the wrong place below %v", child.span, n.span)
-		}
-		if endGreater(child.maxEnd, furthest) {
-			furthest = child.maxEnd
-		}
+	left, right := n.left.len()+1, n.right.len()+1
+	if n.size != left+right-1 || max(left, right) > maxWeightRatio*min(left, right) {
+		t.Fatalf("a subtree of size %d has children of the weights %d and %d", n.size, left, right)
 	}
-	if len(n.watchers) == 0 || n.maxEnd != furthest {
-		t.Fatalf("%v: furthest end %q, want %q", n.span, n.maxEnd, furthest)
-	}
+	n.left.checkBalance(t)
+	n.right.checkBalance(t)
 }
 
-// A tree of many spans in order stays shallow.
-func TestIntervalsAreShallow(t *testing.T) {
-	var tree intervalTree
-	for i := range 10_000 {
-		tree.add(&watcher{span: kv.Prefix(string([]byte{byte(i >> 8), byte(i), 'x'}))})
-	}
-	if d := tree.root.depth(); d > 60 {
-		t.Errorf("10,000 spans are %d deep", d)
-	}
-}
-
-func (n *intervalNode) depth() int {
-	if n == nil {
-		return 0
-	}
-	return 1 + max(n.left.depth(), n.right.depth())
+// The lowest unused ID is found among the IDs that a client has chosen.
+func TestUnusedID(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		x := tree{compare: byID}
+		ids := rapid.SliceOfDistinct(rapid.Int64Range(-3, 20), rapid.ID).Draw(t, "ids")
+		for _, id := range ids {
+			x.add(&watcher{id: ID(id)})
+		}
+		from := rapid.Int64Range(0, 20).Draw(t, "from")
+		want := from
+		for slices.Contains(ids, want) {
+			want++
+		}
+		if got := x.unusedID(ID(from)); got != ID(want) {
+			t.Fatalf("got %d, want %d", got, want)
+		}
+	})
 }
 
 // A large response is split if the watcher allows it. All parts but the last have Fragment set.
@@ -128,8 +116,8 @@ func TestFragments(t *testing.T) {
 	}
 	var keys []string
 	for i, part := range parts {
-		if last := i == len(parts)-1; part.Fragment == last || responseSize(part.Events) > FragmentBytes {
-			t.Errorf("part %d of %d: %d bytes, fragment %v", i, len(parts), responseSize(part.Events), part.Fragment)
+		if last := i == len(parts)-1; part.Fragment == last || overhead+eventsSize(part.Events) > FragmentBytes {
+			t.Errorf("part %d of %d: %d bytes, fragment %v", i, len(parts), overhead+eventsSize(part.Events), part.Fragment)
 		}
 		for _, e := range part.Events {
 			keys = append(keys, e.KV.Key)
@@ -138,8 +126,8 @@ func TestFragments(t *testing.T) {
 	if len(parts) < 3 || len(keys) != events || !slices.IsSorted(keys) {
 		t.Errorf("%d parts with %q", len(parts), keys)
 	}
-	if s.queue.size != 0 {
-		t.Errorf("%d bytes are still buffered", s.queue.size)
+	if buffered := s.size + h.unacknowledged; buffered != 0 {
+		t.Errorf("%d bytes are still buffered", buffered)
 	}
 }
 
@@ -152,8 +140,8 @@ func TestOneLargeEvent(t *testing.T) {
 	for range 3 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 2*FragmentBytes)}))
 	}
-	if s.queue.size > 3*FragmentBytes {
-		t.Errorf("%d bytes are buffered", s.queue.size)
+	if s.size > 3*FragmentBytes {
+		t.Errorf("%d bytes are buffered", s.size)
 	}
 	got := readAll(s)
 	if len(got) != 3 || got[2].Fragment || got[2].Events[0].KV.ModRevision != 4 {
@@ -172,18 +160,18 @@ func TestSlowReaderIsBounded(t *testing.T) {
 	for range 200 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 100)}))
 	}
-	if s.queue.size > 10_000 {
-		t.Errorf("%d bytes are buffered", s.queue.size)
+	if s.size > 10_000 {
+		t.Errorf("%d bytes are buffered", s.size)
 	}
 	events, peak := 0, 0
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		events += len(r.Events)
-		peak = max(peak, s.queue.size)
+		peak = max(peak, s.size)
 	}
 	if events != 100*200 {
 		t.Errorf("%d events", events)
 	}
-	if oneRevision := 100 * (3*overhead + 101); peak > 10_000+oneRevision {
+	if peak > 10_000 {
 		t.Errorf("while it catches up, %d bytes are buffered", peak)
 	}
 }
@@ -204,20 +192,21 @@ func TestReadyAndClose(t *testing.T) {
 		t.Errorf("ready: %v", got)
 	}
 	readAll(a)
-	if got := ready(); !slices.Equal(got, []StreamID{2}) {
-		t.Errorf("after one was read: %v", got)
+	if got := ready(); len(got) != 0 {
+		t.Errorf("ready again without news: %v", got)
 	}
+	b.RequestProgress()
 	b.Close()
 	if h.Stream(2) != nil || len(ready()) != 0 {
 		t.Errorf("a closed stream is there: %v", ready())
 	}
 	h.Notify(f.apply(change{"k", "v"}))
 	for s := range h.Ready() {
-		if s != a || len(s.watchers) != 1 || len(readAll(s)) != 1 {
+		if s != a || s.watchers.len() != 1 || len(readAll(s)) != 1 {
 			t.Errorf("stream %d", s.ID())
 		}
 	}
-	if len(h.index.keys["k"]) != 1 {
+	if h.fanOut.index.len() != 1 {
 		t.Error("the closed stream's watcher is still looked for")
 	}
 }

@@ -50,9 +50,13 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 	}
 }
 
-// receiveWatchRequests passes a client's requests to w until the client closes its side of the stream.
+// receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the
+// client does not read the answers, neither are its requests read, and gRPC's flow control makes it wait.
 func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) error {
 	for {
+		if err := w.AwaitCapacity(stream.Context()); err != nil {
+			return wireError(err)
+		}
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
 			return nil
