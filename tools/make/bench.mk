@@ -31,8 +31,7 @@ bench-engine: $(WASM) ## The playground's engine in Node: frames, seeks and memo
 bench-compat: $(BENCHSTAT) ## The store and the Raft core, compared with etcd's (BENCH: a regular expression).
 	$(call measure,cd tools/compat && $(GO_BENCH) -bench '$(BENCH)' . ./etcdraft)
 
-bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd ## castaway serve, compared with etcd (ARGS=-large: 1,000,000 keys).
-	$(Q)cd tools/compat && go build -o ../../bin/compat/ ./serverbench
+bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd bin/compat/serverbench ## castaway serve, compared with etcd (ARGS=-large: 1,000,000 keys; ARGS=-abuse=.: abusive clients).
 	$(call measure,cd bin/compat && ./serverbench -castaway ./castaway -etcd ./etcd $(ARGS))
 
 bench-kubernetes: $(BENCHSTAT) kubernetes-programs ## castaway serve and etcd under kube-apiserver.

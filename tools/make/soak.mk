@@ -23,6 +23,9 @@ soak-hashes: ## Compare the hashes of 1,000 runs on 64 bits, on 32 bits and in w
 soak-crash: ## Inject 1,000 power failures and disk errors into a server under load.
 	$(SOAK_TEST) ./server -run 'PowerLoss|FailingDisk' -crashes $(or $(RUNS),1000)
 
+soak-server: bin/compat/castaway bin/compat/serverbench ## Run castaway serve for ten minutes with abusive clients and kill -9.
+	cd bin/compat && ./serverbench -castaway ./castaway -soak 10m $(ARGS)
+
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
 	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)
 
@@ -43,6 +46,9 @@ soak-kubernetes: kubernetes-programs ## Run a real kube-apiserver on castaway se
 
 bin/compat/castaway: FORCE
 	$(Q)go build -o $@ ./cmd/castaway
+
+bin/compat/serverbench: FORCE
+	$(Q)cd tools/compat && go build -o ../../$@ ./serverbench
 
 bin/compat/etcd: FORCE
 	$(Q)cd tools/compat && go build -o ../../$@ go.etcd.io/etcd/server/v3

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -23,17 +22,7 @@ const (
 
 // measureLarge writes a million keys to impl, and reports the time taken, the memory used while writing, idling and
 // sending a snapshot, and the restart time.
-func measureLarge(impl implementation) error {
-	dir, err := os.MkdirTemp(".", "serverbench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir) //nolint:errcheck // best effort
-	s, err := launch(impl.command, dir)
-	if err != nil {
-		return err
-	}
-	defer func() { s.kill() }() // a closure, because the restart below reassigns s
+func measureLarge(impl implementation, s *server) error {
 	clients, err := s.connect()
 	if err != nil {
 		return err
@@ -45,13 +34,7 @@ func measureLarge(impl implementation) error {
 		return err
 	}
 	impl.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
-	reportMemory := func(benchmark, field string) error {
-		megabytes, err := memory(s.process.Pid, field)
-		if err == nil {
-			impl.report(benchmark, megabytes, "MB")
-		}
-		return err
-	}
+	reportMemory := func(benchmark, field string) error { return impl.reportMemory(s, benchmark, field, "MB") }
 	if err := reportMemory("PeakDuringPuts", "VmHWM"); err != nil {
 		return err
 	}
@@ -76,19 +59,19 @@ func measureLarge(impl implementation) error {
 		return err
 	}
 	_ = s.wait() // etcd exits with an error status after SIGTERM
-	again, err := launch(impl.command, dir)
-	if err != nil {
+	if err := s.start(); err != nil {
 		return err
 	}
-	s = again
 	restarted, err := s.connect()
 	if err != nil {
 		return err
 	}
 	defer closeAll(restarted)
-	err = get(context.Background(), restarted[0], 0)
+	if err := get(context.Background(), restarted[0], 0); err != nil {
+		return err
+	}
 	impl.report("RestartToFirstGet", time.Since(s.began).Seconds(), "sec/op")
-	return err
+	return reportMemory("PeakDuringRestart", "VmHWM")
 }
 
 // fill writes manyKeys keys in batched transactions, using all clients concurrently.

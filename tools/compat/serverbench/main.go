@@ -1,12 +1,15 @@
 // Command serverbench runs the same clientv3 load on castaway serve and on real etcd. It prints the
-// results in the format that benchstat reads.
+// results in the format that benchstat reads. It also measures both under abusive clients, and runs the soak test of
+// castaway serve. It needs Linux.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -40,10 +43,21 @@ func get(ctx context.Context, c *clientv3.Client, i int64) error {
 	return err
 }
 
-// loads lists the throughput benchmarks, each with its number of concurrent clients.
-var loads = []load{
-	{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get},
+// txn sends the i-th request of the Txn benchmark: 16 puts, on the keys of the Put benchmark.
+func txn(ctx context.Context, c *clientv3.Client, i int64) error {
+	var puts [16]clientv3.Op
+	for j := range puts {
+		puts[j] = clientv3.OpPut(fmt.Sprintf("key/%08d", (i*16+int64(j))%100_000), value)
+	}
+	_, err := c.Txn(ctx).Then(puts[:]...).Commit()
+	return err
 }
+
+// The throughput benchmarks over plain connections and over TLS. Gets need an earlier load to put their keys.
+var (
+	plainLoads = []load{{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get}, {"Txn", 64, txn}}
+	tlsLoads   = []load{{"PutTLS", 64, put}, {"GetTLS", 64, get}}
+)
 
 // loadResult is the throughput in operations per second, and the server's CPU time per operation in nanoseconds.
 type loadResult struct{ rate, cpu float64 }
@@ -53,18 +67,36 @@ func main() {
 	etcd := flag.String("etcd", "", "the etcd to compare it with")
 	span := flag.Duration("for", 3*time.Second, "how long each load runs")
 	large := flag.Bool("large", false, "measure memory and restarts with 1,000,000 keys instead")
+	abusePattern := flag.String("abuse", "", "measure the abuses that match this regular expression instead")
+	soakTime := flag.Duration("soak", 0, "run the soak test for this long instead")
 	flag.Parse()
-	for _, impl := range []implementation{{"etcd", []string{*etcd}}, {"castaway", []string{*castaway, "serve"}}} {
-		var err error
-		if *large {
-			err = measureLarge(impl)
-		} else {
-			err = measureLoads(impl, *span)
+	ours := implementation{"castaway", []string{*castaway, "serve"}}
+	if *soakTime > 0 {
+		exitOnError(ours.name, ours.withServer("http", func(s *server) error { return soak(s, *soakTime) }))
+		return
+	}
+	match, err := regexp.Compile(*abusePattern)
+	exitOnError("-abuse", err)
+	for _, impl := range []implementation{{"etcd", []string{*etcd}}, ours} {
+		switch {
+		case impl.command[0] == "":
+		case *abusePattern != "":
+			err = measureAbuses(impl, match)
+		case *large:
+			err = impl.withServer("http", func(s *server) error { return measureLarge(impl, s) })
+		default:
+			err = errors.Join(
+				impl.withServer("http", func(s *server) error { return measureLoads(impl, s, plainLoads, *span) }),
+				impl.withServer("https", func(s *server) error { return measureLoads(impl, s, tlsLoads, *span) }))
 		}
-		if err != nil {
-			fmt.Fprintf(os.Stderr, "serverbench: %s: %v\n", impl.name, err)
-			os.Exit(1)
-		}
+		exitOnError(impl.name, err)
+	}
+}
+
+func exitOnError(subject string, err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "serverbench: %s: %v\n", subject, err)
+		os.Exit(1)
 	}
 }
 
@@ -79,19 +111,17 @@ func (i implementation) report(benchmark string, value float64, unit string) {
 	fmt.Printf("Benchmark%s/impl=%s 1 %g %s\n", benchmark, i.name, value, unit)
 }
 
-// measureLoads starts impl with an empty store, runs each benchmark in loads for the given duration, and prints the
-// results.
-func measureLoads(impl implementation, duration time.Duration) error {
-	dir, err := os.MkdirTemp(".", "serverbench-")
-	if err != nil {
-		return err
+// reportMemory prints a field of the server's /proc/PID/status, in MB.
+func (i implementation) reportMemory(s *server, benchmark, field, unit string) error {
+	megabytes, err := memory(s.process.Pid, field)
+	if err == nil {
+		i.report(benchmark, megabytes, unit)
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // best effort
-	server, err := launch(impl.command, dir)
-	if err != nil {
-		return err
-	}
-	defer server.kill()
+	return err
+}
+
+// measureLoads runs each load for the given duration, and prints the results.
+func measureLoads(impl implementation, server *server, loads []load, duration time.Duration) error {
 	clients, err := server.connect()
 	if err != nil {
 		return err
@@ -100,7 +130,8 @@ func measureLoads(impl implementation, duration time.Duration) error {
 	if err := put(context.Background(), clients[0], 0); err != nil {
 		return err
 	}
-	impl.report("StartToFirstPut", time.Since(server.began).Seconds(), "sec/op")
+	scheme, _, _ := strings.Cut(server.url, ":")
+	impl.report("StartToFirstPut/scheme="+scheme, time.Since(server.began).Seconds(), "sec/op")
 	for _, l := range loads {
 		f, err := l.run(clients, server.process.Pid, duration)
 		if err != nil {

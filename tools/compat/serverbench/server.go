@@ -1,62 +1,104 @@
 package main
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/credentials/insecure"
 )
 
-// server is a running etcd or castaway child process, with its client URL and start time.
+// server is an etcd or castaway child process, with its client URL and start time.
 type server struct {
+	command []string
+	url     string
 	process *os.Process
 	wait    func() error
-	url     string
 	began   time.Time
 }
 
-// launch runs command as a server with its data under dir, and waits until it accepts connections.
-func launch(command []string, dir string) (*server, error) {
-	url, err := freeURL()
+// withServer calls f with a new server that has an empty store. The scheme of its URL is http or https.
+func (i implementation) withServer(scheme string, f func(*server) error) error {
+	dir, err := os.MkdirTemp(".", "serverbench-")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	cmd := exec.Command(command[0], append(command[1:], "--data-dir", filepath.Join(dir, "data"),
-		"--listen-client-urls", url, "--advertise-client-urls", url, "--log-level", "error")...)
-	s := &server{url: url, began: time.Now(), wait: cmd.Wait}
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort
+	address, err1 := freeAddress()
+	peerAddress, err2 := freeAddress()
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	s := &server{url: scheme + "://" + address}
+	s.command = append(slices.Clone(i.command), "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
+		"--listen-client-urls", s.url, "--advertise-client-urls", s.url, "--listen-peer-urls", "http://"+peerAddress)
+	if scheme == "https" {
+		s.command = append(s.command, "--auto-tls")
+	}
+	if err := s.start(); err != nil {
+		return err
+	}
+	defer s.kill()
+	return f(s)
+}
+
+// start starts the process, and waits until it accepts connections.
+func (s *server) start() error {
+	cmd := exec.Command(s.command[0], s.command[1:]...)
+	s.began, s.wait = time.Now(), cmd.Wait
 	if err := cmd.Start(); err != nil {
-		return nil, err
+		return err
 	}
 	s.process = cmd.Process
 	if err := s.awaitListener(); err != nil {
 		s.kill()
-		return nil, err
+		return err
 	}
-	return s, nil
+	return nil
 }
 
-// freeURL returns a localhost URL with a port that is currently unused.
-func freeURL() (string, error) {
+// freeAddress returns a localhost address with a port that is currently unused.
+func freeAddress() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", err
 	}
-	return "http://" + l.Addr().String(), l.Close()
+	return l.Addr().String(), l.Close()
+}
+
+// address returns the host and port of the client URL.
+func (s *server) address() string {
+	_, address, _ := strings.Cut(s.url, "://")
+	return address
+}
+
+// dial returns a plain gRPC connection. Its requests wait while the server is down, and are never retried. Its
+// flow-control windows don't grow, so that responses that are not read stay at the server.
+func (s *server) dial() (*grpc.ClientConn, error) {
+	return grpc.NewClient(s.address(), grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithDefaultCallOptions(grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(1<<30)),
+		grpc.WithStaticStreamWindowSize(64<<10), grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1}, MinConnectTimeout: time.Minute,
+		}))
 }
 
 // awaitListener polls until the server accepts TCP connections. Connecting with gRPC too early would add a second of
 // backoff to the measured startup time.
 func (s *server) awaitListener() error {
 	for ; ; time.Sleep(time.Millisecond) {
-		c, err := net.Dial("tcp", strings.TrimPrefix(s.url, "http://"))
+		c, err := net.Dial("tcp", s.address())
 		if err == nil {
 			return c.Close()
 		}
@@ -74,8 +116,12 @@ func (s *server) kill() {
 
 // connect opens the pool of etcd clients, each with its own gRPC connection, that the benchmark's goroutines share.
 func (s *server) connect() (clients []*clientv3.Client, err error) {
+	config := clientv3.Config{Endpoints: []string{s.url}, Logger: zap.NewNop()}
+	if strings.HasPrefix(s.url, "https:") {
+		config.TLS = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the certificate is self-signed
+	}
 	for range connections {
-		c, err := clientv3.New(clientv3.Config{Endpoints: []string{s.url}, Logger: zap.NewNop()})
+		c, err := clientv3.New(config)
 		if err != nil {
 			closeAll(clients)
 			return nil, err
