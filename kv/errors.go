@@ -24,6 +24,9 @@ var (
 	// ErrResponseTooLarge is returned by a server in place of a response that is much larger than the whole store. etcd
 	// has no such limit. The writes of the request have taken effect.
 	ErrResponseTooLarge = errors.New("castaway: the response is too large: read fewer keys in one transaction")
+	// ErrTooExpensive is returned by a server for a write whose comparisons and deletions would scan the store many
+	// times, and so block all other clients. etcd has no such limit.
+	ErrTooExpensive = errors.New("castaway: the transaction scans too many keys: compare or delete fewer ranges in it")
 	// ErrCompacted is returned when a read names a compacted revision, or a compaction has already been done.
 	ErrCompacted = errors.New("etcdserver: mvcc: required revision has been compacted")
 	// ErrFutureRevision is returned when a read or a compaction names a revision that does not exist yet.

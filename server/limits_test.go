@@ -113,6 +113,34 @@ func TestResponseLimit(t *testing.T) {
 	}
 }
 
+// A write can't scan the store without limit. Costly ones take turns, and bring the next snapshot closer, so that a
+// restart does not repeat them all.
+func TestCostlyWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{})
+		fill(t, n, 10_000)
+		scans := kv.TxnRequest{Compare: slices.Repeat([]kv.Compare{{Key: "k", End: "l", Operator: kv.NotEqual}}, 64)}
+		txn := func(times int) kv.Request { return kv.TxnRequest{Success: slices.Repeat([]kv.Request{scans}, times)} }
+		if _, err := n.Do(t.Context(), txn(64)); !errors.Is(err, kv.ErrTooExpensive) || MayHaveApplied(err) {
+			t.Errorf("4,096 scans: %v", err)
+		}
+		disk.syncGate <- struct{}{}
+		var clients sync.WaitGroup
+		for range 4 {
+			clients.Go(func() { do(t, n, txn(8)) })
+		}
+		clients.Go(func() { put(t, n, "a", "") })
+		if synctest.Wait(); n.Status().Index-n.Status().Applied != 2 {
+			t.Errorf("%+v: want one costly write and the put in the log", n.Status())
+		}
+		<-disk.syncGate
+		clients.Wait()
+		if awaitIdle(t, n); n.snapshot.size == 0 {
+			t.Error("no snapshot after 20 million keys were scanned")
+		}
+	})
+}
+
 // A transaction that the log's decoder would reject is never logged, however high the limit on operations is.
 func TestNestingWithRaisedLimit(t *testing.T) {
 	n := open(t, Config{Limits: Limits{Limits: kv.Limits{TxnOps: 1000}}})
@@ -308,8 +336,8 @@ func awaitIdle(t *testing.T, n *Node) {
 	n.mu.Unlock()
 }
 
-// On a full disk, the node raises NoSpace and keeps serving reads and deletes, also after restarts. Deleting, compacting
-// and defragmenting makes room again.
+// On a full disk, the node raises NoSpace and keeps serving reads and deletes, also after restarts. Deleting,
+// compacting and defragmenting makes room again.
 func TestNoRoomOnDisk(t *testing.T) {
 	useTmpfs(t)
 	for name, c := range map[string]struct {

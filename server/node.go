@@ -36,8 +36,10 @@ type Node struct {
 	// waiting maps the ID (ticket) of each request that waits for a later step to the channel for its reply.
 	waiting    map[uint64]chan<- replica.Reply
 	lastTicket uint64
-	streams    map[uint64]*nodeStream
-	lastStream uint64
+	// costlyTicket is the ticket of the last write that visits many keys.
+	costlyTicket uint64
+	streams      map[uint64]*nodeStream
+	lastStream   uint64
 	// unwritten holds the WAL records to write with the next sync.
 	unwritten []wal.Encoded
 	// timer fires at wakeAt, which is no later than the replica's next deadline.
@@ -53,7 +55,8 @@ type Node struct {
 
 	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
 	longReads chan struct{}
-	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is idle.
+	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is
+	// idle.
 	storageBusySince atomic.Int64
 
 	jobs chan storageJob

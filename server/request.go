@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -12,7 +14,8 @@ import (
 // Backpressure. A request waits before it enters the replica while one of these limits is reached.
 const (
 	// maxWaitingForWrite and maxWaitingForRead limit the requests that are in the replica without a reply, including
-	// those whose clients have given up. Reads and keep-alives have the higher limit, so that writes can't displace them.
+	// those whose clients have given up. Reads and keep-alives have the higher limit, so that writes can't displace
+	// them.
 	maxWaitingForWrite, maxWaitingForRead = 4096, 16384
 	// maxUnsyncedBytes limits the log records that wait for a sync. It only delays writes above largeWriteBytes.
 	maxUnsyncedBytes, largeWriteBytes = 8 << 20, 4 << 10
@@ -21,6 +24,10 @@ const (
 // extraResponseBytes is how much larger than the store a response may be. So any range can be read, but a transaction
 // can't multiply a large one.
 const extraResponseBytes = 64 << 20
+
+// extraScanKeys is how many keys a write may visit in comparisons and deletions, beyond two scans of the whole store.
+// That takes about 0.1 s.
+const extraScanKeys = 8 << 20
 
 // Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
 // kv.ErrTimeout and kv.ErrResponseTooLarge, the request may have taken effect or may still do so; see MayHaveApplied.
@@ -55,11 +62,18 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 	if !replica.IsRead(request) {
 		writeBytes = kv.MaxEncodedSize(request)
 	}
-	if err := n.lockWhen(ctx, func() bool { return n.hasCapacity(writeBytes) }); err != nil {
+	var cost int
+	var refusal error
+	if err := n.lockWhen(ctx, func() bool {
+		if writeBytes > 0 && cost == 0 {
+			cost, refusal = n.writeCost(request)
+		}
+		return refusal != nil || n.hasCapacity(writeBytes, cost)
+	}); err != nil {
 		return replica.Reply{Err: err}
 	}
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
-	refusal := n.replica.Machine().CheckAlarms(request)
+	refusal = cmp.Or(refusal, n.replica.Machine().CheckAlarms(request))
 	if refusal == nil && writeBytes > 0 && !n.hasSpace(request, writeBytes) {
 		refusal = kv.ErrNoSpace
 		if kv.Grows(request) && n.hasSpace(n.noSpaceAlarm(), 0) {
@@ -71,12 +85,30 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 		n.mu.Unlock()
 		return replica.Reply{Err: refusal}
 	}
+	if cost > machine.DefaultBudget {
+		n.costlyTicket = n.lastTicket + 1
+	}
+	n.snapshot.replayCost += int64(cost)
 	return n.stepAndUnlock(ctx, request)
 }
 
-// hasCapacity reports whether a request can enter the replica now. writeBytes is its size, or 0 for a read.
-func (n *Node) hasCapacity(writeBytes int) bool {
+// writeCost returns how many keys a write would visit in comparisons and deletions, or kv.ErrTooExpensive.
+func (n *Node) writeCost(request kv.Request) (int, error) {
+	const minKeyBytes = 128 // in the size of the store
+	limit := mvcc.Budget(extraScanKeys + 2*n.replica.Store().Size()/minKeyBytes)
+	left := limit
+	if n.replica.Store().ChargeWrite(request, &left); left < 0 {
+		return 0, kv.ErrTooExpensive
+	}
+	return int(limit - left), nil
+}
+
+// hasCapacity reports whether a request can enter the replica now. writeBytes is its size, or 0 for a read. Of the
+// writes that cost more than a step's budget, only one is in the replica, so that others wait for one at most.
+func (n *Node) hasCapacity(writeBytes, cost int) bool {
 	switch {
+	case cost > machine.DefaultBudget && n.waiting[n.costlyTicket] != nil:
+		return false
 	case writeBytes == 0:
 		return len(n.waiting) < maxWaitingForRead
 	case writeBytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):

@@ -31,6 +31,8 @@ type snapshotState struct {
 	// saving is set while a snapshot is being written, and written counts its bytes so far.
 	saving  bool
 	written int64
+	// replayCost counts the keys that the comparisons and deletions since the last snapshot visit.
+	replayCost int64
 	// trimmed is the index of the newest snapshot whose predecessors and log records have been deleted.
 	trimmed raft.Index
 	// aborted counts the snapshots for which there was no space.
@@ -55,8 +57,10 @@ func (n *Node) hasSpace(r kv.Request, bytes int) bool {
 }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
-// by more than minSnapshotLogBytes.
-func (n *Node) wantsSnapshot() bool { return !n.snapshot.saving && n.logBytes > n.maxLogBytes() }
+// by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
+func (n *Node) wantsSnapshot() bool {
+	return !n.snapshot.saving && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
+}
 
 func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapshot.size) }
 
@@ -91,7 +95,7 @@ func (n *Node) Defragment(ctx context.Context) error {
 
 // saveSnapshot writes a snapshot in the background.
 func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
-	n.snapshot.saving, n.snapshot.written, n.logBytes = true, 0, 0
+	n.snapshot.saving, n.snapshot.written, n.snapshot.replayCost, n.logBytes = true, 0, 0, 0
 	n.workers.Go(func() {
 		var taken raft.Snapshot
 		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {

@@ -32,8 +32,8 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// stallTime is how long a storage job may take until the disk counts as stalled. It is shorter than the request timeout,
-// so that health checks fail before requests do.
+// stallTime is how long a storage job may take until the disk counts as stalled. It is shorter than the request
+// timeout, so that health checks fail before requests do.
 func (n *Node) stallTime() time.Duration { return n.config.RequestTimeout / 2 }
 
 // publishStatus makes the current status visible to other goroutines, once the node is ready to serve.

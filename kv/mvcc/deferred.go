@@ -47,14 +47,34 @@ func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int)
 	return max(keys, 1)
 }
 
-// compareCost is the scanCost of a transaction's comparisons.
+// compareCost is the scanCost of a transaction's comparisons. Comparing a long value counts as several keys.
 func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
+	const bytesPerKey = 256
 	for _, c := range compares {
-		if keys += s.scanCost(c.Span(), 0, budget); budget == nil || keys > int(*budget) {
+		if budget == nil || keys > int(*budget) {
 			break
 		}
+		cost := int64(s.scanCost(c.Span(), 0, budget)) * int64(1+len(c.Value)/bytesPerKey)
+		keys += int(min(cost, int64(max(*budget, 0))+1))
 	}
 	return keys
+}
+
+// ChargeWrite charges budget for the keys that r would visit in comparisons and deletions, which can't be deferred. It
+// counts both branches of a transaction, and stops once the budget is negative.
+func (s *Store) ChargeWrite(r kv.Request, budget *Budget) {
+	switch r := r.(type) {
+	case kv.DeleteRangeRequest:
+		budget.Spend(s.scanCost(r.Span, 0, budget))
+	case kv.TxnRequest:
+		budget.Spend(s.compareCost(r.Compare, budget))
+		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
+			for i := 0; i < len(ops) && *budget >= 0; i++ {
+				s.ChargeWrite(ops[i], budget)
+			}
+		}
+	default:
+	}
 }
 
 // readOrDefer is like read, but defers the read if it may cost more than the budget.

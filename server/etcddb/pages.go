@@ -10,8 +10,8 @@ import (
 )
 
 // The layout of bbolt's pages. A page begins with its ID, flags, number of elements and number of overflow pages. An
-// element of a branch has a key's offset and size, and a child page. One of a leaf has flags, an offset, and the sizes of
-// a key and a value. The value of a bucket has its root page, or 0 followed by a leaf of its own.
+// element of a branch has a key's offset and size, and a child page. One of a leaf has flags, an offset, and the sizes
+// of a key and a value. The value of a bucket has its root page, or 0 followed by a leaf of its own.
 const (
 	pageHeaderSize, elementSize, bucketHeaderSize = 16, 16, 16
 	branchPage, leafPage                          = 1, 2

@@ -34,6 +34,7 @@ type abuse struct {
 var abuses = []abuse{
 	{"ReadsInWrites", 20_000, 20_000, readsInWrites},
 	{"LongSort", 100_000, 100_000, longSort},
+	{"CostlyWrites", 100_000, 100_000, costlyWrites},
 	{"UnreadResponses", 100_000, 100_000, unreadResponses},
 	{"LargeWrites", 0, 0, largeWrites},
 	{"LeasesExpire", 0, 0, leasesExpire},
@@ -150,6 +151,15 @@ func longSort(ctx context.Context, a *abuser) error {
 	return err
 }
 
+// costlyWrites sends many writes at once, each of which compares many keys.
+func costlyWrites(ctx context.Context, a *abuser) error {
+	scan := &pb.Compare{Key: []byte("k/"), RangeEnd: []byte("k0"), Result: pb.Compare_GREATER}
+	return parallel(16, 16, func(int) error {
+		_, err := a.Txn(ctx, &pb.TxnRequest{Compare: []*pb.Compare{scan}, Success: []*pb.RequestOp{putOp("a", nil)}})
+		return err
+	})
+}
+
 // unreadResponses requests large ranges, and reads none of them.
 func unreadResponses(ctx context.Context, a *abuser) error {
 	return cmp.Or(parallel(1, 20, func(int) error {
@@ -254,7 +264,8 @@ func watchRequestsNeverRead(ctx context.Context, a *abuser) error {
 func watchersComeBack(ctx context.Context, a *abuser) error {
 	revision, err := a.put(ctx, "quiet", 1)
 	return cmp.Or(err, parallel(500, 500, func(int) error {
-		stream, err := a.watch(ctx, 1, &pb.WatchCreateRequest{Key: []byte("quiet"), StartRevision: max(2, revision-2000)})
+		start := max(2, revision-2000)
+		stream, err := a.watch(ctx, 1, &pb.WatchCreateRequest{Key: []byte("quiet"), StartRevision: start})
 		if err == nil {
 			_, err = stream.Recv()
 		}

@@ -51,8 +51,8 @@ func (a abuse) measure(impl implementation, s *server) error {
 	return cmp.Or(err, impl.reportMemory(s, a.name, "VmHWM", "restart-MB"))
 }
 
-// withBystander calls f while a well-behaved client gets a key, puts one, and keeps a lease of 5 s alive. It returns that
-// client's worst latency, and 1 if it lost its lease.
+// withBystander calls f while a well-behaved client gets a key, puts one, and keeps a lease of 5 s alive. It returns
+// that client's worst latency, and 1 if it lost its lease.
 func (s *server) withBystander(ctx context.Context, f func() error) (worst time.Duration, lostLeases int, err error) {
 	conn, err := s.dial()
 	if err != nil {

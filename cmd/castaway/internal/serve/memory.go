@@ -8,11 +8,14 @@ import (
 	"time"
 )
 
-// relaxGC raises the GC target while the store is loaded at startup, when almost every allocation stays live. It does
-// nothing if GOGC is set.
-func relaxGC() {
+// minGCPercent is the GOGC of a large store.
+const minGCPercent = 30
+
+// tightenGC keeps garbage low while the store is loaded at startup, so that a restart needs little more memory than
+// serving did. It does nothing if GOGC is set.
+func tightenGC() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400)
+		debug.SetGCPercent(minGCPercent)
 	}
 }
 
@@ -31,7 +34,7 @@ func paceGC(ctx context.Context) {
 		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
 		garbage := min(max(total-allocated, 6<<20), 128<<20) // bytes allocated in the last second, clamped
 		allocated = total
-		if p := min(max(100*garbage/max(live, 1), 30), 400); p != percent {
+		if p := min(max(100*garbage/max(live, 1), minGCPercent), 400); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))
 		}

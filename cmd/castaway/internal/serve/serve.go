@@ -85,7 +85,7 @@ func runServe(cmd *cobra.Command, args []string) error {
 
 // serve runs a server until ctx is canceled or the server fails.
 func serve(ctx context.Context, config embed.Config) error {
-	relaxGC()
+	tightenGC()
 	s, err := embed.Start(config)
 	if err != nil {
 		return err
