@@ -12,8 +12,8 @@ import (
 // Update writes with a compare-and-swap on the key's mod revision. If another writer came first, it calls change again
 // with the new value, so change must have no side effects. An error from change ends Update without a write.
 //
-// Update never retries after an error. As with Node.Do, the write may have taken effect after kv.ErrTimeout, ErrStopped
-// or the context's error, and a retry would then apply the change twice.
+// Update never retries after an error. If MayHaveApplied holds for it, the outcome is unknown, and a retry could apply
+// the change twice.
 func Update(
 	ctx context.Context, b Backend, key string, change func(value string, exists bool) (string, error),
 ) (kv.Revision, error) {
