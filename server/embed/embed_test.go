@@ -3,8 +3,12 @@ package embed_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"log/slog"
+	"net"
+	"net/http"
 	"os"
+	"path/filepath"
 	"runtime/pprof"
 	"strings"
 	"sync"
@@ -12,8 +16,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
 	"github.com/castaway-kv/castaway/internal/certtest"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/embed"
 )
@@ -81,6 +89,90 @@ func withoutLeaks(t *testing.T, f func()) {
 	}
 }
 
+// Close ends every kind of watcher, a waiting lock, a silent connection, and all goroutines.
+func TestCloseEndsEverything(t *testing.T) {
+	withoutLeaks(t, func() {
+		s := start(t, embed.Config{
+			Dir: t.TempDir(), Record: filepath.Join(t.TempDir(), "history"), V2: true,
+			Compaction: server.Compaction{Age: time.Hour}, TLS: embed.TLS{Auto: true},
+			ClientURLs: []string{freePort, "https://127.0.0.1:0"}, MetricsURLs: []string{freePort},
+		})
+		client, url := s.Client(), s.ClientURLs()[0]
+		events := client.Watch(t.Context(), "k", clientv3.WithCreatedNotify())
+		<-events
+		session, err := concurrency.NewSession(client, concurrency.WithTTL(3600))
+		check(t, err)
+		direct := s.Backend().Watch(t.Context())
+		direct.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}})
+		<-direct.Responses()
+		var connections []io.ReadCloser
+		for path, body := range map[string]string{"/v3/watch": `{"create_request":{"key":"aw=="}}`, "/v2/keys/k?wait=true": ""} {
+			request, err := http.NewRequest(map[bool]string{true: "GET", false: "POST"}[body == ""], url+path, strings.NewReader(body))
+			check(t, err)
+			response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+			check(t, err)
+			connections = append(connections, response.Body)
+		}
+		for _, url := range append(s.ClientURLs(), s.MetricsURLs()...) {
+			silent, err := net.Dial("tcp", url[strings.LastIndex(url, "/")+1:])
+			check(t, err)
+			connections = append(connections, silent)
+		}
+
+		check(t, s.Close())
+		<-s.Done()
+		<-session.Done()
+		for range events {
+			continue
+		}
+		for range direct.Responses() {
+			continue
+		}
+		for _, c := range connections {
+			_, _ = io.Copy(io.Discard, c) // it ends, with or without an error
+			check(t, c.Close())
+		}
+		if n := s.log.count("still had requests in progress"); n != 0 {
+			t.Error("Close waited until its timeout")
+		}
+	})
+}
+
+// Of the puts that race with Close, exactly the acknowledged ones take effect.
+func TestCloseIsGraceful(t *testing.T) {
+	config := embed.Config{Dir: t.TempDir()}
+	s := start(t, config)
+	const writers = 16
+	var started, finished sync.WaitGroup
+	acknowledged := make([]int64, writers)
+	started.Add(writers)
+	for i := range writers {
+		finished.Go(func() {
+			for {
+				_, err := s.Client().Put(s.Client().Ctx(), fmt.Sprint(i), "")
+				if acknowledged[i] == 0 {
+					started.Done()
+				}
+				if err != nil {
+					return
+				}
+				acknowledged[i]++
+			}
+		})
+	}
+	started.Wait()
+	check(t, s.Close())
+	finished.Wait()
+	s = start(t, config)
+	for i, want := range acknowledged {
+		got, err := s.Client().Get(t.Context(), fmt.Sprint(i))
+		check(t, err)
+		if len(got.Kvs) != 1 || got.Kvs[0].Version != want {
+			t.Errorf("%d puts were acknowledged, and the key is %v", want, got.Kvs)
+		}
+	}
+}
+
 // After a failure at any stage of Start, the sockets and the data directory are free, and no goroutine is left.
 func TestFailedStartLeaksNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -132,6 +224,34 @@ func TestClientFollowsTheServersLimits(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 	_ = s.Client().Close() // a program may do so, and the server must still close without an error
+}
+
+func TestHTTPRestrictions(t *testing.T) {
+	put := func(config embed.Config, host, origin string) *http.Response {
+		config.ClientURLs = []string{freePort}
+		request, err := http.NewRequest("POST", start(t, config).ClientURLs()[0]+"/v3/kv/put", strings.NewReader(`{"key":"aw=="}`))
+		check(t, err)
+		if request.Host = host; origin != "" {
+			request.Header.Set("Origin", origin)
+		}
+		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+		check(t, err)
+		check(t, response.Body.Close())
+		return response
+	}
+	restricted := embed.Config{Hosts: []string{"store"}, Origins: []string{"http://good"}}
+	if r := put(restricted, "store:1", "http://good"); r.StatusCode != 200 || r.Header.Get("Access-Control-Allow-Origin") != "http://good" {
+		t.Errorf("an allowed host and origin: %s, %v", r.Status, r.Header)
+	}
+	if r := put(restricted, "store", "http://bad"); r.Header.Get("Access-Control-Allow-Origin") != "" {
+		t.Errorf("another origin: %v", r.Header)
+	}
+	if r := put(restricted, "rebound", ""); r.StatusCode != http.StatusMisdirectedRequest {
+		t.Errorf("another host: %s", r.Status)
+	}
+	if r := put(embed.Config{NoGateway: true}, "store", ""); r.StatusCode != http.StatusNotFound {
+		t.Errorf("without the gateway: %s", r.Status)
+	}
 }
 
 func TestMetricsURLServesNoData(t *testing.T) {

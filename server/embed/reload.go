@@ -44,9 +44,9 @@ func (r *reloader[T]) load() (T, error) {
 	switch {
 	case !r.hasValue: // the first load, whose error fails the start
 	case err == nil:
-		r.log.Info("reloaded a TLS file", "file", r.paths[0])
+		r.log.Info("reloaded TLS files", "files", r.paths)
 	case r.err == nil || r.err.Error() != err.Error():
-		r.log.Error(r.failureMessage, "file", r.paths[0], "error", err)
+		r.log.Error(r.failureMessage, "files", r.paths, "error", err)
 	}
 	if r.contents, r.err = contents, err; err == nil {
 		r.value, r.hasValue = value, true

@@ -28,13 +28,13 @@ type TLS struct {
 	AutoValidity time.Duration
 
 	// CAFile holds the certificate authorities in PEM format (--trusted-ca-file). If it is set, every client needs a
-	// certificate from one of them. It is read once, at the start.
+	// certificate from one of them. New connections are checked against the current contents of CAFile and CRLFile.
+	// While one of them is missing or invalid, all new connections are rejected.
 	CAFile string
 	// ClientCertAuth states that clients need a certificate (--client-cert-auth), so that a missing CAFile is an error.
 	ClientCertAuth bool
 	// CRLFile holds a certificate revocation list in DER format, or several in PEM format (--client-crl-file), each
-	// signed by an authority in CAFile. New connections are checked against the file's current contents. While those
-	// are invalid, all new connections are rejected.
+	// signed by an authority in CAFile.
 	CRLFile string
 	// AllowedHostnames, if not empty, admits only clients whose certificate is valid for one of these host names or
 	// IP addresses (--client-cert-allowed-hostname).
@@ -115,13 +115,7 @@ func (t *TLS) load(log *slog.Logger) (config *tls.Config, err error) {
 	if err != nil || t.CAFile == "" {
 		return config, err
 	}
-	verifier, err := newClientVerifier(t, log)
-	if err != nil {
-		return nil, err
-	}
-	config.ClientAuth, config.ClientCAs = tls.RequireAndVerifyClientCert, verifier.pool()
-	config.VerifyConnection = verifier.verify // unlike VerifyPeerCertificate, it also runs when a session is resumed
-	return config, nil
+	return config, t.requireClientCertificates(config, log)
 }
 
 // warnAboutCipherSuites logs where the list of cipher suites protects less than it seems to.

@@ -142,39 +142,58 @@ func TestRevocation(t *testing.T) {
 			s.expect(t, strings.Contains(test.admitted, name), test.name+", client "+name, ca.ClientConfig(client))
 		}
 		if test.admitted == "" {
-			if _, err := embed.Start(config); err == nil || !strings.Contains(err.Error(), "--client-crl-file") {
+			if _, err := embed.Start(config); err == nil || !strings.Contains(err.Error(), config.TLS.CRLFile) {
 				t.Errorf("%s: at the start, the error is %v", test.name, err)
 			}
 		}
 	}
-	if invalid, outdated := s.log.count("list is invalid"), s.log.count("out of date"); invalid != 6 || outdated != 1 {
+	if invalid, outdated := s.log.count("until the files are fixed"), s.log.count("out of date"); invalid != 6 || outdated != 1 {
 		t.Errorf("the log reports %d invalid and %d outdated lists, want 6 and 1", invalid, outdated)
 	}
 }
 
-func TestRevocationAppliesToResumedSessions(t *testing.T) {
+// A client can't resume its session after its certificate was revoked, or its authority removed.
+func TestResumedSessions(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
-		ca := certtest.NewAuthority(t, "ca")
-		config, identity := mutualTLS(t, ca), ca.Issue(t, "client")
-		config.TLS.CRLFile = certtest.TempFile(t, nil)
-		check(t, os.WriteFile(config.TLS.CRLFile, ca.Revoke(t, x509.RevocationList{}), 0o600))
-		s := start(t, config)
-		clients := map[string]*tls.Config{}
-		for _, url := range []string{s.ClientURLs()[0] + "/version", s.MetricsURLs()[0] + "/version"} {
-			client := ca.ClientConfig(identity)
-			client.MaxVersion, client.ClientSessionCache, clients[url] = version, tls.NewLRUClientSessionCache(1), client
-			check(t, certtest.Get(url, client))
-			if state, err := certtest.GetState(url, client); err != nil || !state.DidResume {
-				t.Fatalf("%s: the session was not resumed: %v", url, err)
+		for _, isRevoked := range []bool{true, false} {
+			ca := certtest.NewAuthority(t, "ca")
+			config, identity := mutualTLS(t, ca), ca.Issue(t, "client")
+			file, contents := config.TLS.CAFile, certtest.NewAuthority(t, "other").PEM()
+			if isRevoked {
+				config.TLS.CRLFile = certtest.TempFile(t, ca.Revoke(t, x509.RevocationList{}))
+				file, contents = config.TLS.CRLFile, ca.Revoke(t, x509.RevocationList{}, identity)
 			}
-		}
-		check(t, os.WriteFile(config.TLS.CRLFile, ca.Revoke(t, x509.RevocationList{}, identity), 0o600))
-		for url, client := range clients {
-			if certtest.Get(url, client) == nil {
-				t.Errorf("%s, %s: a revoked client resumed its session", url, tls.VersionName(version))
+			s := start(t, config)
+			clients := map[string]*tls.Config{}
+			for _, url := range []string{s.ClientURLs()[0] + "/version", s.MetricsURLs()[0] + "/version"} {
+				client := ca.ClientConfig(identity)
+				client.MaxVersion, client.ClientSessionCache, clients[url] = version, tls.NewLRUClientSessionCache(1), client
+				check(t, certtest.Get(url, client))
+				if state, err := certtest.GetState(url, client); err != nil || !state.DidResume {
+					t.Fatalf("%s: the session was not resumed: %v", url, err)
+				}
+			}
+			check(t, os.WriteFile(file, contents, 0o600))
+			for url, client := range clients {
+				if certtest.Get(url, client) == nil {
+					t.Errorf("%s, %s, revoked %t: the client was admitted", url, tls.VersionName(version), isRevoked)
+				}
 			}
 		}
 	}
+}
+
+func TestAuthorityReload(t *testing.T) {
+	ca, next := certtest.NewAuthority(t, "ca"), certtest.NewAuthority(t, "next")
+	config := mutualTLS(t, ca)
+	before, after := ca.ClientConfig(ca.Issue(t, "client")), ca.ClientConfig(next.Issue(t, "client"))
+	s := start(t, config)
+	s.expect(t, false, "an authority that is not yet trusted", after)
+	check(t, os.WriteFile(config.TLS.CAFile, nil, 0o600))
+	s.expect(t, false, "while the file is empty", before)
+	check(t, os.WriteFile(config.TLS.CAFile, next.PEM(), 0o600))
+	s.expect(t, true, "the new authority", after)
+	s.expect(t, false, "the old authority", before)
 }
 
 func TestCertificateReload(t *testing.T) {

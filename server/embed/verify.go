@@ -10,88 +10,101 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 	"sync"
 	"time"
 )
 
-// clientVerifier decides which clients may connect. Package tls verifies a client's chain against the authorities,
-// and verify adds the checks of host names and revocation.
-type clientVerifier struct {
-	authorities []*x509.Certificate
-	hostnames   []string
-	// revocations is nil without a revocation list.
-	revocations *reloader[*revocations]
-	log         *slog.Logger
+// requireClientCertificates makes config admit only clients that the current contents of t.CAFile and t.CRLFile
+// allow. Both are reloaded together, because a revocation list is valid only with the authority that has signed it.
+func (t *TLS) requireClientCertificates(config *tls.Config, log *slog.Logger) error {
+	files := &reloader[*clientVerifier]{
+		paths: []string{t.CAFile}, parse: t.newClientVerifier, log: log,
+		failureMessage: "client certificates can't be checked: new connections are rejected until the files are fixed",
+	}
+	if t.CRLFile != "" {
+		files.paths = append(files.paths, t.CRLFile)
+	}
+	v, err := files.load()
+	if err != nil {
+		return fmt.Errorf("client certificates can't be checked: %w", err)
+	}
+	v.warnIfOutdated(log)
+	config.ClientAuth = tls.RequireAndVerifyClientCert
+	base := config.Clone()
+	config.ClientCAs = x509.NewCertPool() // never used, but nil would mean the system's authorities
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		v, err := files.load()
+		if err != nil {
+			return nil, err
+		}
+		v.warnIfOutdated(log)
+		current := base.Clone()
+		current.ClientCAs = v.pool
+		current.VerifyConnection = v.verify // unlike VerifyPeerCertificate, it also runs when a session is resumed
+		return current, nil
+	}
+	return nil
 }
 
-func newClientVerifier(t *TLS, log *slog.Logger) (v *clientVerifier, err error) {
-	v = &clientVerifier{hostnames: slices.Clone(t.AllowedHostnames), log: log}
-	if v.authorities, err = readAuthorities(t.CAFile); err != nil {
+// clientVerifier decides which clients may connect, given one state of the files. Package tls verifies a client's
+// chain against pool, and verify adds the checks of host names and revocation.
+type clientVerifier struct {
+	authorities []*x509.Certificate
+	pool        *x509.CertPool
+	hostnames   []string
+	revocations
+	warnOutdated sync.Once
+}
+
+// newClientVerifier parses the contents of t.CAFile and, if there is one, t.CRLFile.
+func (t *TLS) newClientVerifier(contents [][]byte) (v *clientVerifier, err error) {
+	v = &clientVerifier{pool: x509.NewCertPool(), hostnames: t.AllowedHostnames}
+	if v.authorities, err = parseAuthorities(contents[0]); err != nil {
 		return nil, fmt.Errorf("--trusted-ca-file %s: %w", t.CAFile, err)
 	}
-	if t.CRLFile == "" {
-		return v, nil
+	for _, authority := range v.authorities {
+		v.pool.AddCert(authority)
 	}
-	v.revocations = &reloader[*revocations]{
-		paths: []string{t.CRLFile},
-		parse: func(contents [][]byte) (*revocations, error) { return parseRevocations(contents[0], v.authorities) },
-		log:   log, failureMessage: "the revocation list is invalid: new connections are rejected until it is fixed",
-	}
-	if _, err := v.currentRevocations(); err != nil {
-		return nil, fmt.Errorf("--client-crl-file %s: %w", t.CRLFile, err)
+	if t.CRLFile != "" {
+		if v.revocations, err = parseRevocations(contents[1], v.authorities); err != nil {
+			return nil, fmt.Errorf("--client-crl-file %s: %w", t.CRLFile, err)
+		}
 	}
 	return v, nil
 }
 
-func (v *clientVerifier) pool() *x509.CertPool {
-	pool := x509.NewCertPool()
-	for _, authority := range v.authorities {
-		pool.AddCert(authority)
-	}
-	return pool
-}
-
 // verify returns an error if the client of a connection must be rejected.
 func (v *clientVerifier) verify(state tls.ConnectionState) error {
-	if len(state.VerifiedChains) == 0 {
-		return errors.New("the client has no verified certificate")
+	// A resumed session has the chains from its first handshake, whose authority may have been removed since.
+	isTrusted := func(chain []*x509.Certificate) bool {
+		return slices.ContainsFunc(v.authorities, chain[len(chain)-1].Equal)
+	}
+	if !slices.ContainsFunc(state.VerifiedChains, isTrusted) {
+		return errors.New("the client has no certificate from an authority in --trusted-ca-file")
 	}
 	leaf := state.VerifiedChains[0][0]
 	isValidFor := func(name string) bool { return leaf.VerifyHostname(name) == nil }
 	if len(v.hostnames) > 0 && !slices.ContainsFunc(v.hostnames, isValidFor) {
 		return fmt.Errorf("the certificate of %q has no name in --client-cert-allowed-hostname", leaf.Subject)
 	}
-	if v.revocations == nil {
-		return nil
-	}
-	r, err := v.currentRevocations()
-	if err != nil {
-		return fmt.Errorf("--client-crl-file: %w", err)
-	}
 	for _, c := range slices.Concat(state.VerifiedChains...) {
-		if r.revoked[certificateID{string(c.RawIssuer), c.SerialNumber.String()}] {
+		if v.revoked[certificateID{string(c.RawIssuer), c.SerialNumber.String()}] {
 			return fmt.Errorf("the certificate of %q with the serial number %x is revoked", c.Subject, c.SerialNumber)
 		}
 	}
 	return nil
 }
 
-// currentRevocations returns what the revocation list's file contains now. As in etcd, a list that is past its
-// next update still applies, because rejecting every client would turn a late update into an outage.
-func (v *clientVerifier) currentRevocations() (*revocations, error) {
-	r, err := v.revocations.load()
-	if err != nil {
-		return nil, err
-	}
-	if !r.nextUpdate.IsZero() && time.Now().After(r.nextUpdate) {
-		r.warnOutdated.Do(func() {
-			v.log.Warn("the revocation list is out of date: it still applies, but may lack recent revocations",
-				"file", v.revocations.paths[0], "next-update", r.nextUpdate)
+// warnIfOutdated logs once that a revocation list is past its next update. As in etcd, it still applies, because
+// rejecting every client would turn a late update into an outage.
+func (v *clientVerifier) warnIfOutdated(log *slog.Logger) {
+	if !v.nextUpdate.IsZero() && time.Now().After(v.nextUpdate) {
+		v.warnOutdated.Do(func() {
+			log.Warn("--client-crl-file is out of date: it still applies, but may lack recent revocations",
+				"next-update", v.nextUpdate)
 		})
 	}
-	return r, nil
 }
 
 // certificateID identifies a certificate. A serial number is unique only among those of one issuer.
@@ -101,24 +114,23 @@ type certificateID struct{ rawIssuer, serial string }
 type revocations struct {
 	revoked map[certificateID]bool
 	// nextUpdate is the earliest time by which one of the lists was to be replaced, or zero if none says.
-	nextUpdate   time.Time
-	warnOutdated sync.Once
+	nextUpdate time.Time
 }
 
 // parseRevocations parses one revocation list in DER format, or several in PEM format. Each must be signed by one of
 // the authorities.
-func parseRevocations(data []byte, authorities []*x509.Certificate) (*revocations, error) {
+func parseRevocations(data []byte, authorities []*x509.Certificate) (revocations, error) {
 	lists, err := decodePEM(data, "X509 CRL")
 	if err != nil {
-		return nil, err
+		return revocations{}, err
 	}
 	if len(lists) == 0 {
 		lists = [][]byte{data}
 	}
-	r := &revocations{revoked: map[certificateID]bool{}}
+	r := revocations{revoked: map[certificateID]bool{}}
 	for _, der := range lists {
 		if err := r.add(der, authorities); err != nil {
-			return nil, err
+			return revocations{}, err
 		}
 	}
 	return r, nil
@@ -172,12 +184,8 @@ func rejectCriticalExtensions(ofList []pkix.Extension, entries []pkix.RevokedCer
 	return nil
 }
 
-// readAuthorities returns the certificates in a PEM file. There is at least one.
-func readAuthorities(path string) ([]*x509.Certificate, error) {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
+// parseAuthorities returns the certificates in a PEM file. There is at least one.
+func parseAuthorities(data []byte) ([]*x509.Certificate, error) {
 	blocks, err := decodePEM(data, "CERTIFICATE")
 	if err != nil {
 		return nil, err

@@ -247,7 +247,7 @@ func TestAcceptedInput(t *testing.T) {
 		{input{file: "---\nname: a\n---\n"}, "--name a", ""},
 		{input{file: "data-dir: ~\nname: ''\nmax-txn-ops:\nproxy: off"}, "", ""},
 		{input{file: "name: no\ndata-dir: 010"}, "--name no --data-dir 010", ""},
-		{input{file: "cors: []\nhost-whitelist: a, b"}, "--cors= --host-whitelist a,b", ""},
+		{input{file: "cors: []\nhost-whitelist: a, b"}, "--cors= --host-whitelist a,b", "--cors is empty, which allows all"},
 		{input{file: "quota-backend-bytes: 8e+09"}, "--quota-backend-bytes 8000000000", ""},
 		{input{file: "auto-compaction-retention: 2"}, "--auto-compaction-retention 2h", ""},
 		{input{file: "grpc-keepalive-timeout: 3000000000"}, "--grpc-keepalive-timeout 3s", ""},

@@ -69,9 +69,11 @@ func (o *serveOptions) securitySettings() []*setting {
 			"`URLs` to serve clients at: http, https, unix or unixs"),
 		implement("listen-metrics-urls", (*list)(&c.MetricsURLs),
 			"more `URLs` to serve /metrics and the health checks at"),
-		implement("cors", (*list)(&c.Origins), "`origins` whose pages may use the server in a browser; * means all"),
+		implement("cors", (*list)(&c.Origins), "`origins` whose pages may use the server in a browser; * means all").
+			checkedBy(warnIfEmpty("--cors")),
 		implement("host-whitelist", (*list)(&c.Hosts),
-			"host `names` that HTTP requests without TLS may be addressed to; * means all"),
+			"host `names` that HTTP requests without TLS may be addressed to; * means all").
+			checkedBy(warnIfEmpty("--host-whitelist")),
 		implement("enable-grpc-gateway", &o.gateway, "serve the JSON gateway at /v3/"),
 		implement("enable-pprof", &c.Profile, "serve profiles at /debug/pprof/"),
 		implement("enable-v2", &c.V2, "serve etcd's old v2 API too, on the same keys"),
@@ -256,6 +258,16 @@ func checkInitialCluster(value string) (warnings []string, err error) {
 		return nil, errors.New("it names several members: castaway serves a cluster of one")
 	}
 	return nil, nil
+}
+
+// warnIfEmpty returns the check of a list that looks strict when it is empty, but then allows all, as in etcd.
+func warnIfEmpty(flagName string) func(value string) ([]string, error) {
+	return func(value string) (warnings []string, err error) {
+		if value == "" {
+			warnings = []string{flagName + " is empty, which allows all: to allow none, list an unused name"}
+		}
+		return warnings, nil
+	}
 }
 
 // These functions return a flag of one type whose value is checked, but not used.
