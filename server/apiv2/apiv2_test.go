@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -208,6 +209,24 @@ func TestWatch(t *testing.T) {
 		}
 		synctest.Wait()
 		c.expect("GET /d/a?wait=true&waitIndex=5", "401 the requested history has been cleared [6/5]")
+	})
+}
+
+// A watch that the server refuses gets an error with the reason, not an empty response.
+func TestRefusedWatch(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		w := c.backend.Watch(t.Context())
+		huge := watch.CreateRequest{Span: kv.Span{Key: strings.Repeat("k", 1<<20)}}
+		for ; len(huge.Key) > 0; w.Next() { // long keys reach the limit with few watchers
+			if w.Create(huge); (<-w.Responses()).Canceled {
+				huge.Key = huge.Key[:len(huge.Key)/2]
+			}
+		}
+		c.expect("GET /d?wait=true", "300 "+watch.ErrTooManyWatchers.Error())
+		w.Close()
+		synctest.Wait()
+		c.send("PUT /d")
+		c.expect("GET /d?wait=true&waitIndex=2", "set /d=@2")
 	})
 }
 

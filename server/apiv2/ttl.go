@@ -134,11 +134,15 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	w, err := h.openWatch(ctx, kv.Span{Key: actionKey, End: kv.Prefix("/").End}, state.Store().Revision()+1)
+	if err != nil {
+		return
+	}
+	defer w.Close()
 	for pair := range state.Store().All() {
 		track(pair)
 	}
-	span := kv.Span{Key: actionKey, End: kv.Prefix("/").End}
-	for changes := range h.watchRevisions(ctx, span, state.Store().Revision()+1) {
+	for changes := range watchRevisions(ctx, w) {
 		fromV2 := slices.ContainsFunc(changes, func(c kv.Event) bool { return c.KV.Key == actionKey })
 		for _, c := range changes {
 			if track(c.KV); !fromV2 && isExpiry(c) {

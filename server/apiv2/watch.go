@@ -3,6 +3,7 @@ package apiv2
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server"
 )
 
 // actionKey is written with every v2 change. Its value, such as "compareAndSwap /a/b", gives watchers the action,
@@ -40,10 +42,15 @@ func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *requ
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from)
 		return &apiError{indexCleared, cause, index}
 	}
+	stream, err := h.openWatch(ctx, kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}, from)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
 	h.stats[statWatchers].Add(1)
 	defer h.stats[statWatchers].Add(-1)
 	h.writeHeader(w, http.StatusOK, index)
-	h.streamEvents(ctx, w, q, from)
+	h.streamEvents(ctx, w, q, stream)
 	return nil
 }
 
@@ -58,19 +65,18 @@ func (h *Handler) oldestWatchable() kv.Revision {
 	return max(now.Compacted, now.Revision-maxWatchLag) + 1
 }
 
-// streamEvents writes the events of watch q, starting at startRev. It stops after the first event unless q.stream is
-// set. On an error it just ends the response, as etcd does, and the client retries.
-func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, startRev kv.Revision) {
+// streamEvents writes the events of watch q from stream. It stops after the first event unless q.stream is set. On an
+// error it just ends the response, as etcd does, and the client retries.
+func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, stream server.WatchStream) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
 	flush()
-	span := kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}
-	for changes := range h.watchRevisions(ctx, span, startRev) {
+	for changes := range watchRevisions(ctx, stream) {
 		events, err := h.eventsForWatcher(ctx, q, changes)
 		if err != nil {
 			return
 		}
-		for _, e := range events {
-			if writeJSON(w, e); !q.stream {
+		for e := range events {
+			if writeJSON(w, e); !q.stream || ctx.Err() != nil {
 				return
 			}
 			flush()
@@ -81,13 +87,34 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 	}
 }
 
-// watchRevisions iterates over the changes in a span, one revision at a time. It ends with the context, or if it
-// falls behind a compaction.
-func (h *Handler) watchRevisions(ctx context.Context, span kv.Span, from kv.Revision) iter.Seq[[]kv.Event] {
+// openWatch returns a stream with a watcher of span, which the caller must close. It returns an error with the reason
+// if the watcher is refused, for example because the server has too many.
+func (h *Handler) openWatch(ctx context.Context, span kv.Span, from kv.Revision) (_ server.WatchStream, err error) {
+	w := h.backend.Watch(ctx)
+	w.Create(watch.CreateRequest{Span: span, Start: from, PrevKV: true})
+	select {
+	case r, open := <-w.Responses():
+		switch {
+		case !open:
+			err = cmp.Or(w.Err(), server.ErrStopped)
+		case r.Canceled:
+			err = errors.New(r.Reason)
+		default:
+			return w, nil
+		}
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	w.Close()
+	return nil, err
+}
+
+// watchRevisions iterates over the changes on a stream from openWatch, one revision at a time. It ends with the
+// context, or if it falls behind a compaction.
+func watchRevisions(ctx context.Context, w server.WatchStream) iter.Seq[[]kv.Event] {
 	return func(yield func([]kv.Event) bool) {
-		w := h.backend.Watch(ctx)
-		defer w.Close()
-		for w.Create(watch.CreateRequest{Span: span, Start: from, PrevKV: true}); ; w.Next() {
+		for {
+			w.Next()
 			var r watch.Response
 			var open bool
 			select {
@@ -115,14 +142,15 @@ func (q *request) watchesPath(path string) bool {
 	return path == q.path && path != "/" || q.recursive && visible(q.path, path)
 }
 
-// eventsForWatcher converts the changes of one revision to the events that watcher q receives.
-func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (events []*event, err error) {
+// eventsForWatcher converts the changes of one revision to the events that watcher q receives. They are converted one
+// at a time, because a revision can have very many, and many watchers.
+func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (iter.Seq[*event], error) {
 	at := changes[0].KV.ModRevision
 	// Consider every deletion, because it may remove a watched directory. A directory created through the v3 API has
 	// no key of its own, so only the keys inside it produce events.
 	relevant := func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.watchesPath(pathOf(c.KV.Key)) }
 	if !slices.ContainsFunc(changes, relevant) {
-		return nil, nil
+		return slices.Values([]*event{}), nil
 	}
 	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{
 		Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at,
@@ -132,15 +160,17 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 	}
 	for _, pair := range note.KVs {
 		if word, path, ok := strings.Cut(pair.Value, " /"); ok {
-			return h.eventsFromV2(ctx, q, action(word), "/"+path, changes)
+			events, err := h.eventsFromV2(ctx, q, action(word), "/"+path, changes)
+			return slices.Values(events), err
 		}
 	}
-	for _, c := range changes {
-		if q.watchesPath(pathOf(c.KV.Key)) && (q.stream || events == nil) {
-			events = append(events, h.eventFromV3(ctx, c))
+	return func(yield func(*event) bool) {
+		for _, c := range changes {
+			if q.watchesPath(pathOf(c.KV.Key)) && !yield(h.eventFromV3(ctx, c)) {
+				return
+			}
 		}
-	}
-	return events, nil
+	}, nil
 }
 
 // eventsFromV2 returns the event that the watch request q receives for the v2 action a on path, if any. A watch also
