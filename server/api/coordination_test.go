@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -38,6 +40,29 @@ func TestLock(t *testing.T) {
 		f.noError(f.server.Conn().Invoke(f.ctx, "/v3lockpb.Lock/Unlock", unlock, &coordination.DoneResponse{}))
 		f.expect("revoked waiter", <-revoked, errSessionExpired)
 		f.expect("next waiter", <-next, nil)
+	})
+}
+
+// An observer that has fallen behind still sees every leader and every value.
+func TestObserveSkipsNothing(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		observer := f.serverStream("/v3electionpb.Election/Observe", &coordination.LeaderRequest{Name: []byte("e")})
+		synctest.Wait()
+		padding := strings.Repeat(" ", streamWindowBytes) // the server has to wait for the observer
+		var want []string
+		for leader := range 5 {
+			key := fmt.Sprint("e/", leader)
+			for value := range 5 {
+				want = append(want, fmt.Sprint(leader, value))
+				f.apply(put(key, want[len(want)-1]+padding))
+			}
+			f.apply(put("e/behind", "never first"), kv.DeleteRangeRequest{Span: kv.Prefix("e/")})
+		}
+		for _, value := range want {
+			var observed coordination.LeaderResponse
+			f.noError(observer.RecvMsg(&observed))
+			f.expect("value", strings.TrimSpace(string(observed.Kv.Value)), value)
+		}
 	})
 }
 

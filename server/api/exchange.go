@@ -6,8 +6,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
-	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -100,6 +101,9 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		if err := x.bufferBody(r); err != nil {
 			return err
 		}
+		if isStream {
+			r.Body = &streamBody{ReadCloser: r.Body, exchange: x, granted: true}
+		}
 	}
 	x.working = true
 	if x.conn.BeginWork(); x.server.stopping.Err() != nil {
@@ -159,12 +163,12 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 		_, err = io.CopyN(&buffer, r.Body, chunkBytes)
 		grant.Progress(chunkBytes * jsonCopies)
 	}
-	switch {
+	switch failure, _ := errors.AsType[net.Error](err); {
 	case int64(buffer.Len()) > limit:
 		return nil, grant, x.server.config.bodyTooLarge()
 	case errors.Is(err, io.EOF):
 		return buffer.Bytes(), grant, nil
-	case errors.Is(err, os.ErrDeadlineExceeded):
+	case failure != nil && failure.Timeout():
 		return nil, grant, status.Errorf(codes.DeadlineExceeded, "castaway: the body did not arrive in %v", bodyTimeout)
 	}
 	return nil, grant, status.Errorf(codes.InvalidArgument, "castaway: can't read the body: %v", err)
@@ -180,28 +184,29 @@ type streamBody struct {
 	granted bool
 }
 
-// Read implements io.Reader. Its errors end the request. It reports them as io.EOF, which the gateway does not log.
-func (b *streamBody) Read(p []byte) (int, error) {
+// Read implements io.Reader. Its errors end the request.
+func (b *streamBody) Read(p []byte) (n int, err error) {
 	x := b.exchange
-	if limit := x.server.config.maxBodyBytes(); b.messageBytes > limit {
-		x.cancel(x.server.config.bodyTooLarge())
-		return 0, io.EOF
-	} else if b.messageBytes > streamWindowBytes && !b.granted {
+	defer func() {
+		if err != nil && !errors.Is(err, io.EOF) {
+			x.cancel(err)
+		}
+	}()
+	limit := x.server.config.maxBodyBytes()
+	if b.messageBytes > limit {
+		return 0, x.server.config.bodyTooLarge()
+	}
+	if b.messageBytes > streamWindowBytes && !b.granted {
 		grant, err := acquire(x.ctx, x.server.budgets.requests, x.conn, limit*jsonCopies)
 		if err != nil {
-			x.cancel(err)
-			return 0, io.EOF
+			return 0, err
 		}
 		grant.SetPending(true)
 		x.hold(grant)
 		b.granted = true
 	}
-	n, err := b.ReadCloser.Read(p[:min(len(p), streamWindowBytes)])
+	n, err = b.ReadCloser.Read(p[:min(len(p), streamWindowBytes)])
 	b.messageBytes += int64(n)
-	if err != nil && !errors.Is(err, io.EOF) {
-		x.cancel(err)
-		err = io.EOF
-	}
 	return n, err
 }
 
@@ -231,8 +236,9 @@ func (x *exchange) withResponse(use func(*admission.Grant)) bool {
 	return len(x.responses) > 0
 }
 
-// Write implements http.ResponseWriter.
-func (x *exchange) Write(p []byte) (written int, err error) {
+// Write implements http.ResponseWriter. Instead of returning an error, which the gateway would print, it cancels the
+// request.
+func (x *exchange) Write(p []byte) (int, error) {
 	x.endWork()
 	markPending := func(g *admission.Grant) { g.SetPending(true) }
 	if !x.withResponse(markPending) && len(p) > maxSmallResponseBytes {
@@ -244,24 +250,27 @@ func (x *exchange) Write(p []byte) (written int, err error) {
 		markPending(&grant)
 		x.expect(grant)
 	}
-	for written < len(p) && err == nil {
-		var n int
-		n, err = x.ResponseWriter.Write(p[written:min(len(p), written+chunkBytes)])
-		written += n
-		x.withResponse(func(g *admission.Grant) { g.Progress(int64(n) * jsonCopies) })
+	for chunk := range slices.Chunk(p, chunkBytes) {
+		if _, err := x.ResponseWriter.Write(chunk); err != nil {
+			x.cancel(err)
+			break
+		}
+		x.withResponse(func(g *admission.Grant) { g.Progress(int64(len(chunk)) * jsonCopies) })
 	}
-	return written, err
+	return len(p), nil
 }
 
-// FlushError is called by http.ResponseController, once after each message of a stream.
+// FlushError is called by http.ResponseController, once after each message of a stream. It fails as Write does.
 func (x *exchange) FlushError() error {
 	x.endWork()
-	err := http.NewResponseController(x.ResponseWriter).Flush()
+	if err := http.NewResponseController(x.ResponseWriter).Flush(); err != nil {
+		x.cancel(err)
+	}
 	x.withResponse(func(g *admission.Grant) {
 		g.Release()
 		x.responses = x.responses[1:]
 	})
-	return err
+	return nil
 }
 
 // endOnShutdown cancels the request when the server begins to stop, unless the returned function is called first.

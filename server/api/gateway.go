@@ -39,8 +39,10 @@ func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 		return decoder
 	}
 	return runtime.DecoderFunc(func(v any) error {
-		body.messageBytes = 0
-		return decoder.Decode(v)
+		if body.messageBytes = 0; decoder.Decode(v) != nil {
+			return io.EOF // the gateway stops reading after any error, but would print the others
+		}
+		return nil
 	})
 }
 
@@ -71,6 +73,7 @@ func (s *Server) newGateway() (http.Handler, error) {
 		id := strconv.FormatUint(s.lastExchange.Add(1), 10)
 		s.exchanges.Store(id, w.(*exchange))
 		defer s.exchanges.Delete(id)
+		r.Header.Del("Content-Type") // every body is JSON, and the gateway would print an error for an invalid type
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), exchangeID{}, id)))
 	}), nil
 }

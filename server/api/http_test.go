@@ -1,12 +1,18 @@
 package api
 
 import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/gorilla/websocket"
 	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/health/grpc_health_v1"
@@ -95,14 +101,69 @@ func TestMetrics(t *testing.T) {
 
 func TestCORS(t *testing.T) {
 	for allowed, want := range map[string]string{
-		"*": "*", "https://example.com": "https://example.com", "https://example.org": "",
+		"": "*", "*": "*", "https://example.com": "https://example.com", "https://example.org": "",
 	} {
-		withServer(t, Config{Origins: []string{allowed}}, func(f *fixture) {
+		withServer(t, Config{Origins: strings.Fields(allowed)}, func(f *fixture) {
 			w := f.serveHTTP("OPTIONS /v3/kv/put", "")
 			f.expect("preflight", w.Code, 200)
 			f.expect("allowed origin", w.Header().Get("Access-Control-Allow-Origin"), want)
 		})
 	}
+}
+
+func TestHostWhitelist(t *testing.T) {
+	v2 := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+	withServer(t, Config{Hosts: []string{"good", "::1"}, V2: v2}, func(f *fixture) {
+		plain, secure := f.listen(nil).httpClient(1), f.listen(testTLS()).httpClient(2)
+		for _, path := range []string{"/v3/kv/put", "/v3beta/kv/put", "/v2/keys"} {
+			for host, want := range map[string]int{"good": 200, "good:2379": 200, "[::1]:2379": 200, "evil": 421} {
+				f.expect(host+path, post(plain, "http://"+host+path, `{"key":"aw=="}`).code, want)
+			}
+			f.expect("with TLS: "+path, post(secure, "https://evil"+path, `{"key":"aw=="}`).code, 200)
+		}
+		f.expect("revision", f.node.Status().Revision, 1+2*4)
+	})
+}
+
+func TestNoGateway(t *testing.T) {
+	withServer(t, Config{NoGateway: true}, func(f *fixture) {
+		for _, path := range []string{"/v3/kv/put", "/v3beta/kv/put", "/v3alpha/kv/put", lockPath, watchPath} {
+			f.expectHTTP("POST "+path, `{"key":"aw=="}`, 404)
+		}
+		f.expectHTTP("GET /health", "", 200)
+		f.expect("WebSocket", errorOf(f.listen(nil).webSocket("ws://host/v3/watch", "")), websocket.ErrBadHandshake)
+	})
+}
+
+// webSocket opens a WebSocket as a page from origin would.
+func (p port) webSocket(url, origin string) (*websocket.Conn, error) {
+	dialer := websocket.Dialer{NetDial: func(_, _ string) (net.Conn, error) { return p.Dial() }}
+	conn, _, err := dialer.Dial(url, http.Header{"Origin": {origin}})
+	return conn, err
+}
+
+func TestWebSocket(t *testing.T) {
+	withServer(t, Config{Origins: []string{"https://good"}, Hosts: []string{"host"}, RequestBytes: 1}, func(f *fixture) {
+		p := f.listen(nil)
+		f.expect("other origin", errorOf(p.webSocket("ws://host/v3/watch", "https://evil")), websocket.ErrBadHandshake)
+		f.expect("other host", errorOf(p.webSocket("ws://evil/v3/watch", "https://good")), websocket.ErrBadHandshake)
+		conn := must(p.webSocket("ws://host/v3/watch", "https://good"))
+		expect := func(fragment string) {
+			t.Helper()
+			_, message, err := conn.ReadMessage()
+			f.expect(fmt.Sprintf("%s in %s, %v", fragment, message, err), bytes.Contains(message, []byte(fragment)), true)
+			f.expect("one object", json.Valid(message) && !bytes.Contains(message, []byte("\n")), true)
+		}
+		f.noError(conn.WriteMessage(websocket.TextMessage, []byte(`{"create_request":{"key":"aw=="}}`)))
+		expect(`"created":true`)
+		time.Sleep(time.Hour / 2)
+		f.apply(put("k", "v"))
+		expect(`"value":"dg=="`)
+		go func() {
+			_ = conn.WriteMessage(websocket.TextMessage, []byte(`"`+strings.Repeat("A", 2<<20))) // is cut off
+		}()
+		expect(`"code":8`)
+	})
 }
 
 func TestOptionalEndpoints(t *testing.T) {

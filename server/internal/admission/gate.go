@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -193,7 +194,7 @@ func (g *Gate) Warn(message string, args ...any) {
 }
 
 func (g *Gate) warn(message string, c *Conn, args ...any) {
-	g.Warn(message, append(args, "remote-addr", c.raw.RemoteAddr())...)
+	g.Warn(message, append(args, "remote-addr", fmt.Sprint(c.raw.RemoteAddr()))...)
 }
 
 // stopAccepting closes the listeners, and returns the connections.
