@@ -9,12 +9,14 @@ import (
 
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/watchwire"
 )
 
 // watchService implements etcd's Watch gRPC service.
 type watchService struct {
 	pb.UnimplementedWatchServer
 	service
+	encoder watchwire.Encoder
 }
 
 // Watch serves a watch stream. One goroutine receives requests while this one sends responses.
@@ -40,14 +42,26 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 			if !open {
 				return wireError(w.Err())
 			}
-			resp := WatchToWire(r)
-			s.fillHeader(resp.Header)
-			if err := stream.Send(resp); err != nil {
+			if err := s.send(stream, r); err != nil {
 				return err
 			}
 			w.Next()
 		}
 	}
+}
+
+// send sends r with a complete header.
+func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
+	events := r.Events
+	r.Events = nil
+	message := WatchToWire(r)
+	s.fillHeader(message.Header)
+	head := newResponse(message)
+	data := make([]byte, head.size)
+	if err := head.marshalTo(data); err != nil {
+		return wireError(err)
+	}
+	return stream.SendMsg(s.encoder.Response(data, events))
 }
 
 // receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the
