@@ -59,7 +59,7 @@ func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
 	c.sendAsOperator(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
 }
 
-// sendAsOperator sends r to the leader on behalf of the test itself. The request is left out of the recorded history
+// sendAsOperator sends r to the leader on behalf of the test itself. The request is omitted from the recorded history
 // of the program under test.
 func (c *Cluster) sendAsOperator(r kv.Request) {
 	c.t.Helper()

@@ -198,7 +198,7 @@ func (c *cluster) formatClients(ids []int) string {
 }
 
 // checkHistory describes why the clients' history is not linearizable, or returns nil if it finds no violation. If the
-// underlying Raft has broken a rule of the Raft paper, that is reported as the cause.
+// underlying Raft has violated a rule of the Raft paper, that is reported as the cause.
 func (c *cluster) checkHistory() *trace.Finding {
 	f := clients.Check(c.history, c.snapshotEvery > 0)
 	if f != nil {

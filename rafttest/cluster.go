@@ -184,8 +184,8 @@ func (c *cluster) processOutputs() {
 	}
 }
 
-// finish ends the run with failure f. A nil f means success, but the run still fails if a member has broken a safety
-// rule of the Raft paper's Figure 2.
+// finish ends the run with failure f. A nil f means success, but the run still fails if a member has violated a
+// safety rule of the Raft paper's Figure 2.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	if f == nil {

@@ -24,7 +24,8 @@ func leaderQuery(request kv.Request) string {
 	return ""
 }
 
-// serveQueries responds to the lease and hash requests forwarded by followers, once their read index is applied.
+// serveQueries responds to the requests that followers have forwarded to the leader, once their read index is applied:
+// lease keep-alives, time-to-live requests, and requests for the store's hash, which is used to detect corruption.
 func (r *Replica) serveQueries(now time.Duration) {
 	pending := r.queries
 	r.queries = nil

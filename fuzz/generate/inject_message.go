@@ -39,8 +39,8 @@ func holdMessage(a *adversary, b *bindings, at unit.Time) {
 // releaseHeld delivers b.held, the messages that earlier steps of a fault sequence delayed, after healing their links.
 func releaseHeld(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
 
-// releaseTo returns an injection that delivers to member x the messages that earlier steps of its fault sequence
-// delayed. Messages to other members arrive only when their delay expires.
+// releaseTo returns a step of a fault sequence that immediately delivers the messages to member x that earlier steps
+// have delayed. Delayed messages to other members still arrive only when their delay expires.
 func releaseTo(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		id := x.resolve(a, b)

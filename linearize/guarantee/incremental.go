@@ -361,7 +361,7 @@ func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
 }
 
 // checkMonotonicRead records the serializable read o, and reports whether its revision did not go backward. It
-// compares o with the serializable reads that servedBy had answered before the call time in callRecord.
+// compares o with the serializable reads that servedBy had completed before the call time in callRecord.
 func (inc *Incremental) checkMonotonicRead(callRecord *inFlightOp, o *linearize.Operation, servedBy Process) bool {
 	reads := inc.serializableReads[servedBy]
 	n, _ := slices.BinarySearchFunc(reads, callRecord.call, func(x serializableRead, call int64) int {

@@ -92,8 +92,9 @@ func (f *logFiller) findWriter(r kv.Request) int {
 	return -1
 }
 
-// mayFill reports whether the history allows entry's operation to create the next revision, just before f.order[pos].
-// The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
+// mayFill reports whether the client history allows the operation in a log entry to create the store's next revision.
+// pos is the position, in replay order, of the operation that it would precede. The log is only a hint: a faulty store
+// may have applied a request twice, or one that it refused.
 func (f *logFiller) mayFill(entry linearize.AppliedEntry, pos int) bool {
 	op := &f.history[entry.Op]
 	if f.used[entry.Op] || op.Call > f.firstReturn[pos] || !spec.SameRequest(entry.Request, op.Request) {

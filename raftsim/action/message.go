@@ -12,8 +12,8 @@ import (
 type MessageName struct {
 	From, To raft.ID
 	Kind     raft.MessageKind
-	// Term is usually the message's Raft term. If the sender has already sent the receiver a message of this type
-	// with a higher term, Term is the highest such term.
+	// Term is the highest Raft term among the messages of this Kind that From has sent to To, this one included.
+	// A message with a stale term is thus counted under the newer term, which keeps names unique.
 	Term raft.Term
 	// Ordinal is the message's position, from 1, among those with the same From, To, Kind and Term.
 	Ordinal uint64

@@ -118,7 +118,7 @@ func isAlarm(r kv.Request) bool {
 }
 
 // Err returns nil if the run is linearizable and violates no property, and otherwise an error with the reason. It also
-// returns an error if the checker gave up without an answer.
+// returns an error if the checker gave up without a verdict.
 func (v Verdict) Err() error {
 	if v.Result == linearize.Linearizable {
 		return nil

@@ -224,6 +224,7 @@ type expectAbsent struct {
 	key string
 }
 
+// parseExpectAbsent reads the rest of the assertion `expect absent KEY`.
 func parseExpectAbsent(r *parser) (expectation, error) {
 	key, err := r.NonEmpty("a key")
 	return expectAbsent{key: key}, err
@@ -232,8 +233,7 @@ func parseExpectAbsent(r *parser) (expectation, error) {
 func (e expectAbsent) canonicalText() string { return "absent " + kv.Quote(e.key) }
 
 func (e expectAbsent) check(r *Result) (actual string, met bool) {
-	value, ok := r.finalValue(e.key)
-	if ok {
+	if value, ok := r.finalValue(e.key); ok {
 		return "it is " + syntax.Quote(value), false
 	}
 	return "there is no such key", true

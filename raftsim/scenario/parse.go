@@ -184,7 +184,7 @@ func splitLine(text string, first bool) (line, error) {
 	}
 	l.comment = comment
 	if first {
-		return l, checkVersionLine(words)
+		return l, checkLanguageVersion(words)
 	}
 	if len(words) == 0 {
 		return l, nil
@@ -196,7 +196,7 @@ func splitLine(text string, first bool) (line, error) {
 	return l, nil
 }
 
-func checkVersionLine(words []syntax.Word) error {
+func checkLanguageVersion(words []syntax.Word) error {
 	found := strings.Join(syntax.Texts(words), " ")
 	if found == versionLine {
 		return nil

@@ -204,8 +204,8 @@ func (c *Checker) violate(property, summary string, steps ...trace.Step) {
 	c.violation.AddCause(c.likelyCause())
 }
 
-// deviate records that a member has broken a rule of the Raft paper's Figure 2, and blames mistake m. If the evidence
-// is a delayed reply, the breach is recorded as only suspected.
+// deviate records that a member has violated a rule of the Raft paper's Figure 2, and blames mistake m. If the
+// evidence is a delayed reply, the breach is recorded as only suspected.
 func (c *Checker) deviate(m Mistake, summary string, steps ...trace.Step) {
 	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, c.replyDelayed})
 }

@@ -142,7 +142,7 @@ func formatStep(s trace.Step) string {
 	return fmt.Sprintf("Member %d %s", s.Member, s.Text)
 }
 
-// writeRule writes the HTML section that quotes the Raft rule broken in failure f, and explains why it matters.
+// writeRule writes the HTML section that quotes the Raft rule violated in failure f, and explains why it matters.
 func writeRule(w *markup.Writer, f *trace.Finding) {
 	if f.Rule == "" && f.Consequence == "" {
 		return

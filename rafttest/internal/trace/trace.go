@@ -144,7 +144,7 @@ type Finding struct {
 	Steps []Step
 	// Rule states the rule of Raft that the implementation broke.
 	Rule string
-	// RuleSource says where the Raft paper states the broken rule, such as "RequestVote, receiver, 2".
+	// RuleSource says where the Raft paper states the violated rule, such as "RequestVote, receiver, 2".
 	RuleSource string `json:"Where"`
 	// Consequence explains how the mistake loses data or stops the cluster.
 	Consequence string `json:"Why"`

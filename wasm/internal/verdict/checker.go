@@ -121,8 +121,8 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
-	// The history is rechecked at regular intervals. Use the second newest check, so that the newest one can be
-	// computed gradually without blocking the UI.
+	// Full checks cover the history up to a multiple of gridStep. Stay one step behind the latest multiple, so that
+	// the check for that one can be computed gradually without blocking the UI.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
 	if w.Now() < c.end {
 		return logicalTime
