@@ -219,12 +219,17 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 	return data, grant, nil
 }
 
-// decode decodes a request and frees data. It first makes sure that a transaction is affordable.
+// decode decodes a request and frees data. It first makes sure that a request with lists is affordable.
 func (c *call) decode(data mem.BufferSlice, message any) error {
 	whole := contiguous(data)
 	defer whole.Free()
 	c.server.calls.received.Add(float64(whole.Len()))
-	if _, isTxn := message.(*pb.TxnRequest); isTxn {
+	switch message.(type) {
+	case *pb.MemberAddRequest, *pb.MemberUpdateRequest:
+		if err := checkURLs(whole.ReadOnlyData()); err != nil {
+			return err
+		}
+	case *pb.TxnRequest:
 		elements, err := checkTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
 		if err == nil && elements > freeElements && c.gateway == nil {
 			c.decoded, err = acquire(c.Context(), c.server.budgets.decoded, c.conn, int64(elements)*elementBytes)

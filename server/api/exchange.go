@@ -132,6 +132,9 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	x.setReadDeadline(time.Time{})
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	if r.URL.Path != txnPath {
+		if strings.HasPrefix(r.URL.Path, "/v3/cluster/") && bytes.Count(body, []byte(",")) >= maxCheapElements {
+			return errTooManyURLs
+		}
 		return nil
 	}
 	elements, err := checkJSONTxn(body, x.server.config.TxnOps)
@@ -157,7 +160,7 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 		}
 		grant.SetPending(true)
 		x.setReadDeadline(time.Now().Add(bodyTimeout)) // the wait was not the client's fault
-		buffer.Grow(int(max(r.ContentLength, 0)))
+		buffer.Grow(int(max(r.ContentLength, 0)) + bytes.MinRead)
 	}
 	for err == nil && int64(buffer.Len()) <= limit {
 		_, err = io.CopyN(&buffer, r.Body, chunkBytes)

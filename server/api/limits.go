@@ -68,7 +68,7 @@ func newBudgets() budgets {
 		decoded:  budget(64<<20, 16<<20, 256<<10),
 		scans:    budget(64*slotBytes, 16*slotBytes, 0),
 		results:  budget(64*slotBytes, 16*slotBytes, 0),
-		clones:   budget(4*slotBytes, 2*slotBytes, 0),
+		clones:   budget(2*slotBytes, slotBytes, 0),
 		small:    budget(128<<20, 32<<20, 256<<10),
 		large:    budget(256<<20, 64<<20, 1<<20),
 		streamed: budget(256<<20, 64<<20, 2<<20),

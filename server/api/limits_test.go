@@ -98,6 +98,9 @@ func TestTxnShape(t *testing.T) {
 		} {
 			f.expect(name, drain(f.request(conn, "KV/Txn", encoded(data))), rpctypes.ErrGRPCTooManyOps)
 		}
+		urls := encoded(bytes.Repeat(field(1, nil), million))
+		f.expect("URLs", drain(f.request(conn, "Cluster/MemberAdd", urls)), errTooManyURLs)
+		f.expectHTTP("POST /v3/cluster/member/add", list("peerURLs", `""`, million), 429)
 		for _, json := range []string{tooDeepJSON, list("compare", "{}", million), strings.Repeat("[", million)} {
 			f.expectHTTP("POST /v3beta/kv/txn", json, 400, kv.ErrTooManyOps.Error())
 		}

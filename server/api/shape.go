@@ -1,6 +1,8 @@
 package api
 
 import (
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -77,6 +79,20 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 			}
 			return s.measure(request, maxOps-used, depth+1)
 		})
+	})
+}
+
+// errTooManyURLs is the error for a membership change with a list that is too long to be worth decoding.
+var errTooManyURLs = status.Errorf(codes.ResourceExhausted, "castaway: a member has over %d URLs", maxCheapElements)
+
+// checkURLs checks an encoded membership change, the only other request with a list of strings or messages.
+func checkURLs(data []byte) error {
+	urls := 0
+	return forEachMessage(data, func(protowire.Number, []byte) error {
+		if urls++; urls > maxCheapElements {
+			return errTooManyURLs
+		}
+		return nil
 	})
 }
 
