@@ -116,7 +116,7 @@ func (r *Replica) beginStep() {
 	r.disk.started = true
 	o.Sync, o.Trim, o.Save, o.Installed, o.Removed = false, 0, nil, nil, false
 	r.budget = r.machine.Budget()
-	clear(o.Replies) // they may hold large responses and clones
+	clear(o.Replies)        // they may hold large responses and clones
 	clear(o.WatchResponses) // their events may be large
 	o.Sends, o.Replies, o.WatchResponses, o.Chunks = o.Sends[:0], o.Replies[:0], o.WatchResponses[:0], o.Chunks[:0]
 	clear(o.Applied)

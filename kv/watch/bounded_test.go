@@ -3,6 +3,7 @@ package watch
 import (
 	"fmt"
 	"iter"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -205,6 +206,57 @@ func TestStreamsResume(t *testing.T) {
 				t.Errorf("%d events were scanned in a history of %d", m.scanned, many)
 			}
 		})
+	}
+}
+
+// newScanningMember returns a member with a stream that has received the first of many old events of "k".
+func newScanningMember(t *testing.T) (*member, *Stream) {
+	m := newMember(t, Config{})
+	for range many / 10 {
+		m.put("k", 1)
+	}
+	s := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}, Start: 2})
+	if m.events[s.id] == 0 || m.hub.scan.index.len() != 1 {
+		t.Fatal("the scan is not in progress")
+	}
+	return m, s
+}
+
+// A compaction that overtakes the scan cancels its watchers, instead of leaving a gap.
+func TestCompactionDuringScan(t *testing.T) {
+	m, s := newScanningMember(t)
+	m.apply(kv.CompactRequest{Revision: m.Revision()})
+	if m.settle(); m.canceled[s.id] != 1 {
+		t.Errorf("%d events and no cancellation", m.events[s.id])
+	}
+}
+
+// A clone that is made while the scan fills a response continues like its original.
+func TestCloneDuringScan(t *testing.T) {
+	m, s := newScanningMember(t)
+	m.hub.Work()
+	clone := m.hub.Clone(m)
+	clone.Work()
+	m.hub.Work()
+	if got, want := readAll(clone.Stream(s.id)), readAll(s); !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %v\nwant %v", got, want)
+	}
+}
+
+// Watchers that keep joining the scan at recent revisions don't starve one that waits for an old revision.
+func TestNewcomersDontStarveOldWatcher(t *testing.T) {
+	m, _ := newScanningMember(t)
+	old := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}, Start: 2})
+	for i := 0; m.events[old.id] == 0; i++ {
+		if i == many/10 {
+			t.Fatal("the watcher has no events")
+		}
+		for range 4 {
+			m.put("other", 1)
+			m.open(true, CreateRequest{Span: kv.Span{Key: "quiet"}, Start: m.Revision()})
+		}
+		m.step(m.hub.Work)
+		m.acknowledge()
 	}
 }
 
