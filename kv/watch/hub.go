@@ -125,14 +125,22 @@ func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 
 // Ready iterates over the streams that have got something new to read. A stream that is not read to the end is not
 // returned again for the same responses, so a stalled stream costs nothing. Streams can be read and closed during the
-// iteration.
+// iteration. Like Stream.Next, it first does the work that is left, regardless of the budget.
 func (h *Hub) Ready() iter.Seq[*Stream] {
 	return func(yield func(*Stream) bool) {
-		for h.ready.len() > 0 {
-			s := h.ready.pop()
-			if s.inReady = false; s.pending() && !yield(s) {
-				return
-			}
+		for h.Busy() {
+			h.Work()
+		}
+		h.takeReady(yield)
+	}
+}
+
+// takeReady removes the streams from the ready list, and yields those that have something to read.
+func (h *Hub) takeReady(yield func(*Stream) bool) {
+	for h.ready.len() > 0 {
+		s := h.ready.pop()
+		if s.inReady = false; s.pending() && !yield(s) {
+			return
 		}
 	}
 }

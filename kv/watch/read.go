@@ -40,7 +40,7 @@ func (s *Stream) Grant(n int) {
 // Flush ends a step. It passes the responses that the streams have credit for to send, which must not modify them. Then
 // it enforces Config.TotalBuffer and renews the budget.
 func (h *Hub) Flush(send func(StreamID, Response)) {
-	for s := range h.Ready() {
+	for s := range h.takeReady {
 		for ; s.credit > 0; s.credit-- {
 			r, ok := s.poll()
 			if !ok {

@@ -211,6 +211,21 @@ func TestReadyAndClose(t *testing.T) {
 	}
 }
 
+// A caller that uses Ready and Next needs to know nothing about the budget.
+func TestReadyIgnoresBudget(t *testing.T) {
+	f := newFake()
+	h := New(Config{Budget: 1, Rules: StandardRules()}, f)
+	s := h.Open()
+	s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+	readAll(s)
+	for i := range 10 {
+		h.Notify(f.apply(change{"a", "v"}, change{"b", "v"}, change{"k", "v"}))
+		if ready := slices.Collect(h.Ready()); len(ready) != 1 || len(readAll(s)) != 1 {
+			t.Fatalf("put %d: %d streams are ready", i, len(ready))
+		}
+	}
+}
+
 // Notifying a hub of revisions out of order is a bug of the caller.
 func TestNotifyOutOfOrderPanics(t *testing.T) {
 	h, f := newHub(1000)
