@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
 // call is a gRPC call on a Server. It is the stream that the method's handler sees, and takes a grant from the server's
@@ -226,11 +227,11 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 	c.server.calls.received.Add(float64(whole.Len()))
 	switch message.(type) {
 	case *pb.MemberAddRequest, *pb.MemberUpdateRequest:
-		if err := checkURLs(whole.ReadOnlyData()); err != nil {
+		if err := shape.CheckURLs(whole.ReadOnlyData()); err != nil {
 			return err
 		}
 	case *pb.TxnRequest:
-		elements, err := checkTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
+		elements, err := shape.CheckTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
 		if err == nil && elements > freeElements && c.gateway == nil {
 			c.decoded, err = acquire(c.Context(), c.server.budgets.decoded, c.conn, int64(elements)*elementBytes)
 		}
@@ -239,14 +240,9 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 		}
 	}
 	if err := unmarshal(whole.ReadOnlyData(), message); err != nil {
-		return malformed(err)
+		return shape.Malformed(err)
 	}
 	return nil
-}
-
-// malformed returns the status with which gRPC reports a request that it can't decode.
-func malformed(err error) error {
-	return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", err)
 }
 
 // SendMsg implements grpc.ServerStream for streaming methods.

@@ -38,7 +38,7 @@ func TestLock(t *testing.T) {
 
 		unlock := &coordination.UnlockRequest{Key: []byte("m/1")}
 		f.noError(f.server.Conn().Invoke(f.ctx, "/v3lockpb.Lock/Unlock", unlock, &coordination.DoneResponse{}))
-		f.expect("revoked waiter", <-revoked, errSessionExpired)
+		f.expect("revoked waiter", <-revoked, coordination.ErrSessionExpired)
 		f.expect("next waiter", <-next, nil)
 	})
 }
@@ -91,8 +91,8 @@ func TestElection(t *testing.T) {
 		for range 2 { // resigning is idempotent
 			f.noError(call("Resign", &coordination.ResignRequest{Leader: won.Leader}, &done))
 		}
-		f.expect("proclaim after resigning", call("Proclaim", proclaim, &done), errNotLeader)
-		f.expect("leader after resigning", call("Leader", election, &coordination.LeaderResponse{}), errNoLeader)
-		f.expect("missing leader key", call("Resign", &coordination.ResignRequest{}, &done), errNoLeaderKey)
+		f.expect("proclaim after resigning", call("Proclaim", proclaim, &done), coordination.ErrNotLeader)
+		f.expect("leader after resigning", call("Leader", election, &coordination.LeaderResponse{}), coordination.ErrNoLeader)
+		f.expect("missing leader key", call("Resign", &coordination.ResignRequest{}, &done), coordination.ErrNoLeaderKey)
 	})
 }

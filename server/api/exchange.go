@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
 const (
@@ -132,12 +133,12 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	x.setReadDeadline(time.Time{})
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	if r.URL.Path != txnPath {
-		if strings.HasPrefix(r.URL.Path, "/v3/cluster/") && bytes.Count(body, []byte(",")) >= maxCheapElements {
-			return errTooManyURLs
+		if strings.HasPrefix(r.URL.Path, "/v3/cluster/") {
+			return shape.CheckJSONURLs(body)
 		}
 		return nil
 	}
-	elements, err := checkJSONTxn(body, x.server.config.TxnOps)
+	elements, err := shape.CheckJSONTxn(body, x.server.config.TxnOps)
 	if err == nil && elements > freeElements {
 		grant, err = acquire(x.ctx, x.server.budgets.decoded, x.conn, int64(elements)*elementBytes*2) // decoded twice
 		x.hold(grant)

@@ -112,25 +112,23 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 
 // registerCoordination adds the JSON endpoints of the Lock and Election services, as generated code would.
 func registerCoordination(_ context.Context, mux *runtime.ServeMux, conn *grpc.ClientConn) (err error) {
-	type done = coordination.DoneResponse
+	const lock, election = "/" + coordination.LockService + "/", "/" + coordination.ElectionService + "/"
+	elected, leader, done := &coordination.CampaignResponse{}, &coordination.LeaderResponse{},
+		&coordination.DoneResponse{}
 	for path, route := range map[string]struct {
 		method            string
 		request, response proto.Message
 	}{
-		lockPath:                {lockService + "/Lock", &coordination.LockRequest{}, &coordination.LockResponse{}},
-		"/v3/lock/unlock":       {lockService + "/Unlock", &coordination.UnlockRequest{}, &done{}},
-		"/v3/election/proclaim": {electionService + "/Proclaim", &coordination.ProclaimRequest{}, &done{}},
-		"/v3/election/resign":   {electionService + "/Resign", &coordination.ResignRequest{}, &done{}},
-		campaignPath: {
-			electionService + "/Campaign", &coordination.CampaignRequest{}, &coordination.CampaignResponse{},
-		},
-		"/v3/election/leader": {
-			electionService + "/Leader", &coordination.LeaderRequest{}, &coordination.LeaderResponse{},
-		},
-		observePath: {electionService + "/Observe", &coordination.LeaderRequest{}, &coordination.LeaderResponse{}},
+		lockPath:                {lock + "Lock", &coordination.LockRequest{}, &coordination.LockResponse{}},
+		"/v3/lock/unlock":       {lock + "Unlock", &coordination.UnlockRequest{}, done},
+		campaignPath:            {election + "Campaign", &coordination.CampaignRequest{}, elected},
+		"/v3/election/proclaim": {election + "Proclaim", &coordination.ProclaimRequest{}, done},
+		"/v3/election/resign":   {election + "Resign", &coordination.ResignRequest{}, done},
+		"/v3/election/leader":   {election + "Leader", &coordination.LeaderRequest{}, leader},
+		observePath:             {election + "Observe", &coordination.LeaderRequest{}, leader},
 	} {
 		handle := func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-			ctx, stream, err := forward(mux, conn, r, "/"+route.method, proto.Clone(route.request), path == observePath)
+			ctx, stream, err := forward(mux, conn, r, route.method, proto.Clone(route.request), path == observePath)
 			receive := func() (proto.Message, error) {
 				response := proto.Clone(route.response)
 				return response, stream.RecvMsg(response)

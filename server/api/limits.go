@@ -120,7 +120,7 @@ func admissionError(err error) error {
 // drops the result, waits, and reads again.
 func scan[R any](
 	ctx context.Context, b *budgets, c *admission.Conn, read func() (R, int64, error),
-) (result R, grant admission.Grant, err error) {
+) (R, admission.Grant, error) {
 	attempt := func() (result R, bytes int64, err error) {
 		slot, err := acquire(ctx, b.scans, c, slotBytes)
 		if err != nil {
@@ -129,24 +129,23 @@ func scan[R any](
 		defer slot.Release()
 		return read()
 	}
+	var none R
+	var grant admission.Grant
 	for granted := int64(0); ; {
-		var bytes int64
-		var none R
-		if result, bytes, err = attempt(); err != nil {
-			grant.Release()
-			return none, grant, err
-		}
-		if bytes <= 2*granted { // the result may have grown a little in the meantime
+		result, bytes, err := attempt()
+		if err == nil && bytes <= 2*granted { // the result may have grown a little in the meantime
 			return result, grant, nil
 		}
-		grant.Release()
+		if grant.Release(); err != nil {
+			return none, grant, err
+		}
 		if grant, ok := b.forResponse(bytes).TryAcquire(c, bytes); ok {
 			return result, grant, nil
 		}
-		result, granted = none, bytes
 		if grant, err = acquire(ctx, b.forResponse(bytes), c, bytes); err != nil {
 			return none, grant, err
 		}
+		granted = bytes
 	}
 }
 

@@ -29,6 +29,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
 // request sends a request to a method of etcdserverpb, and leaves the response unread.
@@ -57,6 +58,9 @@ func encoded(data []byte) *emptypb.Empty {
 	return m
 }
 
+// Field numbers in TxnRequest, and in RequestOp.
+const compareField, successField, failureField, nestedTxnField = 1, 2, 3, 4
+
 func field(number protowire.Number, data []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), data)
 }
@@ -71,8 +75,8 @@ func nestedTxn(levels int) (data []byte, json string) {
 
 func TestTxnShape(t *testing.T) {
 	const million = 1_000_000
-	deepest, deepestJSON := nestedTxn(maxTxnDepth)
-	tooDeep, tooDeepJSON := nestedTxn(maxTxnDepth + 1)
+	deepest, deepestJSON := nestedTxn(shape.MaxTxnDepth)
+	tooDeep, tooDeepJSON := nestedTxn(shape.MaxTxnDepth + 1)
 	compares := bytes.Repeat(field(compareField, field(3, []byte("k"))), 64)
 	widest := bytes.Repeat(field(failureField, field(nestedTxnField, compares)), 64)
 	widestJSON := list("failure", `{"request_txn":`+list("compare", `{"key":"aw=="}`, 64)+"}", 64)
@@ -99,7 +103,7 @@ func TestTxnShape(t *testing.T) {
 			f.expect(name, drain(f.request(conn, "KV/Txn", encoded(data))), rpctypes.ErrGRPCTooManyOps)
 		}
 		urls := encoded(bytes.Repeat(field(1, nil), million))
-		f.expect("URLs", drain(f.request(conn, "Cluster/MemberAdd", urls)), errTooManyURLs)
+		f.expect("URLs", drain(f.request(conn, "Cluster/MemberAdd", urls)), shape.ErrTooManyURLs)
 		f.expectHTTP("POST /v3/cluster/member/add", list("peerURLs", `""`, million), 429)
 		for _, json := range []string{tooDeepJSON, list("compare", "{}", million), strings.Repeat("[", million)} {
 			f.expectHTTP("POST /v3beta/kv/txn", json, 400, kv.ErrTooManyOps.Error())
@@ -114,8 +118,12 @@ func list(name, element string, n int) string {
 
 func TestNilOperations(t *testing.T) {
 	for _, op := range []*pb.RequestOp{
-		nil, {}, {Request: &pb.RequestOp_RequestPut{}}, {Request: &pb.RequestOp_RequestRange{}},
-		{Request: &pb.RequestOp_RequestTxn{}}, {Request: &pb.RequestOp_RequestDeleteRange{}},
+		nil,
+		{},
+		{Request: &pb.RequestOp_RequestPut{}},
+		{Request: &pb.RequestOp_RequestRange{}},
+		{Request: &pb.RequestOp_RequestTxn{}},
+		{Request: &pb.RequestOp_RequestDeleteRange{}},
 	} {
 		if err := kv.Validate(RequestFromWire(&pb.TxnRequest{Success: []*pb.RequestOp{op}})); err == nil {
 			t.Errorf("%#v is valid", op)

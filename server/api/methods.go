@@ -11,6 +11,7 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
 
 // method is a gRPC method. The methods are listed here, instead of being registered by etcd's generated code, because
@@ -50,7 +51,7 @@ func (s service) methods() (all []method) {
 		}
 	}
 	k, l, m := &kvService{service: s}, &leaseService{service: s}, &maintenanceService{service: s}
-	c, a, co := &clusterService{service: s}, &authService{service: s}, &coordinator{s}
+	c, a, co := &clusterService{service: s}, &authService{service: s}, coordination.NewService(s.stopping, s.backend)
 	w, h := &watchService{service: s}, health.NewServer()
 	add("etcdserverpb.KV", unary("Range", k.Range), unary("Put", k.Put), unary("DeleteRange", k.DeleteRange),
 		unary("Txn", k.Txn), unary("Compact", k.Compact), method{name: "RangeStream", stream: s.rangeStream})
@@ -73,10 +74,10 @@ func (s service) methods() (all []method) {
 		unary("RoleAdd", a.RoleAdd), unary("RoleGet", a.RoleGet), unary("RoleList", a.RoleList),
 		unary("RoleDelete", a.RoleDelete), unary("RoleGrantPermission", a.RoleGrantPermission),
 		unary("RoleRevokePermission", a.RoleRevokePermission))
-	add(lockService, unary("Lock", co.lock).with(blocking), unary("Unlock", co.unlock))
-	add(electionService, unary("Campaign", co.campaign).with(blocking), unary("Proclaim", co.proclaim),
-		unary("Leader", co.leader), unary("Resign", co.resign),
-		method{name: "Observe", traits: endless, stream: co.serveObserve})
+	add(coordination.LockService, unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock))
+	add(coordination.ElectionService, unary("Campaign", co.Campaign).with(blocking),
+		unary("Proclaim", co.Proclaim), unary("Leader", co.Leader), unary("Resign", co.Resign),
+		method{name: "Observe", traits: endless, stream: co.Observe})
 	add("grpc.health.v1.Health", unary("Check", h.Check), unary("List", h.List),
 		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless))
 	return all

@@ -245,12 +245,12 @@ func TestShutdownEndsWaiting(t *testing.T) {
 			go func() { result <- fmt.Sprint(wait()) }()
 		}
 		for name, request := range map[string]any{
-			"etcdserverpb.Watch/Watch":          &pb.WatchRequest{},
-			"etcdserverpb.Lease/LeaseKeepAlive": &pb.LeaseKeepAliveRequest{},
-			"grpc.health.v1.Health/Watch":       &healthpb.HealthCheckRequest{},
-			lockService + "/Lock":               &coordination.LockRequest{Name: []byte("k")},
-			electionService + "/Campaign":       &coordination.CampaignRequest{Name: []byte("k")},
-			electionService + "/Observe":        &coordination.LeaderRequest{Name: []byte("k")},
+			"etcdserverpb.Watch/Watch":                 &pb.WatchRequest{},
+			"etcdserverpb.Lease/LeaseKeepAlive":        &pb.LeaseKeepAliveRequest{},
+			"grpc.health.v1.Health/Watch":              &healthpb.HealthCheckRequest{},
+			coordination.LockService + "/Lock":         &coordination.LockRequest{Name: []byte("k")},
+			coordination.ElectionService + "/Campaign": &coordination.CampaignRequest{Name: []byte("k")},
+			coordination.ElectionService + "/Observe":  &coordination.LeaderRequest{Name: []byte("k")},
 		} {
 			stream := must(conn.NewStream(f.ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/"+name))
 			if f.noError(stream.SendMsg(request)); !strings.HasPrefix(name, "etcdserverpb") {

@@ -3,7 +3,6 @@ package admission
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -99,7 +98,7 @@ func TestHandshakeTimeout(t *testing.T) {
 		_, _ = io.WriteString(slow, http2.ClientPreface[:10])
 		time.Sleep(HandshakeTimeout - 1)
 		f.expect("in time", closed(silent, slow, spoke), "[false false false]")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		f.expect("too late", closed(silent, slow, spoke), "[true true false]")
 	})
 }
@@ -146,21 +145,28 @@ func TestAckFilter(t *testing.T) {
 // request is a call of Acquire in the background.
 type request struct {
 	Grant
-	err error
+	err  error
+	done chan struct{}
 }
-
-var errWaiting = errors.New("waiting")
 
 func (r *request) String() string {
 	synctest.Wait()
-	return fmt.Sprint(r.err)
+	select {
+	case <-r.done:
+		return fmt.Sprint(r.err)
+	default:
+		return "waiting"
+	}
 }
 
 func start(
 	ctx context.Context, acquire func(context.Context, *Conn, int64) (Grant, error), c *Conn, amount int64,
 ) *request {
-	r := &request{err: errWaiting}
-	go func() { r.Grant, r.err = acquire(ctx, c, amount) }()
+	r := &request{done: make(chan struct{})}
+	go func() {
+		defer close(r.done)
+		r.Grant, r.err = acquire(ctx, c, amount)
+	}()
 	synctest.Wait()
 	return r
 }
@@ -240,7 +246,7 @@ func TestWaitersOfStalledConnection(t *testing.T) {
 		read, write := f.request(b, reader, 1), start(f.Context(), b.AcquireCommitted, writer, 1)
 		time.Sleep(MaxStalledChecks*CheckInterval - 1)
 		f.expect("before", []any{read, write}, "[waiting waiting]")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		f.expect("after", []any{read, write, closed(reader, writer)}, []any{ErrExhausted, net.ErrClosed, "[false true]"})
 	})
 }
@@ -252,7 +258,7 @@ func TestWorkOutlastsItsConnection(t *testing.T) {
 		work := f.request(b, c, 1)
 		_ = c.Close()
 		next := f.request(b, f.accept(), 1)
-		f.expect("during the work", next, errWaiting)
+		f.expect("during the work", next, "waiting")
 		work.Release()
 		f.expect("after the work", next, nil)
 		f.expect("accounts", len(b.accounts), 1)
@@ -268,6 +274,6 @@ func TestTooManyWaiters(t *testing.T) {
 		}
 		synctest.Wait()
 		f.expect("same connection", f.request(b, c, 1), ErrExhausted)
-		f.expect("other connection", f.request(b, f.accept(), 1), errWaiting)
+		f.expect("other connection", f.request(b, f.accept(), 1), "waiting")
 	})
 }

@@ -18,7 +18,7 @@ import (
 const (
 	// HandshakeTimeout is the time in which a new connection must show which protocol it speaks.
 	HandshakeTimeout = 30 * time.Second
-	// Drain closes a connection that has taken less than minDrainBytes during a DrainInterval.
+	// DrainInterval is the time in which a connection must take minDrainBytes, or else Drain closes it.
 	DrainInterval = 500 * time.Millisecond
 	minDrainBytes = 16 << 10
 	// warnInterval is the least time between equal warnings, so that clients can't flood the log.

@@ -1,10 +1,12 @@
-package api
+package coordination
 
 import (
 	"context"
 	"fmt"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -45,7 +47,7 @@ func firstInQueue(queue string) kv.RangeRequest {
 }
 
 // session returns id, or a new lease if id is 0.
-func (s *service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error) {
+func (s *Service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error) {
 	if id != 0 {
 		return id, nil
 	}
@@ -58,7 +60,7 @@ func (s *service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error
 
 // enqueue joins the queue of a lock or election, by creating the key queue/leaseID unless it exists. If leaseID is 0,
 // it grants a new lease.
-func (s *service) enqueue(ctx context.Context, queue, value string, leaseID kv.LeaseID) (w waiter, err error) {
+func (s *Service) enqueue(ctx context.Context, queue, value string, leaseID kv.LeaseID) (w waiter, err error) {
 	if leaseID, err = s.session(ctx, leaseID); err != nil {
 		return w, err
 	}
@@ -81,7 +83,7 @@ func (s *service) enqueue(ctx context.Context, queue, value string, leaseID kv.L
 }
 
 // awaitTurn blocks until the keys of all clients ahead of w have been deleted. On failure, w leaves the queue.
-func (s *service) awaitTurn(ctx context.Context, w waiter) error {
+func (s *Service) awaitTurn(ctx context.Context, w waiter) error {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.stopping, cancel)()
@@ -96,11 +98,11 @@ func (s *service) awaitTurn(ctx context.Context, w waiter) error {
 }
 
 // leave deletes w's key, even if ctx has ended. If that fails, the key still expires with its lease.
-func (s *service) leave(ctx context.Context, w waiter) {
+func (s *Service) leave(ctx context.Context, w waiter) {
 	_, _ = s.backend.Do(context.WithoutCancel(ctx), w.deletion())
 }
 
-func (s *service) awaitPredecessors(ctx context.Context, w waiter) error {
+func (s *Service) awaitPredecessors(ctx context.Context, w waiter) error {
 	for {
 		resp, err := s.backend.Do(ctx, kv.RangeRequest{
 			Span: kv.Prefix(w.queue + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1,
@@ -123,7 +125,7 @@ func (s *service) awaitPredecessors(ctx context.Context, w waiter) error {
 
 // follow calls visit with each event in span from the revision start on, and the revision of the watch response that
 // has it, until visit returns false or an error. It returns kv.ErrCompacted if it has missed events.
-func (s *service) follow(
+func (s *Service) follow(
 	ctx context.Context, span kv.Span, start kv.Revision, visit func(kv.Revision, *kv.Event) (more bool, err error),
 ) error {
 	w := s.backend.Watch(ctx)
@@ -133,7 +135,7 @@ func (s *service) follow(
 		case r, open := <-w.Responses():
 			switch {
 			case !open:
-				return wireError(w.Err())
+				return status.Error(codes.Unavailable, w.Err().Error())
 			case r.Canceled && r.CompactRevision != 0:
 				return kv.ErrCompacted
 			case r.Canceled:

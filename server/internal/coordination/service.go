@@ -1,4 +1,5 @@
-package api
+// Package coordination implements the Lock and Election services of etcd, and has their messages.
+package coordination
 
 import (
 	"context"
@@ -9,35 +10,42 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server/internal/coordination"
+	"github.com/castaway-kv/castaway/server"
 )
 
 // The names of etcd's services.
 const (
-	lockService     = "v3lockpb.Lock"
-	electionService = "v3electionpb.Election"
+	LockService     = "v3lockpb.Lock"
+	ElectionService = "v3electionpb.Election"
 )
 
-// coordinator implements etcd's Lock and Election services. The store's errors have the code Unknown, as in etcd, where
+// Service implements etcd's Lock and Election services. The store's errors have the code Unknown, as in etcd, where
 // these services are clients of the store.
-type coordinator struct{ service }
+type Service struct {
+	backend  server.Backend
+	stopping context.Context
+}
 
+// NewService returns the services of a backend. When stopping ends, calls that wait for their turn fail.
+func NewService(stopping context.Context, b server.Backend) *Service { return &Service{b, stopping} }
+
+// The errors of the services, as etcd sends them.
 var (
-	errSessionExpired = status.Error(codes.Unknown, "mutex: session is expired")
-	errNoLeader       = status.Error(codes.Unknown, "election: no leader")
-	errNotLeader      = status.Error(codes.Unknown, "election: not leader")
-	// errNoLeaderKey is returned when an Election request lacks the key that identifies the elected client.
-	errNoLeaderKey = status.Error(codes.Unknown, `"leader" field must be provided`)
+	ErrSessionExpired = status.Error(codes.Unknown, "mutex: session is expired")
+	ErrNoLeader       = status.Error(codes.Unknown, "election: no leader")
+	ErrNotLeader      = status.Error(codes.Unknown, "election: not leader")
+	// ErrNoLeaderKey is returned when an Election request lacks the key that identifies the elected client.
+	ErrNoLeaderKey = status.Error(codes.Unknown, `"leader" field must be provided`)
 )
 
-// lock implements the Lock RPC: it blocks until the caller holds the named lock.
-func (s *coordinator) lock(ctx context.Context, r *coordination.LockRequest) (*coordination.LockResponse, error) {
+// Lock implements the Lock RPC: it blocks until the caller holds the named lock.
+func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, error) {
 	w, err := s.enqueue(ctx, string(r.Name), "", kv.LeaseID(r.Lease))
 	if err != nil {
 		return nil, err
 	}
 	if w.first {
-		return &coordination.LockResponse{Header: s.header(w.enqueued), Key: []byte(w.key)}, nil
+		return &LockResponse{Header: s.header(w.enqueued), Key: []byte(w.key)}, nil
 	}
 	if err := s.awaitTurn(ctx, w); err != nil {
 		return nil, err
@@ -48,25 +56,25 @@ func (s *coordinator) lock(ctx context.Context, r *coordination.LockRequest) (*c
 		return nil, err
 	}
 	if found := resp.(kv.RangeResponse).KVs; len(found) == 0 || found[0].CreateRevision != w.created {
-		return nil, errSessionExpired
+		return nil, ErrSessionExpired
 	}
-	return &coordination.LockResponse{Header: s.header(resp.At()), Key: []byte(w.key)}, nil
+	return &LockResponse{Header: s.header(resp.At()), Key: []byte(w.key)}, nil
 }
 
-// unlock implements the Unlock RPC: it deletes the lock holder's key.
-func (s *coordinator) unlock(ctx context.Context, r *coordination.UnlockRequest) (*coordination.DoneResponse, error) {
+// Unlock implements the Unlock RPC: it deletes the lock holder's key.
+func (s *Service) Unlock(ctx context.Context, r *UnlockRequest) (*DoneResponse, error) {
 	resp, err := s.backend.Do(ctx, kv.DeleteRangeRequest{Span: kv.Span{Key: string(r.Key)}})
 	if err != nil {
 		return nil, err
 	}
-	return &coordination.DoneResponse{Header: s.header(resp.At())}, nil
+	return &DoneResponse{Header: s.header(resp.At())}, nil
 }
 
-// campaign implements the Election service's Campaign RPC: it blocks until all earlier candidates are gone. As in etcd,
+// Campaign implements the Election service's Campaign RPC: it blocks until all earlier candidates are gone. As in etcd,
 // it then succeeds even if the caller's own lease has expired in the meantime.
-func (s *coordinator) campaign(
-	ctx context.Context, r *coordination.CampaignRequest,
-) (*coordination.CampaignResponse, error) {
+func (s *Service) Campaign(
+	ctx context.Context, r *CampaignRequest,
+) (*CampaignResponse, error) {
 	value := string(r.Value)
 	w, err := s.enqueue(ctx, string(r.Name), value, kv.LeaseID(r.Lease))
 	if err != nil {
@@ -83,25 +91,25 @@ func (s *coordinator) campaign(
 			return nil, err
 		}
 	}
-	return &coordination.CampaignResponse{Header: s.header(w.enqueued), Leader: &coordination.LeaderKey{
+	return &CampaignResponse{Header: s.header(w.enqueued), Leader: &LeaderKey{
 		Name: r.Name, Key: []byte(w.key), Rev: int64(w.created), Lease: int64(w.lease),
 	}}, nil
 }
 
 // resume returns the candidate that a client's request names.
-func (s *coordinator) resume(ctx context.Context, key *coordination.LeaderKey) (w waiter, err error) {
+func (s *Service) resume(ctx context.Context, key *LeaderKey) (w waiter, err error) {
 	if key == nil {
-		return w, errNoLeaderKey
+		return w, ErrNoLeaderKey
 	}
 	w = waiter{key: string(key.Key), created: kv.Revision(key.Rev)}
 	w.lease, err = s.session(ctx, kv.LeaseID(key.Lease))
 	return w, err
 }
 
-// proclaim implements the Election service's Proclaim RPC: the elected client updates its value.
-func (s *coordinator) proclaim(
-	ctx context.Context, r *coordination.ProclaimRequest,
-) (*coordination.DoneResponse, error) {
+// Proclaim implements the Election service's Proclaim RPC: the elected client updates its value.
+func (s *Service) Proclaim(
+	ctx context.Context, r *ProclaimRequest,
+) (*DoneResponse, error) {
 	w, err := s.resume(ctx, r.Leader)
 	if err != nil {
 		return nil, err
@@ -110,24 +118,24 @@ func (s *coordinator) proclaim(
 	if err != nil {
 		return nil, err
 	}
-	return &coordination.DoneResponse{Header: s.header(at)}, nil
+	return &DoneResponse{Header: s.header(at)}, nil
 }
 
-// updateValue changes a candidate's value, and returns the revision of the change. It returns errNotLeader if the
+// updateValue changes a candidate's value, and returns the revision of the change. It returns ErrNotLeader if the
 // candidate's key is gone.
-func (s *coordinator) updateValue(ctx context.Context, w waiter, value string) (kv.Revision, error) {
+func (s *Service) updateValue(ctx context.Context, w waiter, value string) (kv.Revision, error) {
 	resp, err := s.backend.Do(ctx, w.ifQueued(kv.PutRequest{Key: w.key, Value: value, Lease: w.lease}))
 	if err != nil {
 		return 0, err
 	}
 	if !resp.(kv.TxnResponse).Succeeded {
-		return 0, errNotLeader
+		return 0, ErrNotLeader
 	}
 	return resp.At(), nil
 }
 
-// resign implements the Election service's Resign RPC: it deletes the elected client's key, if that still exists.
-func (s *coordinator) resign(ctx context.Context, r *coordination.ResignRequest) (*coordination.DoneResponse, error) {
+// Resign implements the Election service's Resign RPC: it deletes the elected client's key, if that still exists.
+func (s *Service) Resign(ctx context.Context, r *ResignRequest) (*DoneResponse, error) {
 	w, err := s.resume(ctx, r.Leader)
 	if err != nil {
 		return nil, err
@@ -136,26 +144,26 @@ func (s *coordinator) resign(ctx context.Context, r *coordination.ResignRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &coordination.DoneResponse{Header: s.header(resp.At())}, nil
+	return &DoneResponse{Header: s.header(resp.At())}, nil
 }
 
-// leader implements the Election service's Leader RPC: it returns the elected client's key and value.
-func (s *coordinator) leader(ctx context.Context, r *coordination.LeaderRequest) (*coordination.LeaderResponse, error) {
+// Leader implements the Election service's Leader RPC: it returns the elected client's key and value.
+func (s *Service) Leader(ctx context.Context, r *LeaderRequest) (*LeaderResponse, error) {
 	resp, err := s.backend.Do(ctx, firstInQueue(string(r.Name)))
 	if err != nil {
 		return nil, err
 	}
 	found := resp.(kv.RangeResponse)
 	if len(found.KVs) == 0 {
-		return nil, errNoLeader
+		return nil, ErrNoLeader
 	}
 	return s.leaderResponse(found.Revision, &found.KVs[0]), nil
 }
 
-// serveObserve implements the Election service's Observe RPC: it streams every leader and each of its values, in order.
+// Observe implements the Election service's Observe RPC: it streams every leader and each of its values, in order.
 // As in etcd, the stream ends without an error if it has fallen behind a compaction.
-func (s *coordinator) serveObserve(stream grpc.ServerStream) error {
-	var r coordination.LeaderRequest
+func (s *Service) Observe(stream grpc.ServerStream) error {
+	var r LeaderRequest
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
@@ -171,7 +179,7 @@ func (s *coordinator) serveObserve(stream grpc.ServerStream) error {
 
 // observeLeader sends the values of the leader at a revision (0 for the current one), or else of the next leader. It
 // returns the revision at which that leader's key was deleted.
-func (s *coordinator) observeLeader(stream grpc.ServerStream, election string, at kv.Revision) (kv.Revision, error) {
+func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv.Revision) (kv.Revision, error) {
 	ctx, read := stream.Context(), firstInQueue(election)
 	read.Revision = at
 	resp, err := s.backend.Do(ctx, read)
@@ -206,16 +214,16 @@ func (s *coordinator) observeLeader(stream grpc.ServerStream, election string, a
 }
 
 // leaderResponse builds the Election service's response from the elected client's key and value.
-func (s *coordinator) leaderResponse(at kv.Revision, leader *kv.KeyValue) *coordination.LeaderResponse {
-	return &coordination.LeaderResponse{Header: s.header(at), Kv: &coordination.KeyValue{
-		Key: readOnlyBytes(leader.Key), Value: readOnlyBytes(leader.Value),
+func (s *Service) leaderResponse(at kv.Revision, leader *kv.KeyValue) *LeaderResponse {
+	return &LeaderResponse{Header: s.header(at), Kv: &KeyValue{
+		Key: []byte(leader.Key), Value: []byte(leader.Value),
 		Lease: int64(leader.Lease), Version: leader.Version,
 		CreateRevision: int64(leader.CreateRevision), ModRevision: int64(leader.ModRevision),
 	}}
 }
 
 // header returns the header of a response that reflects a revision.
-func (s *coordinator) header(at kv.Revision) *coordination.Header {
-	h := s.newHeader()
-	return &coordination.Header{ClusterId: h.ClusterId, MemberId: h.MemberId, Revision: int64(at), RaftTerm: h.RaftTerm}
+func (s *Service) header(at kv.Revision) *Header {
+	id, term := s.backend.Identity(), s.backend.Status().Term
+	return &Header{ClusterId: id.Cluster, MemberId: id.Member, Revision: int64(at), RaftTerm: uint64(term)}
 }

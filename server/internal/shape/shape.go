@@ -1,6 +1,10 @@
-package api
+// Package shape measures encoded requests of etcd's API before they are decoded, in linear time. Decoding a transaction
+// takes stack for each level of nesting, and up to a hundred times its size in memory.
+package shape
 
 import (
+	"bytes"
+
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -8,13 +12,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Decoding a transaction takes stack for each level of nesting, and up to a hundred times its size in memory. The
-// functions in this file measure an encoded transaction first, in linear time.
-
 const (
-	// maxTxnDepth is the deepest nesting that kv.DecodeRequest reads back from the log. Each level uses up one of a
+	// MaxTxnDepth is the deepest nesting that kv.DecodeRequest reads back from the log. Each level uses up one of a
 	// transaction's operations, so only a raised limit on operations lets a valid transaction reach it.
-	maxTxnDepth = kv.MaxTxnOps + 1
+	MaxTxnDepth = kv.MaxTxnOps + 1
 	// maxCheapElements is the number of messages up to which a transaction with too many operations is still decoded,
 	// so that it gets the first of its errors in etcd's order.
 	maxCheapElements = 4096
@@ -42,9 +43,9 @@ func (s *txnShape) result() (elements int, err error) {
 	return s.elements, nil
 }
 
-// checkTxn returns the number of messages in an encoded TxnRequest. maxOps is the limit of kv.Limits. It fails with
+// CheckTxn returns the number of messages in an encoded TxnRequest. maxOps is the limit of kv.Limits. It fails with
 // kv.ErrTooManyOps, or with a gRPC status if the encoding is malformed.
-func checkTxn(data []byte, maxOps int) (elements int, err error) {
+func CheckTxn(data []byte, maxOps int) (elements int, err error) {
 	var s txnShape
 	if err := s.measure(data, maxOps, 1); err != nil {
 		return 0, err
@@ -53,7 +54,7 @@ func checkTxn(data []byte, maxOps int) (elements int, err error) {
 }
 
 func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
-	if depth > maxTxnDepth {
+	if depth > MaxTxnDepth {
 		return kv.ErrTooManyOps
 	}
 	var lengths [failureField + 1]int
@@ -82,18 +83,31 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 	})
 }
 
-// errTooManyURLs is the error for a membership change with a list that is too long to be worth decoding.
-var errTooManyURLs = status.Errorf(codes.ResourceExhausted, "castaway: a member has over %d URLs", maxCheapElements)
+// ErrTooManyURLs is the error for a membership change with a list that is too long to be worth decoding.
+var ErrTooManyURLs = status.Errorf(codes.ResourceExhausted, "castaway: a member has over %d URLs", maxCheapElements)
 
-// checkURLs checks an encoded membership change, the only other request with a list of strings or messages.
-func checkURLs(data []byte) error {
+// CheckURLs checks an encoded membership change, the only other request with a list of strings or messages.
+func CheckURLs(data []byte) error {
 	urls := 0
 	return forEachMessage(data, func(protowire.Number, []byte) error {
 		if urls++; urls > maxCheapElements {
-			return errTooManyURLs
+			return ErrTooManyURLs
 		}
 		return nil
 	})
+}
+
+// CheckJSONURLs is CheckURLs for JSON.
+func CheckJSONURLs(data []byte) error {
+	if bytes.Count(data, []byte(",")) >= maxCheapElements {
+		return ErrTooManyURLs
+	}
+	return nil
+}
+
+// Malformed returns the status with which gRPC reports a request that it can't decode.
+func Malformed(err error) error {
+	return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", err)
 }
 
 // forEachMessage calls visit for each length-delimited field of an encoded message. It skips other fields, among them
@@ -102,7 +116,7 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 	for len(data) > 0 {
 		field, kind, n := protowire.ConsumeTag(data)
 		if n < 0 {
-			return malformed(protowire.ParseError(n))
+			return Malformed(protowire.ParseError(n))
 		}
 		data = data[n:]
 		var value []byte
@@ -112,7 +126,7 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 			n = protowire.ConsumeFieldValue(field, kind, data)
 		}
 		if n < 0 {
-			return malformed(protowire.ParseError(n))
+			return Malformed(protowire.ParseError(n))
 		}
 		if data = data[n:]; kind == protowire.BytesType {
 			if err := visit(field, value); err != nil {
@@ -123,12 +137,12 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 	return nil
 }
 
-// checkJSONTxn is checkTxn for JSON. It leaves syntax errors to the decoder. It does not tell the lists of a
+// CheckJSONTxn is CheckTxn for JSON. It leaves syntax errors to the decoder. It does not tell the lists of a
 // transaction apart, so it only finds those that are too long by themselves.
-func checkJSONTxn(data []byte, maxOps int) (elements int, err error) {
+func CheckJSONTxn(data []byte, maxOps int) (elements int, err error) {
 	var s txnShape
 	// commas counts those of each open object or array. A level of transactions opens three: {"success":[{
-	var commas [3*maxTxnDepth + 2]int
+	var commas [3*MaxTxnDepth + 2]int
 	depth, inString := 0, false
 	for i := 0; i < len(data); i++ {
 		switch c := data[i]; {
