@@ -15,49 +15,40 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// membersStatement is the line `members N`, which sets the initial cluster size.
-type membersStatement int
-
-func parseMembersStatement(r *parser) (statement, error) {
-	n, err := r.Int("how many members", 1, action.MaxMembers)
-	return membersStatement(n), err
+// countSetting is a setting of the cluster that consists of a keyword and a number from 1 to limit.
+type countSetting struct {
+	keyword, meaning string
+	limit            int64
+	field            func(*raftsim.Config) *int
 }
 
-func (s membersStatement) canonicalText() string { return "members " + strconv.Itoa(int(s)) }
+var (
+	membersSetting = &countSetting{
+		"members", "how many members", action.MaxMembers, func(c *raftsim.Config) *int { return &c.Members },
+	}
+	batchSetting = &countSetting{
+		"batch", "how many entries", raftsim.MaxBatch, func(c *raftsim.Config) *int { return &c.Batch },
+	}
+	stepBudgetSetting = &countSetting{
+		"step-budget", "how many keys", 1 << 30, func(c *raftsim.Config) *int { return &c.StepBudget },
+	}
+)
 
-func (s membersStatement) applyTo(sc *Scenario) error {
-	sc.config.Members = int(s)
-	return nil
+func (s *countSetting) parse(r *parser) (statement, error) {
+	n, err := r.Int(s.meaning, 1, s.limit)
+	return countStatement{s, int(n)}, err
 }
 
-// batchStatement is the line `batch N`, which limits the number of entries in one AppendEntries message.
-type batchStatement int
-
-// parseBatchStatement reads the N of `batch N`, the maximum number of entries per AppendEntries message.
-func parseBatchStatement(r *parser) (statement, error) {
-	n, err := r.Int("how many entries", 1, raftsim.MaxBatch)
-	return batchStatement(n), err
+// countStatement is the line that gives a countSetting the value n, such as `members 5`.
+type countStatement struct {
+	*countSetting
+	n int
 }
 
-func (s batchStatement) canonicalText() string { return "batch " + strconv.Itoa(int(s)) }
+func (s countStatement) canonicalText() string { return s.keyword + " " + strconv.Itoa(s.n) }
 
-func (s batchStatement) applyTo(sc *Scenario) error {
-	sc.config.Batch = int(s)
-	return nil
-}
-
-// stepBudgetStatement is the line `step-budget N`, which limits the work that a member does in one step.
-type stepBudgetStatement int
-
-func parseStepBudget(r *parser) (statement, error) {
-	n, err := r.Int("how many keys", 1, 1<<30)
-	return stepBudgetStatement(n), err
-}
-
-func (s stepBudgetStatement) canonicalText() string { return "step-budget " + strconv.Itoa(int(s)) }
-
-func (s stepBudgetStatement) applyTo(sc *Scenario) error {
-	sc.config.StepBudget = int(s)
+func (s countStatement) applyTo(sc *Scenario) error {
+	*s.field(&sc.config) = s.n
 	return nil
 }
 

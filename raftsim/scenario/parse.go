@@ -91,17 +91,17 @@ const (
 
 // statementKinds lists every keyword that can begin a scenario line, with the parser for such lines.
 var statementKinds = []statementKind{
-	{keyword: "members", parse: parseMembersStatement},
+	{keyword: "members", parse: membersSetting.parse},
 	{keyword: "seed", parse: parseSeedStatement, phase: phaseCluster},
 	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
-	{keyword: "batch", parse: parseBatchStatement, phase: phaseCluster},
+	{keyword: "batch", parse: batchSetting.parse, phase: phaseCluster},
 	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
 	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
 	{keyword: "network", parse: parseNetworkStatement, phase: phaseCluster},
 	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},
 	{keyword: "snapshots", parse: clusterSettingsParser("snapshots", snapshotsSettings), phase: phaseCluster},
 	{keyword: "quota-backend-bytes", parse: parseQuotaStatement, phase: phaseCluster},
-	{keyword: "step-budget", parse: parseStepBudget, phase: phaseCluster},
+	{keyword: "step-budget", parse: stepBudgetSetting.parse, phase: phaseCluster},
 	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
 	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},

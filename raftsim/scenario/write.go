@@ -82,7 +82,7 @@ func (w *printer) writeSettings(keyword, settings string) {
 func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	defaults := &w.defaults
 	if c.Members != defaultMembers {
-		w.writeLine(membersStatement(c.Members).canonicalText())
+		w.writeLine(countStatement{membersSetting, c.Members}.canonicalText())
 	}
 	if c.Seed != defaultSeed && !c.Benign {
 		w.writeLine(seedStatement(c.Seed).canonicalText())
@@ -91,7 +91,7 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 		w.writeLine(rulesStatementFor(c.Options).canonicalText())
 	}
 	if c.Batch != defaults.Batch {
-		w.writeLine(batchStatement(c.Batch).canonicalText())
+		w.writeLine(countStatement{batchSetting, c.Batch}.canonicalText())
 	}
 	w.writeSettings("timing", formatChanged(timingSettings, defaults, c))
 	w.writeSettings("clocks", formatChanged(clocksSettings, defaults, c))
@@ -102,7 +102,7 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 		w.writeLine(quotaStatement(c.Quota).canonicalText())
 	}
 	if c.StepBudget != 0 {
-		w.writeLine(stepBudgetStatement(c.StepBudget).canonicalText())
+		w.writeLine(countStatement{stepBudgetSetting, c.StepBudget}.canonicalText())
 	}
 	if c.CorruptCheckTime != 0 {
 		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
