@@ -26,11 +26,13 @@ func whyNotConverged(w *World) string {
 		}
 	}
 	last := w.Member(leader).Last
-	// Without a no-op, the end of the log may stay uncommitted until there is another request.
+	// Without a no-op, the end of the log may stay uncommitted until there is another request. Until then, nothing
+	// replaces the entries that a follower has beyond it either (§5.3).
 	mayCommit := last.Term == w.Member(leader).Term
 	for _, id := range w.MemberIDs() {
 		m := w.Member(id)
-		if !m.Up || m.Last != last || m.Durable != last.Index || mayCommit && m.Applied != last.Index {
+		hasLog := m.Last == last || !mayCommit && m.Last.Index > last.Index
+		if !m.Up || !hasLog || m.Durable != m.Last.Index || mayCommit && m.Applied != last.Index {
 			return fmt.Sprintf("%s is not up to date: %v", raft.Name(m.ID), m.State)
 		}
 		if mayCommit && w.Store(m.ID).Hash() != w.Store(leader).Hash() {

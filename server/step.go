@@ -11,7 +11,8 @@ import (
 // maxSleep bounds the delay of the node's timer, because the replica may have no deadline at all.
 const maxSleep = time.Hour
 
-// locked calls f with n.mu held, and reports true, unless the node has stopped.
+// locked calls f with n.mu held, and reports true, unless the node has stopped. Afterwards it starts a snapshot if one
+// is due.
 func (n *Node) locked(f func()) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -19,6 +20,9 @@ func (n *Node) locked(f func()) bool {
 		return false
 	}
 	f()
+	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
+		n.step(replica.TakeSnapshot{})
+	}
 	return true
 }
 

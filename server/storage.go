@@ -181,7 +181,4 @@ func (n *Node) complete(j storageJob, freeBytes int64) {
 		n.unsyncedBytes -= int64(len(j.records[i].Data))
 	}
 	n.step(replica.Synced{})
-	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
-		n.step(replica.TakeSnapshot{})
-	}
 }
