@@ -55,7 +55,9 @@ func (c *coordinationClient) start(ctx context.Context, method string, request p
 	}
 }
 
-func (c *coordinationClient) call(method string, request proto.Message) { c.start(c.ctx, method, request)() }
+func (c *coordinationClient) call(method string, request proto.Message) {
+	c.start(c.ctx, method, request)()
+}
 
 func (c *coordinationClient) note(what string, response proto.Message, err error) {
 	result := normalizeJSON(protojson.Format(response))
