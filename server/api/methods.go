@@ -9,9 +9,11 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
+	"github.com/castaway-kv/castaway/server/internal/watchwire"
 )
 
 // method is a gRPC method. The methods are listed here, instead of being registered by etcd's generated code, because
@@ -140,9 +142,27 @@ func Register(g *grpc.Server, b server.Backend, c Config) {
 		}
 		d.Streams = append(d.Streams, grpc.StreamDesc{
 			StreamName: name, ServerStreams: true, ClientStreams: m.is(manyRequests),
-			Handler: func(_ any, stream grpc.ServerStream) error { return m.stream(stream) },
+			Handler: func(_ any, stream grpc.ServerStream) error { return m.stream(protoStream{stream}) },
 		})
 	})
+}
+
+// protoStream is a stream of a gRPC server with the default codec, which only encodes protobuf messages.
+type protoStream struct{ grpc.ServerStream }
+
+// SendMsg implements grpc.ServerStream. It also accepts watch responses, which encode themselves.
+func (s protoStream) SendMsg(message any) error {
+	if _, ok := message.(watchwire.Response); !ok {
+		return s.ServerStream.SendMsg(message)
+	}
+	r := newResponse(message)
+	data := make([]byte, r.size)
+	if err := r.marshalTo(data); err != nil {
+		return err
+	}
+	var raw emptypb.Empty
+	raw.ProtoReflect().SetUnknown(data)
+	return s.ServerStream.SendMsg(&raw)
 }
 
 // handleUnary is a grpc.MethodHandler, as protoc-gen-go-grpc would generate it.

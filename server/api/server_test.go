@@ -144,6 +144,21 @@ func TestAllMethodsAreListed(t *testing.T) {
 	}
 }
 
+// The services also work on a gRPC server that has the default codec.
+func TestRegister(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		g, p := grpc.NewServer(grpc.WaitForHandlers(true)), port{bufconn.Listen(64 << 10), f, nil}
+		Register(g, f.node, Config{ProgressInterval: time.Hour})
+		go func() { _ = g.Serve(p) }() // ends with Stop
+		defer g.Stop()
+		conn := p.grpcClient()
+		f.WatchClient = pb.NewWatchClient(conn)
+		stream := f.watch(&pb.WatchCreateRequest{Key: []byte("a")})
+		must(pb.NewKVClient(conn).Put(f.ctx, &pb.PutRequest{Key: []byte("a"), Value: []byte("1")}))
+		f.expect("event", nextEvents(stream), "0 @2 [PUT a=1 prev <nil>]")
+	})
+}
+
 // gRPC and HTTP share a port, also with TLS, where both speak HTTP/2.
 func TestOnePort(t *testing.T) {
 	var certificate string
