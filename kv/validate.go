@@ -111,18 +111,24 @@ func checkDuplicateKeys(ops []Request) error {
 }
 
 // mayHaveDuplicates is a cheap filter for checkDuplicateKeys: it returns false if ops can't possibly change a key
-// twice.
+// twice. That is so if they have a single write, or no writes but a few puts of different keys.
 func mayHaveDuplicates(ops []Request) bool {
-	changing := 0
+	var buffer [32]string
+	puts, deletes := buffer[:0], 0
 	for _, op := range ops {
-		switch op.(type) {
+		switch op := op.(type) {
 		case TxnRequest:
 			return true
-		case PutRequest, DeleteRangeRequest:
-			changing++
+		case PutRequest:
+			if len(puts) == len(buffer) || slices.Contains(puts, op.Key) {
+				return true
+			}
+			puts = append(puts, op.Key)
+		case DeleteRangeRequest:
+			deletes++
 		}
 	}
-	return changing > 1
+	return deletes > 0 && deletes+len(puts) > 1
 }
 
 // writeSet holds the keys that a transaction branch may put or delete, including in nested transactions.

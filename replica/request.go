@@ -134,7 +134,13 @@ func (r *Replica) proposeDue(now time.Duration) {
 
 // encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the encoded operation.
 func encodeEntry(req Request) string {
-	b := binary.AppendUvarint(make([]byte, 0, 64), req.Ticket)
+	var b []byte
+	if size := kv.MaxEncodedSize(req.Request); size > 256 {
+		b = make([]byte, 0, binary.MaxVarintLen64+size)
+	} else {
+		b = make([]byte, 0, 256) // a constant size keeps it on the stack
+	}
+	b = binary.AppendUvarint(b, req.Ticket)
 	return string(kv.AppendRequest(b, req.Request))
 }
 

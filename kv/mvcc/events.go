@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -34,6 +35,7 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 
 // LatestEvents returns the puts and deletions of the newest revision, in the order in which they were made.
 func (s *Store) LatestEvents() (events []kv.Event) {
+	events = slices.Grow(events, s.log.len()-s.log.search(s.revision))
 	for v := range s.changes(s.revision) {
 		events = append(events, s.event(v))
 	}
