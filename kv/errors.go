@@ -22,8 +22,10 @@ var (
 	// ErrTooLarge is returned when the encoded request is larger than MaxRequestBytes.
 	ErrTooLarge = errors.New("etcdserver: request is too large")
 	// ErrResponseTooLarge is returned by a server in place of a response that is much larger than the whole store. etcd
-	// has no such limit. The writes of the request have taken effect.
+	// has no such limit.
 	ErrResponseTooLarge = errors.New("castaway: the response is too large: read fewer keys in one transaction")
+	// ErrResponseLost takes the place of ErrResponseTooLarge for a request that writes. It has been executed.
+	ErrResponseLost = errors.New("castaway: the transaction was executed, but its response is too large to send")
 	// ErrTooExpensive is returned by a server for a write whose comparisons and deletions would scan the store many
 	// times, and so block all other clients. etcd has no such limit.
 	ErrTooExpensive = errors.New("castaway: the transaction scans too many keys: compare or delete fewer ranges in it")

@@ -76,8 +76,8 @@ func (r *Replica) closeStream(in WatchClose) {
 	}
 }
 
-// WatchCongested reports whether the client of a watch stream has left so many answers unread that the driver must not
-// accept further requests from it. A WatchCredit may end that.
+// WatchCongested reports whether the client of a watch stream has left so many responses to its requests unread that
+// the driver must not accept further requests from it. A WatchCredit may end that.
 func (r *Replica) WatchCongested(streamID uint64) bool {
 	s := r.findStream(streamID)
 	return s != nil && s.Congested()

@@ -33,7 +33,7 @@ type Backend interface {
 // still do so. After other errors it has not, and never will.
 func MayHaveApplied(err error) bool {
 	return slices.ContainsFunc(
-		[]error{ErrStopped, kv.ErrTimeout, kv.ErrResponseTooLarge, context.Canceled, context.DeadlineExceeded},
+		[]error{ErrStopped, kv.ErrTimeout, kv.ErrResponseLost, context.Canceled, context.DeadlineExceeded},
 		func(ambiguous error) bool { return errors.Is(err, ambiguous) })
 }
 
@@ -45,8 +45,9 @@ type WatchStream interface {
 	// Next acknowledges one response, so that the member may send another. Call it after each response.
 	Next()
 
-	// AwaitCapacity blocks while the reader has left many answers to requests unread, so that a server can stop reading
-	// the client's requests. It returns the context's error if that ends first. The reader itself must not call it.
+	// AwaitCapacity blocks while the reader has left many responses to its requests unread, so that a server can stop
+	// reading the client's requests. It returns the context's error if that ends first. The reader itself must not call
+	// it.
 	AwaitCapacity(ctx context.Context) error
 	// Create adds a watcher to the stream. The watcher's first response says whether it was created.
 	Create(watch.CreateRequest)

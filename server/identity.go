@@ -21,9 +21,6 @@ type Identity struct {
 	Member  uint64 `json:"member_id,string"`
 }
 
-// identityFile stores the Identity in the data directory.
-const identityFile = files.IdentityFile
-
 // newIdentity returns random, nonzero cluster and member IDs.
 func newIdentity() Identity {
 	var b [16]byte
@@ -31,7 +28,7 @@ func newIdentity() Identity {
 	return Identity{binary.LittleEndian.Uint64(b[:]) | 1, binary.LittleEndian.Uint64(b[8:]) | 1}
 }
 
-// savedIdentity is the content of identityFile. Without the checksum, a flipped bit would silently change an ID.
+// savedIdentity is the content of files.IdentityFile. Without the checksum, a flipped bit would silently change an ID.
 type savedIdentity struct {
 	Identity
 	Checksum uint32 `json:"checksum"`
@@ -44,7 +41,7 @@ func (i Identity) checksum() uint32 {
 
 // readIdentity reads the identity of a data directory. The error matches fs.ErrNotExist if it has none yet.
 func readIdentity(dir string) (Identity, error) {
-	path := filepath.Join(dir, identityFile)
+	path := filepath.Join(dir, files.IdentityFile)
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return Identity{}, err
@@ -73,5 +70,5 @@ func writeIdentity(to storage, i Identity) error {
 	if err != nil {
 		return err
 	}
-	return to.WriteFile(identityFile, append(data, '\n'))
+	return to.WriteFile(files.IdentityFile, append(data, '\n'))
 }

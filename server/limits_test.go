@@ -22,6 +22,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -107,9 +108,13 @@ func TestResponseLimit(t *testing.T) {
 		return slices.Repeat([]kv.Request{kv.RangeRequest{Span: kv.Prefix("k")}}, times)
 	}
 	do(t, n, kv.TxnRequest{Success: ranges(16)})
-	_, err := n.Do(t.Context(), kv.TxnRequest{Success: append(ranges(100), kv.PutRequest{Key: "a"})})
-	if !errors.Is(err, kv.ErrResponseTooLarge) || !MayHaveApplied(err) || count(t, n, "a") != 1 {
+	_, err := n.Do(t.Context(), kv.TxnRequest{Success: ranges(100)})
+	if !errors.Is(err, kv.ErrResponseTooLarge) || MayHaveApplied(err) {
 		t.Errorf("a response of 100 times the store: %v", err)
+	}
+	_, err = n.Do(t.Context(), kv.TxnRequest{Success: append(ranges(100), kv.PutRequest{Key: "a"})})
+	if !errors.Is(err, kv.ErrResponseLost) || !MayHaveApplied(err) || count(t, n, "a") != 1 {
+		t.Errorf("the same with a put: %v", err)
 	}
 }
 
@@ -139,6 +144,51 @@ func TestCostlyWrites(t *testing.T) {
 			t.Error("no snapshot after 20 million keys were scanned")
 		}
 	})
+}
+
+// The cost of a write includes the keys that are not in the store yet: its own, and those of the writes ahead of it.
+func TestCostOfKeysToCome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{Limits: Limits{Limits: kv.Limits{TxnOps: 10_000}}})
+		var puts, deletes kv.TxnRequest
+		for i := range 4000 {
+			puts.Success = append(puts.Success, kv.PutRequest{Key: fmt.Sprint("k", i)})
+			deletes.Success = append(deletes.Success, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
+		}
+		if _, err := n.Do(t.Context(), kv.TxnRequest{Success: []kv.Request{puts, deletes}}); !errors.Is(err, kv.ErrTooExpensive) {
+			t.Errorf("in one transaction: %v", err)
+		}
+		disk.syncGate <- struct{}{}
+		go do(t, n, puts)
+		synctest.Wait()
+		time.AfterFunc(time.Second, func() { <-disk.syncGate })
+		if _, err := n.Do(t.Context(), deletes); !errors.Is(err, kv.ErrTooExpensive) {
+			t.Errorf("behind the puts: %v", err)
+		}
+	})
+}
+
+// Close does not wait for a snapshot to be written, and giving it up is no error.
+func TestCloseDuringSnapshot(t *testing.T) {
+	closing := make(chan *Node, 1)
+	c := Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour, open: func(path string) (storage, error) {
+		return files.OpenWithHook(path, func(name string, do func() error) error {
+			if name == "save" {
+				<-(<-closing).Stopped()
+			}
+			return do()
+		})
+	}}
+	n := open(t, c)
+	closing <- n
+	for i := range 3 {
+		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 1<<20))
+	}
+	n.locked(func() { n.step(replica.TakeSnapshot{}) })
+	err := n.Close()
+	if left, _ := os.ReadDir(filepath.Join(c.Dir, "snapshot")); err != nil || len(left) > 0 {
+		t.Errorf("Close: %v; snapshot files: %v", err, left)
+	}
 }
 
 // A transaction that the log's decoder would reject is never logged, however high the limit on operations is.

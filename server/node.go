@@ -33,9 +33,11 @@ type Node struct {
 	// mu guards the replica and this group of fields. It is held for one step at a time, never during I/O.
 	mu      sync.Mutex
 	replica *replica.Replica
-	// waiting maps the ID (ticket) of each request that waits for a later step to the channel for its reply.
-	waiting    map[uint64]chan<- replica.Reply
-	lastTicket uint64
+	// waiting holds the requests that wait for a later step, by their ID (ticket). waitingPuts is the sum of their
+	// puts.
+	waiting     map[uint64]waiter
+	waitingPuts int64
+	lastTicket  uint64
 	// costlyTicket is the ticket of the last write that visits many keys.
 	costlyTicket uint64
 	streams      map[uint64]*nodeStream
@@ -47,12 +49,12 @@ type Node struct {
 	wakeAt time.Duration
 	// logBytes counts the WAL bytes since the last snapshot began, and unsyncedBytes those that are not synced yet.
 	logBytes, unsyncedBytes int64
-	// freeBytes is the free space on the disk, as of the last storage job.
-	freeBytes int64
-	snapshot  snapshotState
+	snapshot                snapshotState
 	// progress, unless it is nil, is closed when a caller of lockWhen may be able to continue.
 	progress chan struct{}
 
+	// freeBytes is the free space on the disk when it was last measured.
+	freeBytes atomic.Int64
 	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
 	longReads chan struct{}
 	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is
@@ -81,7 +83,7 @@ func Open(config Config) (*Node, error) {
 	n := &Node{
 		config:    config.withDefaults(),
 		startTime: time.Now(),
-		waiting:   map[uint64]chan<- replica.Reply{},
+		waiting:   map[uint64]waiter{},
 		streams:   map[uint64]*nodeStream{},
 		jobs:      make(chan storageJob, maxStorageJobs),
 		longReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
@@ -142,7 +144,8 @@ func (n *Node) openReplica(log files.Log) error {
 		n.logBytes += int64(len(segment))
 	}
 	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
-	n.replica, n.freeBytes = r, n.storage.Free()
+	n.replica = r
+	n.freeBytes.Store(n.storage.Free())
 	return nil
 }
 

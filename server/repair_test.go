@@ -116,7 +116,7 @@ func TestRepairInterrupted(t *testing.T) {
 	if err != nil || len(logs) != 1 {
 		t.Fatal(logs, err)
 	}
-	for _, file := range []string{logs[0], filepath.Join(damaged, identityFile)} {
+	for _, file := range []string{logs[0], filepath.Join(damaged, files.IdentityFile)} {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -1,8 +1,9 @@
 package server
 
 import (
-	"cmp"
 	"context"
+	"errors"
+	"math"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -30,7 +31,7 @@ const extraResponseBytes = 64 << 20
 const extraScanKeys = 8 << 20
 
 // Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
-// kv.ErrTimeout and kv.ErrResponseTooLarge, the request may have taken effect or may still do so; see MayHaveApplied.
+// kv.ErrTimeout and kv.ErrResponseLost, the request may have taken effect or may still do so; see MayHaveApplied.
 //
 // Long reads run on the caller's goroutine and don't delay other requests.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
@@ -41,7 +42,8 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 	if reply.Err != nil {
 		return nil, reply.Err
 	}
-	return mvcc.Finisher{MaxBytes: n.status.Load().Size + extraResponseBytes, Run: func(read func()) error {
+	limit := n.status.Load().Size + extraResponseBytes
+	response, err := mvcc.Finisher{MaxBytes: limit, Run: func(read func()) error {
 		select {
 		case n.longReads <- struct{}{}:
 			defer func() { <-n.longReads }()
@@ -53,65 +55,84 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 			return ErrStopped
 		}
 	}}.Finish(reply.Response)
+	if errors.Is(err, kv.ErrResponseTooLarge) && !replica.IsRead(request) {
+		err = kv.ErrResponseLost
+	}
+	return response, err
 }
 
 // execute passes a request to the replica and waits for its reply. If there is no space for the request, it raises the
 // NoSpace alarm instead.
 func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
-	writeBytes := 0
-	if !replica.IsRead(request) {
-		writeBytes = kv.MaxEncodedSize(request)
-	}
-	var cost int
-	var refusal error
-	if err := n.lockWhen(ctx, func() bool {
-		if writeBytes > 0 && cost == 0 {
-			cost, refusal = n.writeCost(request)
+	if replica.IsRead(request) {
+		if err := n.lockWhen(ctx, func() bool { return len(n.waiting) < maxWaitingForRead }); err != nil {
+			return replica.Reply{Err: err}
 		}
-		return refusal != nil || n.hasCapacity(writeBytes, cost)
+		return n.stepAndUnlock(ctx, request, 0)
+	}
+	w := write{request: request, bytes: kv.MaxEncodedSize(request)}
+	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+int64(w.bytes) {
+		n.freeBytes.Store(n.storage.Free()) // somebody may have made space
+	}
+	if err := n.lockWhen(ctx, func() bool {
+		// The cost takes time to compute, and changes while the write waits.
+		return n.hasCapacity(&w) && (!n.updateCost(&w) || n.hasCapacity(&w))
 	}); err != nil {
 		return replica.Reply{Err: err}
 	}
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
-	refusal = cmp.Or(refusal, n.replica.Machine().CheckAlarms(request))
-	if refusal == nil && writeBytes > 0 && !n.hasSpace(request, writeBytes) {
-		refusal = kv.ErrNoSpace
-		if kv.Grows(request) && n.hasSpace(n.noSpaceAlarm(), 0) {
-			n.stepAndUnlock(ctx, n.noSpaceAlarm())
-			return replica.Reply{Err: refusal}
-		}
-	}
-	if refusal != nil {
-		n.mu.Unlock()
-		return replica.Reply{Err: refusal}
-	}
-	if cost > machine.DefaultBudget {
-		n.costlyTicket = n.lastTicket + 1
-	}
-	n.snapshot.replayCost += int64(cost)
-	return n.stepAndUnlock(ctx, request)
-}
-
-// writeCost returns how many keys a write would visit in comparisons and deletions, or kv.ErrTooExpensive.
-func (n *Node) writeCost(request kv.Request) (int, error) {
-	const minKeyBytes = 128 // in the size of the store
-	limit := mvcc.Budget(extraScanKeys + 2*n.replica.Store().Size()/minKeyBytes)
-	left := limit
-	if n.replica.Store().ChargeWrite(request, &left); left < 0 {
-		return 0, kv.ErrTooExpensive
-	}
-	return int(limit - left), nil
-}
-
-// hasCapacity reports whether a request can enter the replica now. writeBytes is its size, or 0 for a read. Of the
-// writes that cost more than a step's budget, only one is in the replica, so that others wait for one at most.
-func (n *Node) hasCapacity(writeBytes, cost int) bool {
+	refusal := n.replica.Machine().CheckAlarms(request)
 	switch {
-	case cost > machine.DefaultBudget && n.waiting[n.costlyTicket] != nil:
+	case refusal != nil:
+	case w.keys > n.maxScanKeys():
+		refusal = kv.ErrTooExpensive
+	case n.hasSpace(request, w.bytes):
+		keys := n.maxKeys(&w)
+		if n.snapshot.replayCost += keys; keys > machine.DefaultBudget {
+			n.costlyTicket = n.lastTicket + 1
+		}
+		return n.stepAndUnlock(ctx, request, w.puts)
+	case kv.Grows(request) && n.hasSpace(n.noSpaceAlarm(), 0):
+		n.stepAndUnlock(ctx, n.noSpaceAlarm(), 0)
+		return replica.Reply{Err: kv.ErrNoSpace}
+	default:
+		refusal = kv.ErrNoSpace
+	}
+	n.mu.Unlock()
+	return replica.Reply{Err: refusal}
+}
+
+// write is a request that needs a log entry, with estimates of its size and of its work.
+type write struct {
+	request kv.Request
+	bytes   int
+	// keys is how many keys it visits in comparisons and deletions; ranges and puts are as in mvcc.WriteCost.
+	keys, ranges, puts int64
+}
+
+// maxScanKeys returns how many keys a write may visit.
+func (n *Node) maxScanKeys() int64 {
+	return min(extraScanKeys+2*n.replica.Store().Size()/mvcc.VersionOverhead, math.MaxInt32/2)
+}
+
+// updateCost estimates the work of w on the current store, and reports whether it is within the limit.
+func (n *Node) updateCost(w *write) bool {
+	c := n.replica.Store().WriteCost(w.request, int(n.maxScanKeys()))
+	w.keys, w.ranges, w.puts = c.Keys+c.Ranges*c.Puts, c.Ranges, c.Puts
+	return w.keys <= n.maxScanKeys()
+}
+
+// maxKeys returns how many keys w visits if all the puts that are ahead of it fall into all its ranges.
+func (n *Node) maxKeys(w *write) int64 { return w.keys + w.ranges*n.waitingPuts }
+
+// hasCapacity reports whether w can enter the replica now. Of the writes that cost more than a step's budget, only one
+// is in the replica, so that other requests wait for one at most.
+func (n *Node) hasCapacity(w *write) bool {
+	_, costlyIsWaiting := n.waiting[n.costlyTicket]
+	switch keys := n.maxKeys(w); {
+	case keys > machine.DefaultBudget && costlyIsWaiting, keys > max(w.keys, n.maxScanKeys()):
 		return false
-	case writeBytes == 0:
-		return len(n.waiting) < maxWaitingForRead
-	case writeBytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):
+	case w.bytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):
 		return false
 	}
 	return len(n.waiting) < maxWaitingForWrite
@@ -151,8 +172,14 @@ func (n *Node) reportProgress() {
 	}
 }
 
-// stepAndUnlock passes a request to the replica, releases n.mu, and waits for the reply.
-func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request) replica.Reply {
+// waiter is a request that waits for a later step, with the number of its puts.
+type waiter struct {
+	replies chan<- replica.Reply
+	puts    int64
+}
+
+// stepAndUnlock passes a request with the given number of puts to the replica, releases n.mu, and waits for the reply.
+func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request, puts int64) replica.Reply {
 	n.lastTicket++
 	ticket := n.lastTicket
 	for _, reply := range n.step(replica.Request{Ticket: ticket, Request: request}).Replies {
@@ -162,7 +189,8 @@ func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request) replica.Re
 		}
 	}
 	replies := make(chan replica.Reply, 1)
-	n.waiting[ticket] = replies
+	n.waiting[ticket] = waiter{replies, puts}
+	n.waitingPuts += puts
 	n.mu.Unlock()
 	reply, err := receive(ctx, n, replies)
 	if err != nil {

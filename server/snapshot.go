@@ -50,10 +50,7 @@ func (n *Node) hasSpace(r kv.Request, bytes int) bool {
 	if kv.Grows(r) {
 		need += minFreeToGrow - minFreeToShrink
 	}
-	if n.freeBytes < need {
-		n.freeBytes = n.storage.Free() // somebody may have made space
-	}
-	return n.freeBytes >= need && n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
+	return n.freeBytes.Load() >= need && n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
 }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
@@ -103,8 +100,17 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
+		if n.freeBytes.Store(n.storage.Free()); isDiskFull(err) {
+			n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
+				"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+		}
 		n.locked(func() { n.endSnapshot(&taken, err) })
 	})
+}
+
+// isDiskFull reports whether a snapshot was given up for lack of space.
+func isDiskFull(err error) bool {
+	return errors.Is(err, files.ErrAborted) && !errors.Is(err, ErrStopped)
 }
 
 // endSnapshot tells the replica that a snapshot was saved, or that it failed with err.
@@ -115,9 +121,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 	case err == nil:
 		n.snapshot.size = int64(taken.Size) //nolint:gosec // no file is that large
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
-	case errors.Is(err, files.ErrNoSpace):
-		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete keys, "+
-			"compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+	case isDiskFull(err):
 		n.snapshot.aborted++
 		n.step(replica.SnapshotAborted{})
 		if n.hasSpace(n.noSpaceAlarm(), 0) {
@@ -156,10 +160,10 @@ func (w *snapshotWriter) check() error {
 		n.reportProgress()
 		need += n.logBytes // for the checkpoint
 	}) {
-		return ErrStopped
+		return fmt.Errorf("%w: %w", files.ErrAborted, ErrStopped)
 	}
 	if free := n.storage.Free(); free < need {
-		return fmt.Errorf("%w: %d bytes are left", files.ErrNoSpace, free)
+		return fmt.Errorf("%w: only %d bytes are free", files.ErrAborted, free)
 	}
 	return nil
 }

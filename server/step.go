@@ -83,8 +83,9 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 		n.saveSnapshot(e.Save)
 	}
 	for i := range e.Replies {
-		if replies := n.waiting[e.Replies[i].Ticket]; replies != nil {
-			replies <- e.Replies[i]
+		if w, ok := n.waiting[e.Replies[i].Ticket]; ok {
+			w.replies <- e.Replies[i]
+			n.waitingPuts -= w.puts
 			delete(n.waiting, e.Replies[i].Ticket)
 		}
 	}

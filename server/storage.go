@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"runtime"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -110,8 +111,9 @@ func (n *Node) runStorage() {
 			return
 		case j := <-n.jobs:
 			if n.supervise(watchdog, func() error { return n.perform(j) }) {
-				free := n.storage.Free()
-				n.locked(func() { n.complete(j, free) })
+				n.freeBytes.Store(n.storage.Free())
+				runtime.Gosched() // requests that only wait for a CPU can then share the next sync
+				n.locked(func() { n.complete(j) })
 			}
 			if markerTimer == nil {
 				markerTimer = time.After(n.config.syncMarkerDelay)
@@ -169,9 +171,8 @@ func (n *Node) perform(j storageJob) error {
 	return nil
 }
 
-// complete records that j was performed, after which the disk had freeBytes left. The caller must hold n.mu.
-func (n *Node) complete(j storageJob, freeBytes int64) {
-	n.freeBytes = freeBytes
+// complete records that j was performed. The caller must hold n.mu.
+func (n *Node) complete(j storageJob) {
 	n.reportProgress()
 	if j.trim > 0 {
 		n.snapshot.trimmed = j.snapshot

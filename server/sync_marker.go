@@ -13,11 +13,10 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// syncMarkerFile records a lower bound of how far the log was synced. In the log alone, damage to the last record is
-// indistinguishable from a torn write; this file distinguishes them.
-const syncMarkerFile = files.SyncMarkerFile
+// The sync marker is a file with a lower bound of how far the log was synced. In the log alone, damage to the last
+// record is indistinguishable from a torn write; this file distinguishes them.
 
-// syncMarkerDelay is the longest time between a write and the update of syncMarkerFile.
+// syncMarkerDelay is the longest time between a write and the update of files.SyncMarkerFile.
 const syncMarkerDelay = time.Second
 
 // syncMarker is the content of synced.json: the number of a WAL record known to be synced, with a checksum.
@@ -29,12 +28,12 @@ type syncMarker struct {
 // checksum returns the CRC-32 of the WAL record number in s.
 func (s syncMarker) checksum() uint32 { return crc32.ChecksumIEEE(fmt.Append(nil, s.Record)) }
 
-// readSyncMarker returns the record number in a directory's syncMarkerFile, or 0 if there is no such file.
+// readSyncMarker returns the record number in a directory's files.SyncMarkerFile, or 0 if there is no such file.
 func readSyncMarker(dir string) (uint64, error) {
 	if dir == "" {
 		return 0, nil
 	}
-	path := filepath.Join(dir, syncMarkerFile)
+	path := filepath.Join(dir, files.SyncMarkerFile)
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -49,7 +48,7 @@ func readSyncMarker(dir string) (uint64, error) {
 	return s.Record, nil
 }
 
-// updateSyncMarker persists the number of the last synced WAL record in syncMarkerFile, if it has changed.
+// updateSyncMarker persists the number of the last synced WAL record in files.SyncMarkerFile, if it has changed.
 func (n *Node) updateSyncMarker() error {
 	if n.lastMarked == n.lastSynced {
 		return nil
@@ -61,7 +60,7 @@ func (n *Node) updateSyncMarker() error {
 	return writeSyncMarker(n.storage, n.lastSynced)
 }
 
-// writeSyncMarker persists in syncMarkerFile that the WAL is synced up to the given record number.
+// writeSyncMarker persists in files.SyncMarkerFile that the WAL is synced up to the given record number.
 func writeSyncMarker(to storage, record uint64) error {
 	s := syncMarker{Record: record}
 	s.Checksum = s.checksum()
@@ -69,5 +68,5 @@ func writeSyncMarker(to storage, record uint64) error {
 	if err != nil {
 		return err
 	}
-	return to.WriteFile(syncMarkerFile, append(data, '\n'))
+	return to.WriteFile(files.SyncMarkerFile, append(data, '\n'))
 }

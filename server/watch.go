@@ -73,8 +73,8 @@ func (s *nodeStream) signalCredit() {
 	}
 }
 
-// AwaitCapacity blocks while the reader has left many answers unread, and the stream is open. It returns ErrStopped or
-// the context's error. Only one goroutine may call it at a time.
+// AwaitCapacity blocks while the reader has left many responses to its requests unread, and the stream is open. It
+// returns ErrStopped or the context's error. Only one goroutine may call it at a time.
 func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
 	for congested := false; s.node.locked(func() { congested = s.node.replica.WatchCongested(s.number) }); {
 		if !congested {

@@ -9,10 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// A client that sends requests and reads no answers has to wait, until it reads them.
-func TestUnreadAnswersStopRequests(t *testing.T) { synctest.Test(t, testUnreadAnswersStopRequests) }
+// A client that sends requests and reads no responses has to wait, until it reads them.
+func TestUnreadResponsesStopRequests(t *testing.T) { synctest.Test(t, testUnreadResponsesStopRequests) }
 
-func testUnreadAnswersStopRequests(t *testing.T) {
+func testUnreadResponsesStopRequests(t *testing.T) {
 	const requests = 1000
 	for name, send := range map[string]func(WatchStream){
 		"refused":  func(w WatchStream) { w.Create(watch.CreateRequest{Span: kv.Span{Key: "b", End: "a"}}) },

@@ -30,7 +30,7 @@ type Config struct {
 }
 
 // DefaultBudget is about a millisecond of work.
-const DefaultBudget = 4096
+const DefaultBudget = watch.DefaultBudget
 
 // DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two
 // seconds, for an election timeout of one second.

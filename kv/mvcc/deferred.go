@@ -60,17 +60,40 @@ func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
 	return keys
 }
 
-// ChargeWrite charges budget for the keys that r would visit in comparisons and deletions, which can't be deferred. It
-// counts both branches of a transaction, and stops once the budget is negative.
-func (s *Store) ChargeWrite(r kv.Request, budget *Budget) {
+// WriteCost estimates the work of a write that can't be deferred. It counts both branches of a transaction.
+type WriteCost struct {
+	// Keys is how many of the store's keys its comparisons and deletions visit.
+	Keys int64
+	// Ranges is how many times it would visit a key that is put before it, in addition. Puts counts its own puts.
+	Ranges, Puts int64
+}
+
+// WriteCost returns the cost of r on this store. It stops counting once Keys exceeds maxKeys.
+func (s *Store) WriteCost(r kv.Request, maxKeys int) (c WriteCost) {
+	budget := Budget(maxKeys)
+	s.addWriteCost(r, &c, &budget)
+	c.Keys = int64(maxKeys) - int64(budget)
+	return c
+}
+
+func (s *Store) addWriteCost(r kv.Request, c *WriteCost, budget *Budget) {
 	switch r := r.(type) {
+	case kv.PutRequest:
+		c.Puts++
 	case kv.DeleteRangeRequest:
-		budget.Spend(s.scanCost(r.Span, 0, budget))
+		if budget.Spend(s.scanCost(r.Span, 0, budget)); r.End != "" {
+			c.Ranges++
+		}
 	case kv.TxnRequest:
 		budget.Spend(s.compareCost(r.Compare, budget))
+		for _, compare := range r.Compare {
+			if compare.End != "" {
+				c.Ranges++
+			}
+		}
 		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
 			for i := 0; i < len(ops) && *budget >= 0; i++ {
-				s.ChargeWrite(ops[i], budget)
+				s.addWriteCost(ops[i], c, budget)
 			}
 		}
 	default:
@@ -196,7 +219,7 @@ func (f Finisher) count(pairs []kv.KeyValue, bytes *int64) error {
 		return nil
 	}
 	for i := range pairs {
-		*bytes += int64(len(pairs[i].Key) + len(pairs[i].Value) + versionOverhead)
+		*bytes += int64(len(pairs[i].Key) + len(pairs[i].Value) + VersionOverhead)
 	}
 	if *bytes > f.MaxBytes {
 		return kv.ErrResponseTooLarge

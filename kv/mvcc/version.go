@@ -63,9 +63,9 @@ func (v *version) keyValue() kv.KeyValue {
 	}
 }
 
-// versionOverhead is the approximate memory for a version without the bytes of its key and
+// VersionOverhead is the approximate memory for a version without the bytes of its key and
 // value, including its entries in the index and in the log.
-const versionOverhead = 128
+const VersionOverhead = 128
 
 // garbage returns how many bytes a compaction after v's revision frees because of v: the value that v replaces, and v
 // itself if it is a tombstone.
@@ -80,4 +80,4 @@ func (v *version) garbage() (bytes int64) {
 }
 
 // size returns the version's contribution to the size of the store.
-func (v *version) size() int64 { return int64(len(v.key) + len(v.value) + versionOverhead) }
+func (v *version) size() int64 { return int64(len(v.key) + len(v.value) + VersionOverhead) }

@@ -38,7 +38,8 @@
 // may have only one, of a few kilobytes or one revision. That one is always allowed, because stalled streams could
 // otherwise stop all others.
 //
-// Answers to requests can't be dropped either, so a server must stop accepting requests while Stream.Congested.
+// Control responses, which a client causes by its requests, can't be dropped either, so a server must stop accepting
+// requests while Stream.Congested.
 //
 // A Hub and its streams must be used by one goroutine at a time.
 package watch

@@ -99,7 +99,7 @@ func (h *Hub) runFanOut() {
 		switch {
 		case j.hasStream:
 			h.budget.spend(1)
-			h.answerProgress(j.stream)
+			h.reportProgress(j.stream)
 		case j.events == nil && !h.skipGap():
 			return
 		case j.events != nil && !h.deliver():
@@ -155,8 +155,8 @@ func (h *Hub) skipGap() bool {
 	return false
 }
 
-// answerProgress answers the progress request of a stream, now that the revisions before it have been delivered.
-func (h *Hub) answerProgress(id StreamID) {
+// reportProgress responds to the progress request of a stream, now that the revisions before it have been delivered.
+func (h *Hub) reportProgress(id StreamID) {
 	switch s := h.streams[id]; {
 	case s == nil:
 	case s.minProgress > h.fanOut.finished: // the stream has made another request meanwhile

@@ -18,12 +18,12 @@ type client struct {
 	watchers map[ID]*expectation
 	ids      map[ID]bool
 	nextID   ID
-	// answers lists the responses to creations and cancellations that are still due.
-	answers []answer
+	// controls lists the responses to creations and cancellations that are still due.
+	controls []control
 }
 
-// answer is a response that a client expects, and what it then expects of the new watcher, if there is one.
-type answer struct {
+// control is a control response that a client expects, and what it then expects of the new watcher, if there is one.
+type control struct {
 	response Response
 	watcher  expectation
 }
@@ -69,7 +69,7 @@ func (w *world) clone() *world {
 	c := &world{fake: w.fake.clone()}
 	c.hub = w.hub.Clone(c.fake)
 	for _, x := range w.clients {
-		twin := &client{x.id, map[ID]*expectation{}, maps.Clone(x.ids), x.nextID, slices.Clone(x.answers)}
+		twin := &client{x.id, map[ID]*expectation{}, maps.Clone(x.ids), x.nextID, slices.Clone(x.controls)}
 		for id, e := range x.watchers {
 			twin.watchers[id] = new(*e)
 		}
@@ -162,7 +162,7 @@ func (w *world) create(t *rapid.T, c *client) {
 		NoPut: rapid.IntRange(0, 5).Draw(t, "noPut") == 5, NoDelete: rapid.IntRange(0, 5).Draw(t, "noDelete") == 5,
 		PrevKV: rapid.Bool().Draw(t, "prevKV"), ProgressNotify: rapid.Bool().Draw(t, "progress"),
 	}
-	want := answer{Response{ID: r.ID, Revision: now, Created: true}, expectation{request: r, from: r.Start}}
+	want := control{Response{ID: r.ID, Revision: now, Created: true}, expectation{request: r, from: r.Start}}
 	if r.Start == 0 {
 		want.watcher.from = now + 1
 	}
@@ -174,14 +174,14 @@ func (w *world) create(t *rapid.T, c *client) {
 		}
 		c.ids[want.response.ID] = true
 	}
-	c.answers = append(c.answers, want)
+	c.controls = append(c.controls, want)
 	w.hub.Stream(c.id).Create(r)
 }
 
 func (w *world) cancel(c *client, id ID) {
 	if c.ids[id] {
 		delete(c.ids, id)
-		c.answers = append(c.answers, answer{response: Response{ID: id, Revision: w.fake.Revision(), Canceled: true}})
+		c.controls = append(c.controls, control{response: Response{ID: id, Revision: w.fake.Revision(), Canceled: true}})
 	}
 	w.hub.Stream(c.id).Cancel(id)
 }
@@ -240,8 +240,8 @@ func (w *world) settle(t *rapid.T) {
 
 // checkComplete checks that a client that gets no more responses has received everything.
 func (w *world) checkComplete(t *rapid.T, c *client) {
-	if len(c.answers) > 0 {
-		t.Fatalf("%v is missing", c.answers[0].response)
+	if len(c.controls) > 0 {
+		t.Fatalf("%v is missing", c.controls[0].response)
 	}
 	for id, x := range c.watchers {
 		if missed := w.matching(x, x.from, w.fake.Revision()); !x.compacted && len(missed) > 0 {
@@ -260,13 +260,13 @@ func (w *world) check(t *rapid.T, c *client, r Response) {
 		}
 		x.compacted = true
 	case r.Created || r.Canceled:
-		if len(c.answers) == 0 || !reflect.DeepEqual(r, c.answers[0].response) {
-			t.Fatalf("got %v, want the first of %v", r, c.answers)
+		if len(c.controls) == 0 || !reflect.DeepEqual(r, c.controls[0].response) {
+			t.Fatalf("got %v, want the first of %v", r, c.controls)
 		}
-		if c.watchers[r.ID] = new(c.answers[0].watcher); r.Canceled {
+		if c.watchers[r.ID] = new(c.controls[0].watcher); r.Canceled {
 			delete(c.watchers, r.ID)
 		}
-		c.answers = c.answers[1:]
+		c.controls = c.controls[1:]
 	case len(r.Events) > 0:
 		w.checkEvents(t, x, r)
 	default:
@@ -383,21 +383,21 @@ func checkInvariants(t failer, h *Hub) {
 
 // checkQueue checks the accounting and the limit of a stream's queue.
 func checkQueue(t failer, s *Stream) {
-	var size, evictable, answers, events, withEvents int
+	var size, evictable, controls, events, withEvents int
 	for _, q := range s.queue.all() {
 		size += overhead + eventsSize(q.response.Events)
 		if q.evictable() {
 			evictable += q.size
 		}
-		if q.isAnswer() {
-			answers++
+		if q.isControl() {
+			controls++
 		}
 		if q.watcher != nil {
 			events, withEvents = events+q.size, withEvents+1
 		}
 	}
-	if size != s.size || evictable != s.evictable || answers != s.numAnswers {
-		t.Fatalf("the queue has %d bytes, %d evictable, and %d answers, but the stream records %+v", size, evictable, answers, s)
+	if size != s.size || evictable != s.evictable || controls != s.numControl {
+		t.Fatalf("the queue has %d bytes, %d evictable, and %d controls, but the stream records %+v", size, evictable, controls, s)
 	}
 	if events > s.hub.config.Buffer && withEvents > 1 {
 		t.Fatalf("%d responses have %d bytes of events", withEvents, events)

@@ -21,8 +21,8 @@ type queuedResponse struct {
 // notification is optional.
 func (q *queuedResponse) evictable() bool { return !q.response.Created && !q.response.Canceled }
 
-// isAnswer reports whether the response is of a kind that a client can cause by a request.
-func (q *queuedResponse) isAnswer() bool {
+// isControl reports whether this is a control response: of a kind that a client can cause by a request.
+func (q *queuedResponse) isControl() bool {
 	return !q.evictable() || q.watcher == nil && q.response.ID == NoID
 }
 
@@ -47,12 +47,12 @@ func eventSize(e *kv.Event) int {
 	return size
 }
 
-// maxAnswers is how many unread answers make a stream congested. etcd buffers as many.
-const maxAnswers = 128
+// maxUnreadControl is how many unread control responses make a stream congested. etcd buffers as many.
+const maxUnreadControl = 128
 
-// Congested reports whether the client has left many answers to its requests unread. Answers can't be dropped, so the
+// Congested reports whether the client has left many control responses unread. They can't be dropped, so the
 // caller must accept no further requests for the stream until this is false again.
-func (s *Stream) Congested() bool { return s.numAnswers >= maxAnswers }
+func (s *Stream) Congested() bool { return s.numControl >= maxUnreadControl }
 
 // hasRoom reports whether the queue can grow by size without exceeding limit, in bytes. An empty queue always can.
 func (s *Stream) hasRoom(size, limit int) bool { return s.size == 0 || size <= limit-s.size }
@@ -74,8 +74,8 @@ func (s *Stream) pushEvents(w *watcher, revision kv.Revision, selected selection
 func (s *Stream) enqueue(q *queuedResponse) {
 	s.queue.push(q)
 	s.resize(q, q.size)
-	if q.isAnswer() {
-		s.numAnswers++
+	if q.isControl() {
+		s.numControl++
 	}
 	s.markReady()
 }
@@ -84,8 +84,8 @@ func (s *Stream) enqueue(q *queuedResponse) {
 func (s *Stream) dequeue() *queuedResponse {
 	q := s.queue.pop()
 	s.resize(q, -q.size)
-	if q.isAnswer() {
-		s.numAnswers--
+	if q.isControl() {
+		s.numControl--
 	}
 	if q.watcher != nil && q.watcher.batch == q {
 		q.watcher.batch = nil
@@ -159,5 +159,5 @@ func (s *Stream) evict() {
 func (s *Stream) discardResponses() {
 	s.addEvictable(-s.evictable)
 	s.addUnacknowledged(-s.unacknowledged)
-	s.queue, s.inFlight, s.rest, s.size, s.numAnswers = fifo[*queuedResponse]{}, fifo[int]{}, Response{}, 0, 0
+	s.queue, s.inFlight, s.rest, s.size, s.numControl = fifo[*queuedResponse]{}, fifo[int]{}, Response{}, 0, 0
 }

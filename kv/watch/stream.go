@@ -32,8 +32,8 @@ type Stream struct {
 	queue fifo[*queuedResponse]
 	// size is the estimated size of the queue's responses in bytes, and evictable that of those that evict removes.
 	size, evictable int
-	// numAnswers counts the responses in the queue that answer a request.
-	numAnswers int
+	// numControl counts the control responses in the queue.
+	numControl int
 	// rest is the unread part of a response whose first fragment has been read. It has no events if there is none.
 	rest Response
 	// credit is how many more responses Hub.Flush may send.

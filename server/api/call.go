@@ -30,7 +30,7 @@ type call struct {
 	gateway *exchange
 	// transport is nil if this version of grpc-go does not offer it.
 	transport transportStream
-	// The grants that last as long as the call. slot is from the budget of results or of clones.
+	// The grants that last as long as the call. slot is for a scan, a result or a clone.
 	place, request, decoded, slot admission.Grant
 	// working is set from the arrival of the request until the first response is ready.
 	working bool
@@ -121,26 +121,29 @@ func (c *call) serveUnary() error {
 		r := newResponse(message)
 		return r, c.memoryFor(r), nil
 	}
-	keys, writes := estimate(request)
-	if keys > maxFewKeys && !writes {
+	d := estimate(request)
+	if d.scans && !d.writes {
 		r, grant, err := scan(ctx, b, c.conn, execute)
 		if err != nil {
 			return err
 		}
 		return c.send(r, grant)
 	}
-	if keys > maxFewKeys {
-		var err error
-		if c.slot, err = acquire(ctx, b.results, c.conn, slotBytes); err != nil {
-			return err
-		}
+	var err error
+	if d.keys > maxFewKeys {
+		c.slot, err = acquire(ctx, b.results, c.conn, slotBytes)
+	} else if d.scans {
+		c.slot, err = acquire(ctx, b.scans, c.conn, slotBytes)
+	}
+	if err != nil {
+		return err
 	}
 	r, bytes, err := execute()
 	if err != nil {
 		return err
 	}
 	wait := (*admission.Budget).Acquire
-	if writes {
+	if d.writes {
 		wait = (*admission.Budget).AcquireCommitted
 	}
 	grant, err := wait(b.forResponse(bytes), ctx, c.conn, bytes)
@@ -175,8 +178,6 @@ func (c *call) RecvMsg(message any) error {
 		err = rpctypes.ErrGRPCStopped
 	case c.method.is(clones):
 		c.slot, err = acquire(c.Context(), b.clones, c.conn, slotBytes)
-	case c.method.name == rangeStreamMethod:
-		c.slot, err = acquire(c.Context(), b.results, c.conn, slotBytes)
 	}
 	return err
 }

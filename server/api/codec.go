@@ -1,6 +1,7 @@
 package api
 
 import (
+	"runtime"
 	"sync/atomic"
 
 	"google.golang.org/grpc/mem"
@@ -87,7 +88,10 @@ func (r response) encode(grant admission.Grant) (mem.BufferSlice, error) {
 		data := make([]byte, r.size)
 		return mem.BufferSlice{mem.SliceBuffer(data)}, r.marshalTo(data)
 	}
-	out := &outgoing{grant: grant, pooled: r.size <= maxBufferBytes}
+	out := &outgoing{grant: &grant, pooled: r.size <= maxBufferBytes}
+	if !out.pooled { // gRPC does not free a message that it gets just as the client cancels the call
+		runtime.AddCleanup(out, (*admission.Grant).Release, out.grant)
+	}
 	data := out.Get(r.size)
 	if err := r.marshalTo(*data); err != nil {
 		out.grant.Release()
@@ -106,7 +110,7 @@ func (r response) encode(grant admission.Grant) (mem.BufferSlice, error) {
 
 // outgoing is the mem.BufferPool of one encoded response. Through it, gRPC reports each chunk that it is done with.
 type outgoing struct {
-	grant  admission.Grant
+	grant  *admission.Grant
 	pooled bool
 	unsent atomic.Int32
 }

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
 	"net"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -30,8 +32,10 @@ const (
 	elementBytes = 256
 	// maxSmallResponseBytes separates small responses from large ones.
 	maxSmallResponseBytes = 64 << 10
-	// maxFewKeys is the most keys that a response may have without its request counting as a scan.
+	// maxFewKeys is the most keys that the response to a write may have without taking a slot of the results.
 	maxFewKeys = 256
+	// pairBytes is the memory of a key-value pair in a result, whose strings the store shares.
+	pairBytes = 64
 	// chunkBytes is the unit in which a client's progress with a large message is measured.
 	chunkBytes = 256 << 10
 	// slotBytes is the amount for which one call counts where only the number of calls is limited. It sets the rate at
@@ -40,16 +44,16 @@ const (
 )
 
 // budgets holds the resources that clients compete for. A call takes them in the order of the fields, so calls can't
-// deadlock. The exception is scans, whose holders never wait for anything else. docs/serve/limits.md explains the
-// amounts.
+// deadlock. docs/serve/limits.md explains the amounts.
 type budgets struct {
 	// calls counts requests in progress and open streams. There is no waiting for it.
 	calls *admission.Budget
 	// requests is the memory for encoded requests, and decoded that for decoded transactions.
 	requests, decoded *admission.Budget
-	// scans has a slot for each read of many keys that is executing.
+	// scans has a slot for each request that may visit many keys. The node runs few long reads at a time, in order of
+	// arrival, so this bounds how many of one connection's are ahead of another's.
 	scans *admission.Budget
-	// results has a slot for each call that keeps a result of many keys until the client has made room for it.
+	// results has a slot for each write that keeps a result of many keys until the client has made room for it.
 	results *admission.Budget
 	// clones has a slot for each snapshot or hash.
 	clones *admission.Budget
@@ -66,7 +70,7 @@ func newBudgets() budgets {
 		calls:    budget(2*maxCallsPerConn, maxCallsPerConn, 64),
 		requests: budget(128<<20, 32<<20, 64<<10),
 		decoded:  budget(64<<20, 16<<20, 256<<10),
-		scans:    budget(64*slotBytes, 16*slotBytes, 0),
+		scans:    budget(64*slotBytes, 16*slotBytes, slotBytes),
 		results:  budget(64*slotBytes, 16*slotBytes, 0),
 		clones:   budget(2*slotBytes, slotBytes, 0),
 		small:    budget(128<<20, 32<<20, 256<<10),
@@ -149,38 +153,44 @@ func scan[R any](
 	}
 }
 
-// estimate returns the most keys or leases that the response to an etcdserverpb request can have, and whether the
-// request may change anything.
-func estimate(request any) (keys int64, writes bool) {
+// demand is what a request may take, as far as that can be told without executing it.
+type demand struct {
+	// keys is the most keys or leases that its response can have.
+	keys int64
+	// scans is set if it may read many keys or versions, even if it returns few. writes is set if it may change
+	// anything.
+	scans, writes bool
+}
+
+// estimate returns the demand of an etcdserverpb request.
+func estimate(request any) (d demand) {
 	const unbounded = math.MaxInt32
 	switch r := request.(type) {
 	case *pb.RangeRequest:
-		switch {
-		case len(r.GetRangeEnd()) == 0 || r.CountOnly:
-			return 1, false
-		case r.Limit > 0:
-			return min(r.Limit, unbounded), false
+		isRange := len(r.GetRangeEnd()) > 0
+		d = demand{keys: 1, scans: isRange || r.GetRevision() > 0}
+		if isRange && !r.CountOnly {
+			d.keys = min(cmp.Or(max(r.Limit, 0), unbounded), unbounded)
 		}
-		return unbounded, false
 	case *pb.DeleteRangeRequest:
-		if len(r.GetRangeEnd()) > 0 && r.PrevKv {
-			return unbounded, true
+		if d = (demand{keys: 1, writes: true}); len(r.GetRangeEnd()) > 0 && r.PrevKv {
+			d.keys = unbounded
 		}
 	case *pb.TxnRequest:
 		for _, ops := range [...][]*pb.RequestOp{r.GetSuccess(), r.GetFailure()} {
 			for _, op := range ops {
-				k, w := estimate(operationOf(op))
-				keys, writes = keys+k, writes || w
+				x := estimate(operationOf(op))
+				d = demand{d.keys + x.keys, d.scans || x.scans, d.writes || x.writes}
 			}
 		}
-		return keys, writes
+		comparesRange := func(c *pb.Compare) bool { return len(c.GetRangeEnd()) > 0 }
+		d.scans = d.scans || !d.writes && slices.ContainsFunc(r.GetCompare(), comparesRange)
 	case *pb.LeaseLeasesRequest:
-		return unbounded, false
+		d.scans = true
 	case *pb.LeaseTimeToLiveRequest:
-		if r.Keys {
-			return unbounded, false
-		}
-		return 0, false
+		d.scans = r.Keys
+	default:
+		d = demand{keys: 1, writes: true}
 	}
-	return 1, true
+	return d
 }

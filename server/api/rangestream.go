@@ -25,12 +25,22 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
-	resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
-	if err != nil {
-		return wireError(err)
+	// The result aliases the store's strings, so only one page at a time is copied.
+	read := func() (kv.RangeResponse, int64, error) {
+		resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
+		result, _ := resp.(kv.RangeResponse)
+		return result, int64(1+len(result.KVs)) * pairBytes, wireError(err)
 	}
-	// The response aliases the store's strings, so only one page at a time takes extra memory.
-	rest := resp.(kv.RangeResponse)
+	var rest kv.RangeResponse
+	var err error
+	if c, limited := stream.(*call); limited {
+		rest, c.slot, err = scan(c.Context(), &c.server.budgets, c.conn, read)
+	} else {
+		rest, _, err = read()
+	}
+	if err != nil {
+		return err
+	}
 	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
 		if err := sendPage(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
 			return err

@@ -221,7 +221,7 @@ func TestStatusListener(t *testing.T) {
 	})
 }
 
-func TestShutdownAnswersRequestsInProgress(t *testing.T) {
+func TestShutdownCompletesRequestsInProgress(t *testing.T) {
 	const delay = time.Minute
 	withServer(t, Config{}, func(f *fixture) {
 		plain, secure := f.listen(nil), f.listen(testTLS())

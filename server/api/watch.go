@@ -65,7 +65,7 @@ func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error
 }
 
 // receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the
-// client does not read the answers, neither are its requests read, and gRPC's flow control makes it wait.
+// client does not read the responses, neither are its requests read, and gRPC's flow control makes it wait.
 func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) error {
 	for {
 		if err := w.AwaitCapacity(stream.Context()); err != nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -104,7 +103,7 @@ func (c *Config) Validate() error {
 	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
 		return errors.New("--auto-compaction-retention must be at least 1ms")
 	}
-	return c.TLS.validate(slices.Concat(clients, metrics))
+	return c.TLS.validate(clients, metrics)
 }
 
 // requestTimeout returns how long a request may wait for the node, by etcd's formula.

@@ -50,7 +50,8 @@ type TLS struct {
 func (t *TLS) hasCertificate() bool { return t.CertFile != "" || t.Auto }
 
 // validate returns an error if the settings contradict each other, or can't take effect at the given endpoints.
-func (t *TLS) validate(endpoints []endpoint) error {
+func (t *TLS) validate(clients, metrics []endpoint) error {
+	endpoints := slices.Concat(clients, metrics)
 	firstTLS := slices.IndexFunc(endpoints, endpoint.usesTLS)
 	switch {
 	case (t.CertFile == "") != (t.KeyFile == ""):
@@ -67,9 +68,9 @@ func (t *TLS) validate(endpoints []endpoint) error {
 	case t.CAFile == "" && len(t.AllowedHostnames) > 0:
 		return errors.New("--client-cert-allowed-hostname needs --trusted-ca-file: " +
 			"without it, clients need no certificate")
-	case t.CAFile != "" && len(endpoints) > 0 && firstTLS < 0:
-		return fmt.Errorf("--trusted-ca-file requires certificates from clients, but no URL uses TLS, so %v would "+
-			"admit everyone: use https or unixs in --listen-client-urls", endpoints[0])
+	case t.CAFile != "" && len(endpoints) > 0 && (firstTLS < 0 || len(clients) > 0 && firstTLS >= len(clients)):
+		return fmt.Errorf("--trusted-ca-file requires certificates from clients, but no client URL uses TLS, so %v "+
+			"would admit everyone: use https or unixs in --listen-client-urls", endpoints[0])
 	}
 	return t.validateProtocol()
 }

@@ -19,8 +19,9 @@ var ErrLocked = errors.New("the directory is in use by another process: stop tha
 // ErrClosed is returned when a Dir is used after Close.
 var ErrClosed = errors.New("files: closed")
 
-// ErrNoSpace is returned when a snapshot does not fit on the disk. Unlike other errors, it is not permanent.
-var ErrNoSpace = errors.New("files: no space for a snapshot")
+// ErrAborted is returned when a snapshot does not fit on the disk, or its writer gives up. Unlike other errors, it is
+// not permanent.
+var ErrAborted = errors.New("files: the snapshot was not written")
 
 // Only the owner has access to the data.
 const (

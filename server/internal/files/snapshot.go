@@ -18,7 +18,7 @@ const partSuffix = ".part"
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
 // the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. SaveSnapshot can
 // run at the same time as all other methods except SaveSnapshot itself. If the disk is full, or save returns
-// ErrNoSpace, the error matches ErrNoSpace and the directory remains usable.
+// ErrAborted, the error matches ErrAborted and the directory remains usable.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
 	d.mu.Lock()
 	failed := d.err
@@ -29,9 +29,9 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)
 	name, err := d.writeSnapshot(path, save)
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		err = fmt.Errorf("%w: %w", ErrNoSpace, err)
+		err = fmt.Errorf("%w: %w", ErrAborted, err)
 	}
-	if errors.Is(err, ErrNoSpace) {
+	if errors.Is(err, ErrAborted) {
 		_ = os.Remove(path) // if this fails, the next snapshot overwrites it
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
@@ -104,5 +105,16 @@ func serve(ctx context.Context, config embed.Config) error {
 		config.Log.Info("stopping")
 	case <-s.Done():
 	}
-	return s.Close()
+	closed := make(chan error, 1)
+	go func() { closed <- s.Close() }()
+	for {
+		select {
+		case err := <-closed:
+			return err
+		case <-time.After(10 * time.Second):
+			if s.Backend().Status().DiskStalled {
+				return errors.New("the disk does not respond, so the server stops without waiting for it")
+			}
+		}
+	}
 }
