@@ -31,6 +31,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	addRandomClients(rng, &s, &c, length)
 	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
 	c.Schedule = append(randomSchedule(rng, &s, &c, length), settle)
+	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[rng("step budget", 6)]
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
@@ -83,7 +84,6 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	}
 	c.Timing = timings[rng("timing", len(timings))]
 	c.Batch = []int{64, 64, 1, 2}[rng("batch", 4)]
-	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[rng("step budget", 6)]
 	longest := rng.millis("latency", 1, 20)
 	c.Network.Latency = action.Latency{
 		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},

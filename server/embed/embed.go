@@ -195,8 +195,8 @@ func (s *Server) MetricsURLs() []string { return boundURLs(s.metricsListeners) }
 func (s *Server) Done() <-chan struct{} { return s.running.Done() }
 
 // Close responds to the requests in progress, ends all watchers and connections, and releases the data directory. It
-// waits for those requests a little longer than the request timeout, but for a hung disk without limit. It returns the failure that stopped the server,
-// if there was one. Further calls return the same result.
+// waits for those requests a little longer than the request timeout, but for a hung disk without limit. It returns the
+// failure that stopped the server, if there was one. Further calls return the same result.
 func (s *Server) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
 	return s.closeErr
