@@ -25,13 +25,13 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
 	c := raftsim.DefaultConfig(clusterSizes[rng("members", len(clusterSizes))])
 	c.Seed = uint64(rng("seed", 1<<30))
+	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
 	length := rng.millis("length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
 	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
 	c.Schedule = append(randomSchedule(rng, &s, &c, length), settle)
-	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[rng("step budget", 6)]
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
