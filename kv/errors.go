@@ -29,6 +29,8 @@ var (
 	// ErrTooExpensive is returned by a server for a write whose comparisons and deletions would scan the store many
 	// times, and so block all other clients. etcd has no such limit.
 	ErrTooExpensive = errors.New("castaway: the transaction scans too many keys: compare or delete fewer ranges in it")
+	// ErrTooManyAlarms is returned by a server when a client raises alarms for very many members.
+	ErrTooManyAlarms = errors.New("castaway: too many alarms are raised: disarm some first")
 	// ErrCompacted is returned when a read names a compacted revision, or a compaction has already been done.
 	ErrCompacted = errors.New("etcdserver: mvcc: required revision has been compacted")
 	// ErrFutureRevision is returned when a read or a compaction names a revision that does not exist yet.

@@ -23,6 +23,8 @@ type diskState struct {
 	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0 if there is none.
 	// Once it is synced, all earlier WAL records can be deleted.
 	base uint64
+	// full is the last DiskSpace.Full.
+	full bool
 	// waiting holds outgoing messages, in order, until the WAL records that they depend on (Send.After) are synced.
 	waiting []raft.Send
 }

@@ -50,6 +50,10 @@ type Transfer struct{ To raft.ID }
 // Synced is the input that reports a completed WAL sync (Effects.Sync). All records written before it are durable.
 type Synced struct{}
 
+// DiskSpace reports whether the disk is too full for the log to grow. While it is, the member proposes nothing by
+// itself, so leases don't expire.
+type DiskSpace struct{ Full bool }
+
 // SnapshotSaved reports that the file of a SnapshotJob is durable, with the size and checksum that Encode returned.
 type SnapshotSaved struct {
 	Index          raft.Index
@@ -114,6 +118,7 @@ func (Request) isInput()            {}
 func (Reconfigure) isInput()        {}
 func (Transfer) isInput()           {}
 func (Synced) isInput()             {}
+func (DiskSpace) isInput()          {}
 func (SnapshotSaved) isInput()      {}
 func (SnapshotAborted) isInput()    {}
 func (SnapshotReceived) isInput()   {}

@@ -72,6 +72,9 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.stepRaft(now, raft.Transfer(in))
 	case Synced:
 		r.handleSynced(now)
+	case DiskSpace:
+		r.disk.full = in.Full
+		r.stepRaft(now, raft.Wake{})
 	case SnapshotSaved:
 		r.handleSnapshotSaved(now, in)
 	case SnapshotAborted:
@@ -135,7 +138,7 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.checkCorruption(now)
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
-	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.leaderlessDeadline())
+	r.out.Wake = min(r.out.Wake, r.proposalDeadline(), r.leaderlessDeadline())
 	if r.machine.Busy() || len(r.unapplied) > 0 {
 		r.out.Wake = now
 	}

@@ -114,10 +114,18 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	return x
 }
 
+// proposalDeadline returns when proposeDue next has something to propose.
+func (r *Replica) proposalDeadline() time.Duration {
+	if r.disk.full {
+		return never
+	}
+	return r.machine.Wake()
+}
+
 // proposeDue proposes the revocation of expired leases, and alarms. These proposals are valid only in the leader's
 // own term and are never forwarded.
 func (r *Replica) proposeDue(now time.Duration) {
-	if r.primaryTerm == 0 || r.machine.Wake() > now {
+	if r.primaryTerm == 0 || r.proposalDeadline() > now {
 		return
 	}
 	var due []kv.Request

@@ -158,8 +158,12 @@ func TestCostOfKeysToCome(t *testing.T) {
 		if _, err := n.Do(t.Context(), kv.TxnRequest{Success: []kv.Request{puts, deletes}}); !errors.Is(err, kv.ErrTooExpensive) {
 			t.Errorf("in one transaction: %v", err)
 		}
+		reads := slices.Repeat([]kv.Request{kv.RangeRequest{Span: kv.Prefix("k")}}, 5000)
+		if _, err := n.Do(t.Context(), kv.TxnRequest{Success: append(reads, puts)}); !errors.Is(err, kv.ErrTooExpensive) {
+			t.Errorf("a clone for each of many reads: %v", err)
+		}
 		disk.syncGate <- struct{}{}
-		go do(t, n, puts)
+		go func() { _, _ = n.Do(t.Context(), puts) }()
 		synctest.Wait()
 		time.AfterFunc(time.Second, func() { <-disk.syncGate })
 		if _, err := n.Do(t.Context(), deletes); !errors.Is(err, kv.ErrTooExpensive) {
@@ -436,6 +440,63 @@ func TestNoRoomOnDisk(t *testing.T) {
 			put(t, n, "k", value)
 		})
 	}
+}
+
+// filledDisk is a data directory on a disk that another program fills while full is set.
+type filledDisk struct {
+	*files.Dir
+	t    *testing.T
+	full *atomic.Bool
+}
+
+func (d filledDisk) Free() int64 {
+	if d.full.Load() {
+		return 0
+	}
+	return 1 << 40
+}
+
+func (d filledDisk) Sync() error {
+	if d.full.Load() {
+		d.t.Error("a write to a full disk")
+	}
+	return d.Dir.Sync()
+}
+
+// On a disk without any space, the node writes nothing and serves reads. Leases expire once there is space again.
+func TestDiskFilledByOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var full atomic.Bool
+		n := open(t, Config{Dir: t.TempDir(), open: func(path string) (storage, error) {
+			dir, err := files.Open(path)
+			return filledDisk{dir, t, &full}, err
+		}})
+		do(t, n, kv.LeaseGrantRequest{ID: 7, TTL: 3})
+		do(t, n, kv.PutRequest{Key: "a", Lease: 7})
+		full.Store(true)
+		time.Sleep(10 * time.Second)
+		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}})
+		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "a") != 1 {
+			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, "a"))
+		}
+		full.Store(false)
+		if time.Sleep(time.Second); count(t, n, "a") != 0 {
+			t.Error("the lease has not expired")
+		}
+	})
+}
+
+func TestTooManyAlarms(t *testing.T) {
+	n := open(t, Config{})
+	alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Alarm: kv.NoSpace}
+	for ; alarm.Member < maxAlarms; alarm.Member++ {
+		do(t, n, alarm)
+	}
+	if _, err := n.Do(t.Context(), alarm); !errors.Is(err, kv.ErrTooManyAlarms) {
+		t.Error(err)
+	}
+	do(t, n, kv.AlarmRequest{Action: kv.DisarmAlarm, Alarm: kv.NoSpace})
+	do(t, n, alarm)
 }
 
 func TestDefragmentErasesDeletedValues(t *testing.T) {

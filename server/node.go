@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -145,7 +146,7 @@ func (n *Node) openReplica(log files.Log) error {
 	}
 	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
 	n.replica = r
-	n.freeBytes.Store(n.storage.Free())
+	n.freeBytes.Store(math.MaxInt64) // until the first sync
 	return nil
 }
 

@@ -30,6 +30,10 @@ const extraResponseBytes = 64 << 20
 // That takes about 0.1 s.
 const extraScanKeys = 8 << 20
 
+// maxAlarms limits the alarms that clients raise, which they may do for members that don't exist. Every write and every
+// status looks at all of them.
+const maxAlarms = 100
+
 // Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
 // kv.ErrTimeout and kv.ErrResponseLost, the request may have taken effect or may still do so; see MayHaveApplied.
 //
@@ -72,7 +76,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 	}
 	w := write{request: request, bytes: kv.MaxEncodedSize(request)}
 	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+int64(w.bytes) {
-		n.freeBytes.Store(n.storage.Free()) // somebody may have made space
+		n.measureFreeSpace() // somebody may have made space
 	}
 	if err := n.lockWhen(ctx, func() bool {
 		// The cost takes time to compute, and changes while the write waits.
@@ -82,10 +86,12 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 	}
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
 	refusal := n.replica.Machine().CheckAlarms(request)
-	switch {
+	switch alarm, isAlarm := request.(kv.AlarmRequest); {
 	case refusal != nil:
 	case w.keys > n.maxScanKeys():
 		refusal = kv.ErrTooExpensive
+	case isAlarm && alarm.Action == kv.RaiseAlarm && len(n.status.Load().Alarms) >= maxAlarms:
+		refusal = kv.ErrTooManyAlarms
 	case n.hasSpace(request, w.bytes):
 		keys := n.maxKeys(&w)
 		if n.snapshot.replayCost += keys; keys > machine.DefaultBudget {
@@ -118,7 +124,9 @@ func (n *Node) maxScanKeys() int64 {
 // updateCost estimates the work of w on the current store, and reports whether it is within the limit.
 func (n *Node) updateCost(w *write) bool {
 	c := n.replica.Store().WriteCost(w.request, int(n.maxScanKeys()))
-	w.keys, w.ranges, w.puts = c.Keys+c.Ranges*c.Puts, c.Ranges, c.Puts
+	// The write after a clone copies a part of the index. That only matters in transactions beyond the usual size.
+	const keysPerClone = 2048
+	w.keys, w.ranges, w.puts = c.Keys+c.Ranges*c.Puts+max(0, c.Clones-kv.MaxTxnOps)*keysPerClone, c.Ranges, c.Puts
 	return w.keys <= n.maxScanKeys()
 }
 

@@ -44,6 +44,18 @@ func (n *Node) noSpaceAlarm() kv.Request {
 	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
 }
 
+// measureFreeSpace updates n.freeBytes, and tells the replica if the disk has become full or no longer is. The caller
+// must not hold n.mu.
+func (n *Node) measureFreeSpace() {
+	free := n.storage.Free()
+	if before := n.freeBytes.Swap(free); (before < minFreeToShrink) != (free < minFreeToShrink) {
+		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
+	}
+}
+
+// isDiskFull reports whether the node must write nothing at all.
+func (n *Node) isDiskFull() bool { return n.freeBytes.Load() < minFreeToShrink }
+
 // hasSpace reports whether the quota and the disk have space for a write of the given size in bytes.
 func (n *Node) hasSpace(r kv.Request, bytes int) bool {
 	need := n.unsyncedBytes + int64(bytes) + minFreeToShrink
@@ -56,7 +68,7 @@ func (n *Node) hasSpace(r kv.Request, bytes int) bool {
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
 func (n *Node) wantsSnapshot() bool {
-	return !n.snapshot.saving && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
+	return !n.snapshot.saving && !n.isDiskFull() && n.logBytes+n.snapshot.replayCost > n.maxLogBytes()
 }
 
 func (n *Node) maxLogBytes() int64 { return max(n.config.snapshotBytes, n.snapshot.size) }
@@ -73,6 +85,10 @@ func (n *Node) outrunsSnapshot() bool {
 func (n *Node) Defragment(ctx context.Context) error {
 	if err := n.lockWhen(ctx, func() bool { return !n.snapshot.saving }); err != nil {
 		return err
+	}
+	if n.isDiskFull() {
+		n.mu.Unlock()
+		return kv.ErrNoSpace
 	}
 	index, aborted := n.replica.Applied(), n.snapshot.aborted
 	if n.replica.Node().Snapshot().Last.Index < index {
@@ -100,7 +116,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
-		if n.freeBytes.Store(n.storage.Free()); isDiskFull(err) {
+		if n.measureFreeSpace(); lacksSpace(err) {
 			n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
 				"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
 		}
@@ -108,8 +124,8 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 	})
 }
 
-// isDiskFull reports whether a snapshot was given up for lack of space.
-func isDiskFull(err error) bool {
+// lacksSpace reports whether a snapshot was given up for lack of space.
+func lacksSpace(err error) bool {
 	return errors.Is(err, files.ErrAborted) && !errors.Is(err, ErrStopped)
 }
 
@@ -121,7 +137,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 	case err == nil:
 		n.snapshot.size = int64(taken.Size) //nolint:gosec // no file is that large
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
-	case isDiskFull(err):
+	case lacksSpace(err):
 		n.snapshot.aborted++
 		n.step(replica.SnapshotAborted{})
 		if n.hasSpace(n.noSpaceAlarm(), 0) {

@@ -104,20 +104,25 @@ func (n *Node) runStorage() {
 			"data-dir", n.config.Dir, "waiting", n.stallTime().String())
 	})
 	watchdog.Stop()
-	var markerTimer <-chan time.Time
+	var markerTimer, spaceTicker <-chan time.Time
+	if n.config.Dir != "" { // other programs can fill the disk too
+		spaceTicker = time.Tick(250 * time.Millisecond)
+	}
 	for {
 		select {
 		case <-n.stopped:
 			return
 		case j := <-n.jobs:
 			if n.supervise(watchdog, func() error { return n.perform(j) }) {
-				n.freeBytes.Store(n.storage.Free())
+				n.measureFreeSpace()
 				runtime.Gosched() // requests that only wait for a CPU can then share the next sync
 				n.locked(func() { n.complete(j) })
 			}
 			if markerTimer == nil {
 				markerTimer = time.After(n.config.syncMarkerDelay)
 			}
+		case <-spaceTicker:
+			n.measureFreeSpace()
 		case <-markerTimer:
 			markerTimer = nil
 			n.supervise(watchdog, n.updateSyncMarker)

@@ -50,7 +50,7 @@ func readSyncMarker(dir string) (uint64, error) {
 
 // updateSyncMarker persists the number of the last synced WAL record in files.SyncMarkerFile, if it has changed.
 func (n *Node) updateSyncMarker() error {
-	if n.lastMarked == n.lastSynced {
+	if n.lastMarked == n.lastSynced || n.isDiskFull() { // an older marker is still a lower bound
 		return nil
 	}
 	if err := n.storage.Sync(); err != nil { // with Config.NoSync, the records are not on disk yet

@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -26,8 +27,8 @@ func (b *Budget) TrySpend(n int) bool {
 	return true
 }
 
-// chunksPerCost is how many chunks can be counted in the time that it takes to visit one key.
-const chunksPerCost = 16
+// Counting chunksPerCost chunks, or comparing bytesPerKey bytes, takes as long as visiting one key.
+const chunksPerCost, bytesPerKey = 16, 256
 
 // scanCost returns how many keys a scan of span visits, or any number above the budget if that is less. If maxKeys is
 // not 0, the scan only counts the rest of the span once it has found that many live keys.
@@ -49,7 +50,6 @@ func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int)
 
 // compareCost is the scanCost of a transaction's comparisons. Comparing a long value counts as several keys.
 func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
-	const bytesPerKey = 256
 	for _, c := range compares {
 		if budget == nil || keys > int(*budget) {
 			break
@@ -66,6 +66,8 @@ type WriteCost struct {
 	Keys int64
 	// Ranges is how many times it would visit a key that is put before it, in addition. Puts counts its own puts.
 	Ranges, Puts int64
+	// Clones counts its reads that may be deferred, each with a clone of the store.
+	Clones int64
 }
 
 // WriteCost returns the cost of r on this store. It stops counting once Keys exceeds maxKeys.
@@ -80,6 +82,10 @@ func (s *Store) addWriteCost(r kv.Request, c *WriteCost, budget *Budget) {
 	switch r := r.(type) {
 	case kv.PutRequest:
 		c.Puts++
+	case kv.RangeRequest:
+		if r.End != "" || r.Revision > 0 {
+			c.Clones++
+		}
 	case kv.DeleteRangeRequest:
 		if budget.Spend(s.scanCost(r.Span, 0, budget)); r.End != "" {
 			c.Ranges++
@@ -113,10 +119,27 @@ func (s *Store) readOrDefer(r kv.RangeRequest, currentRev kv.Revision, budget *B
 	default:
 		cost = s.scanCost(r.Span, fetchLimit(r), budget)
 	}
-	if budget.TrySpend(cost) {
+	if budget.TrySpend(cost) && budget.TrySpend(s.sortCost(r, currentRev, budget)) {
 		return s.read(r, currentRev)
 	}
 	return s.Clone().deferRead(r, currentRev)
+}
+
+// sortCost returns the cost of comparing long keys and values to sort the result of r, which must visit few keys.
+func (s *Store) sortCost(r kv.RangeRequest, currentRev kv.Revision, budget *Budget) int {
+	if budget == nil || r.CountOnly || r.Order != kv.SortDescend && r.Target == kv.SortByKey {
+		return 0
+	}
+	if r.Order == kv.SortNone && fetchLimit(r) > 0 { // only the first keys are sorted, but the span may be long
+		return int(*budget) + 1
+	}
+	bytes := int64(0)
+	for v := range s.liveVersions(r.Span, cmp.Or(max(r.Revision, 0), currentRev)) {
+		if bytes += int64(len(v.key)); r.Target == kv.SortByValue {
+			bytes += int64(len(v.value))
+		}
+	}
+	return int(min(bytes/bytesPerKey, int64(*budget)+1))
 }
 
 // deferRead returns a placeholder for a read of s, which must never change again.

@@ -1,12 +1,14 @@
 package mvcc
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"pgregory.net/rapid"
 
@@ -70,6 +72,9 @@ func storeWithKeys(t *testing.T, n, times int) *Store {
 
 func TestWhichReadsAreDeferred(t *testing.T) {
 	s := storeWithKeys(t, 5000, 2)
+	for _, key := range []string{"large1", "large2"} {
+		_, _ = s.Apply(kv.PutRequest{Key: key, Value: strings.Repeat("v", 1<<20)})
+	}
 	all, ten := kv.RangeRequest{Span: kv.Prefix("k")}, kv.RangeRequest{Span: kv.Prefix("k001")}
 	page, newest := all, all
 	page.Limit = 10
@@ -83,6 +88,8 @@ func TestWhichReadsAreDeferred(t *testing.T) {
 		{"ten keys", ten, 0},
 		{"a page", page, 0},
 		{"a recent revision", at(ten, s.Revision()-10), 0},
+		{"large values by revision", kv.RangeRequest{Span: kv.Prefix("large"), Target: kv.SortByMod}, 0},
+		{"large values by value", kv.RangeRequest{Span: kv.Prefix("large"), Target: kv.SortByValue}, 1},
 		{"all keys", all, 1},
 		{"the newest key", newest, 1},
 		{"an old revision, behind many changes", at(get("k0001"), 5), 1},
@@ -143,6 +150,17 @@ func TestCompactionIsIncremental(t *testing.T) {
 		if slices < 1999 || slices > 2001 || sizeOf(s) != s.Size() {
 			t.Errorf("%s: %d slices for 2,000 changes; %d bytes are reachable, want %d", name, slices, sizeOf(s), s.Size())
 		}
+	}
+}
+
+// Puts that keep a large value need no more memory after a snapshot than before.
+func TestRestoreSharesKeptValues(t *testing.T) {
+	s := New()
+	_, _ = s.Apply(kv.PutRequest{Key: "a", Value: "a large value"})
+	_, _ = s.Apply(kv.PutRequest{Key: "a", IgnoreValue: true})
+	restored, err := Restore(bytes.NewReader(save(t, s)))
+	if v := restored.index.get("a"); err != nil || unsafe.StringData(v.value) != unsafe.StringData(v.older.value) {
+		t.Errorf("the versions have a copy each (%v)", err)
 	}
 }
 

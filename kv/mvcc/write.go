@@ -62,7 +62,7 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	}
 	if old.live() {
 		v.create, v.number = old.create, old.number+1
-		if r.IgnoreValue {
+		if r.IgnoreValue || r.Value == old.value { // equal values share memory, also after a snapshot is loaded
 			v.value = old.value
 		}
 		if r.IgnoreLease {

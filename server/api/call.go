@@ -123,6 +123,7 @@ func (c *call) serveUnary() error {
 	}
 	d := estimate(request)
 	if d.scans && !d.writes {
+		c.request.SetPending(true) // it can wait for long, behind the connection's other scans
 		r, grant, err := scan(ctx, b, c.conn, execute)
 		if err != nil {
 			return err
@@ -168,7 +169,7 @@ func (c *call) RecvMsg(message any) error {
 	}
 	// A request that the client can make the server keep for any length of time must be subject to eviction.
 	c.request = grant
-	c.request.SetPending(c.method.is(blocking | endless))
+	c.request.SetPending(c.method.is(blocking | endless | clones))
 	if !c.method.is(endless) {
 		c.working = true
 		c.conn.BeginWork()
@@ -177,7 +178,7 @@ func (c *call) RecvMsg(message any) error {
 	case c.server.stopping.Err() != nil:
 		err = rpctypes.ErrGRPCStopped
 	case c.method.is(clones):
-		c.slot, err = acquire(c.Context(), b.clones, c.conn, slotBytes)
+		c.slot, err = acquire(c.Context(), b.clones, c.conn, cloneBytes)
 	}
 	return err
 }

@@ -41,6 +41,8 @@ const (
 	// slotBytes is the amount for which one call counts where only the number of calls is limited. It sets the rate at
 	// which the client of such a call must read, if others are waiting.
 	slotBytes = 1 << 20
+	// cloneBytes is slotBytes for a snapshot, whose client must read 1 MiB per second if others are waiting.
+	cloneBytes = 60 << 20
 )
 
 // budgets holds the resources that clients compete for. A call takes them in the order of the fields, so calls can't
@@ -67,12 +69,15 @@ func newBudgets() budgets {
 		return admission.NewBudget(admission.Limits{Total: total, Share: share, Guaranteed: guaranteed})
 	}
 	return budgets{
-		calls:    budget(2*maxCallsPerConn, maxCallsPerConn, 64),
-		requests: budget(128<<20, 32<<20, 64<<10),
+		calls: budget(2*maxCallsPerConn, maxCallsPerConn, 64),
+		requests: admission.NewBudget(admission.Limits{
+			Total: 128 << 20, Share: 32 << 20, Guaranteed: 64 << 10,
+			WaiterHolds: streamWindowBytes, AllWaitersHold: 512 << 20,
+		}),
 		decoded:  budget(64<<20, 16<<20, 256<<10),
 		scans:    budget(64*slotBytes, 16*slotBytes, slotBytes),
 		results:  budget(64*slotBytes, 16*slotBytes, 0),
-		clones:   budget(2*slotBytes, slotBytes, 0),
+		clones:   budget(2*cloneBytes, cloneBytes, 0),
 		small:    budget(128<<20, 32<<20, 256<<10),
 		large:    budget(256<<20, 64<<20, 1<<20),
 		streamed: budget(256<<20, 64<<20, 2<<20),

@@ -166,8 +166,10 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
 		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytes,
 		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams:      int(min(s.config.MaxConcurrentStreams, math.MaxInt32)),
-			MaxReceiveBufferPerStream: streamWindowBytes, MaxReceiveBufferPerConnection: connWindowBytes,
+			MaxConcurrentStreams: int(min(s.config.MaxConcurrentStreams, math.MaxInt32)),
+			// Unlike in gRPC, unread bodies count against the connection's window. Those of waiting requests must not
+			// use it up, or the admitted ones could never finish.
+			MaxReceiveBufferPerStream: streamWindowBytes, MaxReceiveBufferPerConnection: math.MaxInt32,
 		},
 		BaseContext: func(net.Listener) context.Context { return s.stopped },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {

@@ -301,7 +301,7 @@ var errorCodes = []struct {
 		kv.ErrLeaseExists, kv.ErrAuthNotEnabled, kv.ErrRootUserNotExist,
 		kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner,
 	}},
-	{codes.ResourceExhausted, []error{kv.ErrResponseTooLarge, kv.ErrTooExpensive, kv.ErrNoSpace}},
+	{codes.ResourceExhausted, []error{kv.ErrResponseTooLarge, kv.ErrTooExpensive, kv.ErrTooManyAlarms, kv.ErrNoSpace}},
 	{codes.DataLoss, []error{kv.ErrCorrupt}},
 	{codes.Unavailable, []error{server.ErrStopped, kv.ErrNoLeader, kv.ErrLeaderChanged, kv.ErrTimeout}},
 	{codes.DeadlineExceeded, []error{context.DeadlineExceeded, kv.ErrDeadlineExceeded}},

@@ -267,7 +267,8 @@ func TestWorkOutlastsItsConnection(t *testing.T) {
 
 func TestTooManyWaiters(t *testing.T) {
 	withGate(t, 9, func(f *fixture) {
-		b, c := NewBudget(Limits{Total: 1, Share: 1}), f.accept()
+		const maxWaiters = 100
+		b, c := NewBudget(Limits{Total: 1, Share: 1, WaiterHolds: 1, AllWaitersHold: maxWaiters}), f.accept()
 		defer b.Stop()
 		for range 1 + maxWaiters {
 			go func() { _, _ = b.Acquire(f.Context(), c, 1) }()

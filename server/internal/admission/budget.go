@@ -19,8 +19,6 @@ const (
 	maxDrainChecks = 20
 	// MaxStalledChecks is the number of check intervals for which the requests of a stalled connection keep waiting.
 	MaxStalledChecks = 10
-	// maxWaiters bounds the waiters of a Budget. Beyond it, each connection may only have one.
-	maxWaiters = 8192
 )
 
 var (
@@ -39,6 +37,9 @@ type Limits struct {
 	Share int64
 	// Guaranteed is the amount that each connection may hold even if Total is exhausted.
 	Guaranteed int64
+	// WaiterHolds is how much of its amount a request can take up while it still waits, and AllWaitersHold limits the
+	// sum of that. Beyond it, each connection may only have one waiter.
+	WaiterHolds, AllWaitersHold int64
 }
 
 // Budget shares a resource among connections. The requests of one connection are granted in order, and the connection
@@ -52,6 +53,8 @@ type Budget struct {
 	// waiting holds the accounts that have waiters, in order of arrival. waiters is the sum of their queue lengths.
 	waiting []*account
 	waiters int
+	// waitersHold is the amount that the waiters can take up; see Limits.WaiterHolds.
+	waitersHold int64
 	// timer is not nil while a progress check is due.
 	timer    *time.Timer
 	stopping bool
@@ -202,10 +205,11 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	place := a.queue.PushBack(w)
 	a.wanted += w.amount
 	b.waiters++
+	b.waitersHold += min(w.amount, b.limits.WaiterHolds)
 	switch {
 	case a.queue.Len() == 1:
 		b.waiting = append(b.waiting, a)
-	case b.waiters > maxWaiters && !w.committed:
+	case b.waitersHold > b.limits.AllWaitersHold && !w.committed:
 		a.resolve(place, ErrExhausted)
 	}
 	if a.closed {
@@ -222,6 +226,7 @@ func (a *account) resolve(place *list.Element, err error) {
 	b, w := a.budget, a.queue.Remove(place).(*waiter)
 	a.wanted -= w.amount
 	b.waiters--
+	b.waitersHold -= min(w.amount, b.limits.WaiterHolds)
 	if a.queue.Len() == 0 {
 		i := slices.Index(b.waiting, a)
 		b.waiting = slices.Delete(b.waiting, i, i+1)

@@ -4,6 +4,7 @@ package coordination
 import (
 	"context"
 	"errors"
+	"unsafe"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -215,8 +216,10 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 
 // leaderResponse builds the Election service's response from the elected client's key and value.
 func (s *Service) leaderResponse(at kv.Revision, leader *kv.KeyValue) *LeaderResponse {
+	// The response is only encoded. A copy would be outside the memory budget while it waits for the client.
+	share := func(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 	return &LeaderResponse{Header: s.header(at), Kv: &KeyValue{
-		Key: []byte(leader.Key), Value: []byte(leader.Value),
+		Key: share(leader.Key), Value: share(leader.Value),
 		Lease: int64(leader.Lease), Version: leader.Version,
 		CreateRevision: int64(leader.CreateRevision), ModRevision: int64(leader.ModRevision),
 	}}

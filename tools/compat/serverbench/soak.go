@@ -54,7 +54,7 @@ func soak(s *server, duration time.Duration) error {
 		err = errors.Join(err, fmt.Errorf("the abuse %s was never completed", abuses[i].name))
 	}
 	// The abuses use other keys, but make revisions that the history lacks.
-	verdict := kvcheck.CheckValues(h.operations, linearize.Options{})
+	verdict := kvcheck.CheckValues(h.operations, linearize.Options{Steps: 1 << 30})
 	fmt.Printf("history: %v; %d without a response\n", verdict, verdict.Operations-verdict.Completed)
 	if verdict.Result != linearize.Linearizable || verdict.Completed == 0 {
 		err = errors.Join(err, errors.New("the history is not shown to be linearizable"))
@@ -111,7 +111,8 @@ func (h *recordedHistory) runClient(ctx context.Context, s *server, client int) 
 		seen := map[string][]byte{}
 		for sleep(ctx, 10*time.Millisecond) == nil {
 			op := linearize.Operation{Client: client, Call: h.clock.Add(1), Outcome: linearize.Unknown}
-			key, value := fmt.Sprint("register/", rand.N(4)), fmt.Append(nil, op.Call)
+			// The keys change from time to time, because the search is much faster on short histories.
+			key, value := fmt.Sprint("register/", op.Call/4000, "/", rand.N(4)), fmt.Append(nil, op.Call)
 			txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp(key, value)}}
 			switch get := []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: []byte(key)})}; rand.N(3) {
 			case 0:

@@ -88,7 +88,8 @@ func (o *serveOptions) securitySettings() []*setting {
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", (*list)(&t.AllowedHostnames),
-			"accept only client certificates for one of these `names`").inFile(section + "allowed-hostname"),
+			"accept only client certificates for one of these `names`").inFile(section + "allowed-hostname").
+			checkedBy(warnIfEmpty("--client-cert-allowed-hostname")),
 		implement("tls-min-version", &o.tlsMinVersion, "oldest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("tls-max-version", &o.tlsMaxVersion, "newest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("cipher-suites", &o.cipherSuites, "cipher `suites` allowed with TLS 1.2"),
