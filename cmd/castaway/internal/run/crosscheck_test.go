@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -81,6 +82,28 @@ func buildWithCheckerBugs(t *testing.T) string {
 	return binary
 }
 
+// findDisagreement returns a scenario on which the checkers of binary disagree. A campaign with a store bug ends at its
+// first violation, and the main checker may still see that one. So the search continues with the next campaign seed.
+func findDisagreement(t *testing.T, binary, storeBug string) string {
+	const campaigns = 8
+	for seed := 1; seed <= campaigns; seed++ {
+		out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
+			"--seed="+strconv.Itoa(seed), "--shrink=20", "--cross-check=1", "--profile=leases", "--bug="+storeBug).Output()
+		var s struct {
+			campaign.Total
+			This struct{ Found []struct{ Scenario string } } `json:"this_call"`
+		}
+		if json.Unmarshal(out, &s) != nil || err == nil && s.CrossChecks.Disagreed > 0 {
+			t.Fatalf("%v: %.500s", err, out)
+		}
+		if s.CrossChecks.Disagreed > 0 {
+			return s.This.Found[0].Scenario
+		}
+	}
+	t.Fatalf("the checkers agree in all of %d campaigns", campaigns)
+	return ""
+}
+
 // The cross-check catches both false passes and false alarms of the main checker.
 func TestInjectedCheckerBugs(t *testing.T) {
 	if testing.Short() {
@@ -90,16 +113,7 @@ func TestInjectedCheckerBugs(t *testing.T) {
 	for _, b := range checkerBugs {
 		t.Run(b.name, func(t *testing.T) {
 			t.Setenv("INJECTED", b.name)
-			out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
-				"--shrink=20", "--cross-check=1", "--profile=leases", "--bug="+b.storeBug).Output()
-			var s struct {
-				campaign.Total
-				This struct{ Found []struct{ Scenario string } } `json:"this_call"`
-			}
-			if json.Unmarshal(out, &s) != nil || err == nil || s.CrossChecks.Disagreed == 0 {
-				t.Fatalf("%v: %.500s", err, out)
-			}
-			found := s.This.Found[0].Scenario
+			found := findDisagreement(t, binary, b.storeBug)
 			run := exec.CommandContext(t.Context(), binary, "run", "-")
 			run.Stdin = strings.NewReader(found)
 			if out, err := run.Output(); err == nil || !strings.Contains(string(out), "this is a bug in Castaway") {
