@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -34,11 +33,11 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 	}
 }
 
-// checkerBugs are changes to the main checker, each active if $INJECTED is its name. storeBug makes
-// the histories that a false pass needs; without one, the change causes false alarms.
-var checkerBugs = []struct{ name, file, old, injected, storeBug string }{
-	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !INJECTED", "local-leader-read"},
-	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !INJECTED", "retry-without-session"},
+// checkerBugs are changes to the main checker, each active if $INJECTED is its name. A false pass needs a violation that
+// only the removed rule detects, which scenario has. The other changes cause false alarms, which the fuzzer finds.
+var checkerBugs = []struct{ name, file, old, injected, scenario string }{
+	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !INJECTED", "testdata/no-real-time.scenario"},
+	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, pos)", " && !INJECTED", "testdata/trusts-the-log.scenario"},
 	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !INJECTED", ""},
 	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif INJECTED { return 0 }", ""},
 }
@@ -82,26 +81,18 @@ func buildWithCheckerBugs(t *testing.T) string {
 	return binary
 }
 
-// findDisagreement returns a scenario on which the checkers of binary disagree. A campaign with a store bug ends at its
-// first violation, and the main checker may still see that one. So the search continues with the next campaign seed.
-func findDisagreement(t *testing.T, binary, storeBug string) string {
-	const campaigns = 8
-	for seed := 1; seed <= campaigns; seed++ {
-		out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
-			"--seed="+strconv.Itoa(seed), "--shrink=20", "--cross-check=1", "--profile=leases", "--bug="+storeBug).Output()
-		var s struct {
-			campaign.Total
-			This struct{ Found []struct{ Scenario string } } `json:"this_call"`
-		}
-		if json.Unmarshal(out, &s) != nil || err == nil && s.CrossChecks.Disagreed > 0 {
-			t.Fatalf("%v: %.500s", err, out)
-		}
-		if s.CrossChecks.Disagreed > 0 {
-			return s.This.Found[0].Scenario
-		}
+// fuzzForDisagreement returns a scenario on which the checkers of binary disagree.
+func fuzzForDisagreement(t *testing.T, binary string) string {
+	out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
+		"--shrink=20", "--cross-check=1", "--profile=leases").Output()
+	var s struct {
+		campaign.Total
+		This struct{ Found []struct{ Scenario string } } `json:"this_call"`
 	}
-	t.Fatalf("the checkers agree in all of %d campaigns", campaigns)
-	return ""
+	if json.Unmarshal(out, &s) != nil || err == nil || s.CrossChecks.Disagreed == 0 {
+		t.Fatalf("%v: %.500s", err, out)
+	}
+	return s.This.Found[0].Scenario
 }
 
 // The cross-check catches both false passes and false alarms of the main checker.
@@ -113,7 +104,14 @@ func TestInjectedCheckerBugs(t *testing.T) {
 	for _, b := range checkerBugs {
 		t.Run(b.name, func(t *testing.T) {
 			t.Setenv("INJECTED", b.name)
-			found := findDisagreement(t, binary, b.storeBug)
+			var found string
+			if b.scenario == "" {
+				found = fuzzForDisagreement(t, binary)
+			} else if text, err := os.ReadFile(b.scenario); err == nil {
+				found = string(text)
+			} else {
+				t.Fatal(err)
+			}
 			run := exec.CommandContext(t.Context(), binary, "run", "-")
 			run.Stdin = strings.NewReader(found)
 			if out, err := run.Output(); err == nil || !strings.Contains(string(out), "this is a bug in Castaway") {
