@@ -38,6 +38,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
@@ -77,7 +78,7 @@ type Cluster struct {
 	// lockViolation describes the first use of a lock with a stale fencing token. It is nil if there was none.
 	lockViolation error
 	// injectedFaults lists the random faults injected so far, for shrinking after a failure.
-	injectedFaults []simserver.Fault
+	injectedFaults []faults.Fault
 }
 
 // Run calls test with a new cluster for each seed, and then calls the cluster's Check. Each seed is a subtest in
@@ -144,24 +145,16 @@ const faultPhaseLength = time.Minute
 func (c *Cluster) startInjecting(seed uint64) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	c.stopInjecting = cancel
-	i := simserver.Injector{
-		Cluster: c.sim, Seed: seed, Members: c.members,
-		Clients: func() int {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			return c.clients
-		},
-		BeforeFault: func(a simserver.Fault) bool {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			enabled := seedtest.FaultEnabled(c.seed, a.Number)
-			if enabled {
-				c.injectedFaults = append(c.injectedFaults, a)
-			}
-			return enabled
-		},
-	}
-	c.injecting.Go(func() { i.Run(ctx, faultPhaseLength) })
+	config := faults.Config{Seed: seed, Length: faultPhaseLength, Before: func(f faults.Fault) bool {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		enabled := seedtest.FaultEnabled(c.seed, f.Number)
+		if enabled {
+			c.injectedFaults = append(c.injectedFaults, f)
+		}
+		return enabled
+	}}
+	c.injecting.Go(func() { faults.Inject(ctx, c.sim, config) })
 }
 
 // serve starts an in-process gRPC server with etcd's API for member m.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
@@ -35,9 +35,9 @@ func (c *Cluster) shrink() string {
 	}
 	scenarioFile := filepath.Join(c.t.TempDir(), "child.scenario")
 	runs := 0
-	fails := func(faults []simserver.Fault) bool {
+	fails := func(list []faults.Fault) bool {
 		runs++
-		return runs <= maxShrinkRuns && c.failsWith(faults, scenarioFile)
+		return runs <= maxShrinkRuns && c.failsWith(list, scenarioFile)
 	}
 	if !fails(injected) {
 		return "The failure does not repeat: the program is not deterministic.\n" + c.describeDivergence(scenarioFile)
@@ -55,16 +55,16 @@ func (c *Cluster) shrink() string {
 
 // failsWith reruns the current test in a child process with only the given faults, and reports whether it fails. The
 // child saves its run in scenarioFile.
-func (c *Cluster) failsWith(faults []simserver.Fault, scenarioFile string) bool {
-	child := seedtest.Reexec(c.t.Name(), time.Minute, seedtest.SeedFlag(c.seed), faultsFlag(faults))
+func (c *Cluster) failsWith(list []faults.Fault, scenarioFile string) bool {
+	child := seedtest.Reexec(c.t.Name(), time.Minute, seedtest.SeedFlag(c.seed), faultsFlag(list))
 	child.Env = append(child.Env, scenarioFileEnv+"="+scenarioFile)
 	return child.Run() != nil
 }
 
 // faultsFlag returns the -castaway.faults command-line flag that enables only the given faults.
-func faultsFlag(faults []simserver.Fault) string {
+func faultsFlag(list []faults.Fault) string {
 	var numbers []int
-	for _, f := range faults {
+	for _, f := range list {
 		numbers = append(numbers, f.Number)
 	}
 	return seedtest.FaultsFlag(numbers)

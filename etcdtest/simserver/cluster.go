@@ -41,7 +41,11 @@ type Cluster struct {
 	conns          map[*serverConn]struct{}
 	// pausedClients is the set of clients whose connections are paused.
 	pausedClients map[string]bool
-	onEvent       func(*trace.Event)
+	// partitions is the set of links on which no data passes.
+	partitions map[link]bool
+	activity   activity
+	narrative  narrative
+	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
 }
@@ -79,6 +83,9 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		opsByCallID:    map[string]int{},
 		conns:          map[*serverConn]struct{}{},
 		pausedClients:  map[string]bool{},
+		partitions:     map[link]bool{},
+		activity:       newActivity(),
+		narrative:      narrative{surprised: map[string]bool{}},
 		onEvent:        observe,
 		requestTimeout: 6*unit.Second + 2*w.Config().Timing.Election.Min,
 	}
@@ -204,7 +211,13 @@ func (c *Cluster) dispatch(e *trace.Event) {
 	if c.onEvent != nil {
 		c.onEvent(e)
 	}
-	if sub := c.subscriptions[e.Client]; sub != nil && !sub.handleEvent(e) {
+	sub, client := c.subscriptions[e.Client], ""
+	if sub != nil {
+		client = sub.client
+	}
+	c.activity.observe(e, client)
+	c.narrative.observe(e, client)
+	if sub != nil && !sub.handleEvent(e) {
 		c.unsubscribe(e.Client)
 	}
 	c.updateConns(e)

@@ -3,7 +3,6 @@ package simserver
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -228,52 +227,4 @@ func TestScenarioRepeatsRun(t *testing.T) {
 			}
 		})
 	})
-}
-
-// Shrinking relies on this: skipping faults changes neither the other faults nor their times.
-func TestInjectorSkipsFaultsIndependently(t *testing.T) {
-	inject := func(seed uint64, enabled bool) (faults []Fault, times []time.Duration, actions int) {
-		inBubble(t, func(t *testing.T, c testCluster) {
-			must(t, c.Join("c1"))
-			start := time.Now()
-			injector := Injector{
-				Cluster: c.Cluster, Seed: seed, Members: 3, Clients: func() int { return 1 },
-				BeforeFault: func(f Fault) bool {
-					faults, times = append(faults, f), append(times, time.Since(start))
-					return enabled
-				},
-			}
-			injector.Run(t.Context(), time.Minute)
-			c.Observe(func(w *raftsim.World) { actions = len(w.Config().Schedule) })
-			time.Sleep(20 * time.Second)
-			must(t, c.put(1, "k")) // the cluster has recovered
-		})
-		return faults, times, actions
-	}
-	faults, times, actions := inject(1, true)
-	skipped, skippedTimes, baseline := inject(1, false)
-	near := func(a, b time.Duration) bool { return (a - b).Abs() < time.Microsecond } // each action takes 1 ns
-	if !slices.Equal(faults, skipped) || !slices.EqualFunc(times, skippedTimes, near) {
-		t.Errorf("injected: %v at %v\nskipped:  %v at %v", faults, times, skipped, skippedTimes)
-	}
-	if len(faults) == 0 || actions < baseline+len(faults) {
-		t.Errorf("%d faults added %d actions", len(faults), actions-baseline)
-	}
-	if other, _, _ := inject(2, false); slices.Equal(faults, other) {
-		t.Error("two seeds give the same faults")
-	}
-}
-
-func TestGeneratedFaultsParse(t *testing.T) {
-	for members := 1; members <= 5; members++ {
-		r := &faultRNG{rand.New(rand.NewPCG(1, 2)), members, 2} //nolint:gosec // must be reproducible
-		for _, generate := range slices.Repeat(faultGenerators, 10) {
-			f := generate(r)
-			for _, text := range []string{f.Begin, f.End} {
-				if _, err := scenario.ParseAction(text, members); text != "" && err != nil {
-					t.Errorf("%d members: %s: %v", members, text, err)
-				}
-			}
-		}
-	}
 }

@@ -118,6 +118,8 @@ func (c *Cluster) updateConns(e *trace.Event) {
 		switch a := e.Action.(type) {
 		case action.PauseClient:
 			c.pausedClients[a.Client] = true
+		case action.Heal, action.EndFaults, action.Settle:
+			clear(c.partitions)
 		case action.Disconnect:
 			for x := range c.conns {
 				if x.client == a.Client {
@@ -140,7 +142,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 		_ = x.sever()
 		return
 	}
-	x.setPaused(c.pausedClients[x.client] || !c.world.IsResponsive(x.member))
+	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !c.world.IsResponsive(x.member))
 }
 
 // errRefused is returned when a client dials a member that is down, or a cluster that is closing.

@@ -44,6 +44,13 @@ func (c *Cluster) Member(id raft.ID) *Member {
 
 // Do implements server.Backend. After a connection error or a timeout, the request may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+	response, err := m.do(ctx, request)
+	client, _ := identifyClient(ctx)
+	m.cluster.countUnknown(client, request, err)
+	return response, err
+}
+
+func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if err := kv.Validate(request); err != nil {
 		return nil, err
 	}

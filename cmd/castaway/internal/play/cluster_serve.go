@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -69,14 +70,7 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 		time.AfterFunc(o.duration, quit)
 	}
 	if o.seed != "" {
-		i := simserver.Injector{
-			Cluster:     s.cluster,
-			Seed:        config.Seed,
-			Members:     s.members,
-			Clients:     s.countClients,
-			BeforeFault: func(simserver.Fault) bool { return true },
-		}
-		go i.Run(ctx, forever)
+		go faults.Inject(ctx, s.cluster, faults.Config{Seed: config.Seed})
 	}
 	go s.runConsole(console, quit)
 	<-ctx.Done()
@@ -103,9 +97,6 @@ func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) e
 	}
 	return nil
 }
-
-// forever is an effectively unlimited duration, with headroom against overflow.
-const forever = time.Duration(1<<62 - 1)
 
 // printf writes formatted text to s.out. It is safe for concurrent use.
 func (s *servedCluster) printf(format string, args ...any) {
@@ -156,13 +147,6 @@ func (s *servedCluster) nextClientName() string {
 	defer s.mu.Unlock()
 	s.clients++
 	return fmt.Sprint("c", s.clients)
-}
-
-// countClients returns the number of client connections accepted so far.
-func (s *servedCluster) countClients() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.clients
 }
 
 // runConsole executes the user's commands until "quit" or the end of the input.

@@ -1,0 +1,160 @@
+package faults
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Fault is one of the faults of a seed.
+type Fault struct {
+	// Number is the fault's position in the seed's sequence, from 1.
+	Number int
+	Kind   Kind
+	// Begin and End are commands for simserver.Cluster.Exec. Begin can have several, separated by "; ". End is "" if
+	// none is needed.
+	Begin, End string
+	// Length is the time from Begin to End.
+	Length time.Duration
+}
+
+// String describes f on one line.
+func (f Fault) String() string {
+	if f.End == "" {
+		return f.Begin
+	}
+	return f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+}
+
+// Config configures Inject.
+type Config struct {
+	// Seed determines the faults and their times.
+	Seed uint64
+	// Length is how long faults are injected, counted from the first request; 0 means no limit. A LeaseOutage that
+	// begins in the first half can last longer.
+	Length time.Duration
+	// Skip lists the kinds of faults that are never chosen.
+	Skip []Kind
+	// Before, if not nil, is called before each fault. If it returns false, the fault is skipped.
+	Before func(Fault) bool
+}
+
+// Inject waits until a real client has sent a request, and then injects faults until config.Length has passed, ctx
+// ends or the cluster stops. If it has injected any, it ends all faults before it returns.
+func Inject(ctx context.Context, cluster *simserver.Cluster, config Config) {
+	if cluster.AwaitActivity(ctx) != nil {
+		return
+	}
+	i := injector{cluster: cluster, config: config, began: time.Now()}
+	if rng := i.newRNG(0); rng.IntN(2) == 0 {
+		i.leaseOutageFrom = 1 + rng.IntN(3)
+	}
+	injected := false
+	for number := 1; ; number++ {
+		rng := i.newRNG(number)
+		pause := logUniform(rng, 300*time.Millisecond, 8*time.Second)
+		if number == 1 {
+			pause = logUniform(rng, 100*time.Millisecond, 3*time.Second) // early, for short tests
+		}
+		if !sleep(ctx, min(pause, i.remaining())) || i.remaining() <= 0 {
+			break
+		}
+		f, ok := i.choose(rng, number)
+		if !ok {
+			continue
+		}
+		enabled := config.Before == nil || config.Before(f)
+		if injected = injected || enabled; !i.run(ctx, f, enabled) {
+			break
+		}
+	}
+	if injected {
+		_ = cluster.Exec("end-faults") // fails only if the cluster has stopped
+	}
+}
+
+// injector is the state of one call of Inject.
+type injector struct {
+	cluster *simserver.Cluster
+	config  Config
+	began   time.Time
+	// leaseOutageFrom, unless it is 0, is the number from which the first fault that finds a lease is a LeaseOutage.
+	// Such an outage can take most of a test, so it must come early, and in enough seeds.
+	leaseOutageFrom int
+}
+
+func (i *injector) newRNG(number int) *rand.Rand {
+	return rand.New(rand.NewPCG(i.config.Seed, uint64(number))) //nolint:gosec // must be reproducible
+}
+
+// remaining returns the time that is left for faults.
+func (i *injector) remaining() time.Duration {
+	if i.config.Length == 0 {
+		return 1 << 62
+	}
+	return i.config.Length - time.Since(i.began)
+}
+
+// choose generates the fault with the given number. It returns false if no kind that is allowed has a target.
+func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
+	g := generator{Rand: rng, Activity: i.cluster.Activity(), maxTTL: min(maxRegularTTL, i.remaining()-leaseMargin)}
+	i.cluster.Observe(func(w *raftsim.World) {
+		for _, id := range w.MemberIDs() {
+			if !w.Member(id).Removed {
+				g.members = append(g.members, raft.Name(id))
+			}
+		}
+	})
+	if i.leaseOutageFrom != 0 && number >= i.leaseOutageFrom && i.remaining() > i.config.Length/2 &&
+		!slices.Contains(i.config.Skip, LeaseOutage) {
+		long := g
+		if long.maxTTL = maxTTL; len(long.leases()) > 0 {
+			f := long.leaseOutage()
+			f.Number, f.Kind, i.leaseOutageFrom = number, LeaseOutage, 0
+			return f, true
+		}
+	}
+	for _, k := range g.shuffledKinds() {
+		if slices.Contains(i.config.Skip, k.kind) {
+			continue
+		}
+		if f := k.generate(&g); f.Begin != "" {
+			f.Number, f.Kind, f.Length = number, k.kind, min(f.Length, i.remaining())
+			return f, true
+		}
+	}
+	return Fault{}, false
+}
+
+// run injects f and waits for its end. If enabled is false, it only waits. It returns false if ctx has ended.
+func (i *injector) run(ctx context.Context, f Fault, enabled bool) bool {
+	if !enabled {
+		return sleep(ctx, f.Length)
+	}
+	end := time.Now().Add(f.Length)
+	for command := range strings.SplitSeq(f.Begin, "; ") {
+		_ = i.cluster.Exec(command) // fails if the client has just left, or the cluster has stopped
+	}
+	if !sleep(ctx, time.Until(end)) {
+		return false
+	}
+	if f.End != "" {
+		_ = i.cluster.Exec(f.End) // fails only if the cluster has stopped
+	}
+	return true
+}
+
+// sleep waits for d, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

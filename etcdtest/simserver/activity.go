@@ -1,0 +1,220 @@
+package simserver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// Summary counts what the real clients of a cluster have done and experienced.
+type Summary struct {
+	// Requests counts the requests and keep-alives that reached a member, and Watches the watches.
+	Requests, Watches int
+	// Leases counts the leases that were renewed at least once.
+	Leases int
+	// UnknownOutcomes counts the writes whose client can't know whether they took effect.
+	UnknownOutcomes int
+	// SessionsLost counts the leases that had been renewed, and then went without a renewal for their whole TTL.
+	SessionsLost int
+	// WatchesCompacted counts the watches that were canceled because the revisions that they needed were compacted.
+	WatchesCompacted int
+}
+
+// String formats s on one line.
+func (s Summary) String() string {
+	return fmt.Sprintf("requests: %d, unknown outcomes: %d, sessions lost: %d of %d, watches compacted: %d of %d",
+		s.Requests, s.UnknownOutcomes, s.SessionsLost, s.Leases, s.WatchesCompacted, s.Watches)
+}
+
+// Activity is what the real clients of a cluster are doing, so that faults can be aimed at them. Its order is
+// deterministic.
+type Activity struct {
+	// Clients names the client of each recent request, and of each watch and lease. Names repeat, and those of
+	// clients without a connection are omitted.
+	Clients []string
+	// Writes holds the commands that clients have used to write: "put", "del", "txn" and "lease".
+	Writes []string
+	// Leases are the leases that clients have granted or renewed within their TTL, the longest last.
+	Leases []Lease
+	// Watchers names the client of each open watch.
+	Watchers []string
+	// WatchesNeighbour is set if a watch would see the key that the command "pass-revisions" writes.
+	WatchesNeighbour bool
+}
+
+// Lease is a lease that a client holds.
+type Lease struct {
+	// Client granted or renewed the lease last. It is "" if that client has no connection.
+	Client string
+	TTL    time.Duration
+}
+
+// activity follows the simulator's events to provide Summary and Activity.
+type activity struct {
+	summary Summary
+	// recentClients is a ring of the clients that sent the last requests.
+	recentClients [16]string
+	writes        map[string]bool
+	leases        map[kv.LeaseID]heldLease
+	// watches holds the open watches by the name of their simulated client.
+	watches map[string]openWatch
+}
+
+type heldLease struct {
+	Lease
+	// deadline is when the TTL ends that began with the last response to the client.
+	deadline unit.Time
+	renewed  bool
+}
+
+type openWatch struct {
+	client string
+	span   kv.Span
+}
+
+func newActivity() activity {
+	return activity{writes: map[string]bool{}, leases: map[kv.LeaseID]heldLease{}, watches: map[string]openWatch{}}
+}
+
+// observe takes note of e. client is the real client that e concerns, or "".
+func (a *activity) observe(e *trace.Event, client string) {
+	if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.Kind == trace.EntryApplied && e.First {
+		a.endLease(revoke.ID, e.Time)
+	}
+	if client == "" || client == operator {
+		return
+	}
+	switch e.Kind {
+	case trace.OpInvoked:
+		a.recentClients[a.summary.Requests%len(a.recentClients)] = client
+		if a.summary.Requests++; !replica.IsRead(e.Request) {
+			a.writes[writeCommand(e.Request)] = true
+		}
+	case trace.OpCompleted:
+		switch r := e.Response.(type) {
+		case kv.LeaseGrantResponse:
+			a.holdLease(r.ID, Lease{client, time.Duration(r.TTL) * time.Second}, e.Time, false)
+		case kv.LeaseKeepAliveResponse:
+			a.holdLease(r.ID, Lease{client, time.Duration(r.TTL) * time.Second}, e.Time, true)
+		}
+	case trace.WatchOpened:
+		a.summary.Watches++
+		a.watches[e.Client] = openWatch{client, e.Watch.Span}
+	case trace.WatchDelivered:
+		if e.WatchResponse.CompactRevision != 0 {
+			a.summary.WatchesCompacted++
+		}
+	case trace.WatchClosed:
+		delete(a.watches, e.Client)
+	default:
+	}
+}
+
+// writeCommand returns the word by which the scenario language selects requests like r, or "" for a rare one.
+func writeCommand(r kv.Request) string {
+	switch r.(type) {
+	case kv.PutRequest:
+		return "put"
+	case kv.DeleteRangeRequest:
+		return "del"
+	case kv.TxnRequest:
+		return "txn"
+	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest:
+		return "lease"
+	}
+	return ""
+}
+
+// holdLease takes note of a grant or a renewal. A TTL of 0 means that the lease no longer exists.
+func (a *activity) holdLease(id kv.LeaseID, l Lease, now unit.Time, isRenewal bool) {
+	if l.TTL <= 0 {
+		return
+	}
+	if old := a.leases[id]; old.isLost(now) || isRenewal && !old.renewed {
+		a.endLease(id, now) // a client that renews a lease after it should have given up begins a new session
+		a.summary.Leases++
+	}
+	const maxTTL = 1 << 62 // avoids an overflow
+	a.leases[id] = heldLease{l, now + unit.Time(min(l.TTL, maxTTL)), isRenewal}
+}
+
+// isLost reports whether the holder of l must assume that its session is over. A client measures the TTL from a response,
+// so it may learn of an expiry slightly after the leader does.
+func (l *heldLease) isLost(now unit.Time) bool {
+	return l.renewed && now > l.deadline-100*unit.Millisecond
+}
+
+func (a *activity) endLease(id kv.LeaseID, now unit.Time) {
+	if l := a.leases[id]; l.isLost(now) {
+		a.summary.SessionsLost++
+	}
+	delete(a.leases, id)
+}
+
+// countUnknown counts a request of a real client that has ended with err, if that leaves a write's outcome unknown.
+func (c *Cluster) countUnknown(client string, request kv.Request, err error) {
+	if err != nil && client != operator && !replica.IsRead(request) && isAmbiguous(err) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.activity.summary.UnknownOutcomes++
+	}
+}
+
+// Summary returns the counts for the run so far.
+func (c *Cluster) Summary() Summary {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.activity.summary
+	for _, l := range c.activity.leases {
+		if l.isLost(c.world.Now()) {
+			s.SessionsLost++
+		}
+	}
+	return s
+}
+
+// AwaitActivity blocks until a real client has sent a request or opened a watch. It returns the errors of Await.
+func (c *Cluster) AwaitActivity(ctx context.Context) error {
+	return c.Await(ctx, func(*raftsim.World) bool { return c.activity.summary != Summary{} })
+}
+
+// Activity returns what the real clients are doing now.
+func (c *Cluster) Activity() (now Activity) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a, connected := &c.activity, map[string]bool{}
+	for x := range c.conns {
+		connected[x.client] = connected[x.client] || !x.isSevered()
+	}
+	now.Clients = slices.Clone(a.recentClients[:])
+	now.Writes = slices.DeleteFunc(slices.Sorted(maps.Keys(a.writes)), func(command string) bool { return command == "" })
+	for _, l := range a.leases {
+		if !connected[l.Client] {
+			l.Client = ""
+		}
+		if l.deadline > c.world.Now() {
+			now.Leases, now.Clients = append(now.Leases, l.Lease), append(now.Clients, l.Client)
+		}
+	}
+	for _, w := range a.watches {
+		now.Watchers, now.Clients = append(now.Watchers, w.client), append(now.Clients, w.client)
+		now.WatchesNeighbour = now.WatchesNeighbour || w.span.Contains(neighbourKey)
+	}
+	now.Clients = slices.DeleteFunc(now.Clients, func(name string) bool { return !connected[name] })
+	slices.Sort(now.Clients)
+	slices.Sort(now.Watchers)
+	slices.SortFunc(now.Leases, func(a, b Lease) int {
+		return cmp.Or(cmp.Compare(a.TTL, b.TTL), strings.Compare(a.Client, b.Client))
+	})
+	return now
+}

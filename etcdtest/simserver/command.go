@@ -1,0 +1,173 @@
+package simserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Exec executes a command, and waits until it has taken effect. A command is an action of the scenario language
+// (docs/reference/scenario.md), or one of these:
+//
+//	partition client c1         no data passes between the client and any member, until heal or end-faults
+//	partition client c1 S2 S3   the same for some members only
+//	partition client all        the same for all clients, including those that connect later
+//	pass-revisions              another program puts and deletes the key ~castaway/neighbour
+//	compact                     see Compact
+//
+// It returns an error if the command is invalid. An action that is impossible at the moment is skipped, which is no
+// error.
+func (c *Cluster) Exec(command string) error {
+	var members []raft.ID
+	c.Observe(func(w *raftsim.World) { members = w.MemberIDs() })
+	switch words := strings.Fields(command); {
+	case len(words) >= 2 && words[0] == "partition" && words[1] == "client":
+		return c.partitionClient(words[2:], members)
+	case slices.Equal(words, []string{"pass-revisions"}):
+		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
+		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
+		return nil
+	case slices.Equal(words, []string{"compact"}):
+		c.Compact()
+		return nil
+	}
+	a, err := scenario.ParseAction(command, len(members))
+	if err != nil {
+		return err
+	}
+	return c.Do(a)
+}
+
+// allClients stands for every real client in a link.
+const allClients = "all"
+
+// link is the network between a real client and a member.
+type link struct {
+	client string
+	member raft.ID
+}
+
+// isPartitioned reports whether no data can pass on x because of "partition client".
+func (c *Cluster) isPartitioned(x *serverConn) bool {
+	return c.partitions[link{x.client, x.member}] || c.partitions[link{allClients, x.member}]
+}
+
+// partitionClient executes "partition client" with the given arguments.
+func (c *Cluster) partitionClient(args []string, members []raft.ID) error {
+	if len(args) == 0 {
+		return errors.New("partition client: expected a client such as c1, or all")
+	}
+	client, from := args[0], "all members"
+	if len(args) > 1 {
+		var chosen []raft.ID
+		for _, name := range args[1:] {
+			i := slices.IndexFunc(members, func(id raft.ID) bool { return raft.Name(id) == name })
+			if i < 0 {
+				return fmt.Errorf("partition client: expected a member such as S1, found %q", name)
+			}
+			chosen = append(chosen, members[i])
+		}
+		members, from = chosen, strings.Join(args[1:], " ")
+	}
+	done := make(chan error, 1)
+	c.submit(input{client: client, content: "partition", schedule: func(at unit.Time) {
+		subject := client + " is"
+		if client == allClients {
+			subject = "all clients are"
+		} else if !c.hasClient(client) {
+			done <- fmt.Errorf("partition client: there is no client %q", client)
+			return
+		}
+		for _, id := range members {
+			c.partitions[link{client, id}] = true
+		}
+		for x := range c.conns {
+			c.updateConn(x)
+		}
+		c.narrative.addText(at, subject+" partitioned from "+from)
+		done <- nil
+	}})
+	select {
+	case err := <-done:
+		return err
+	case <-c.closing:
+		return server.ErrStopped
+	}
+}
+
+// hasClient reports whether a real client has joined or is connected.
+func (c *Cluster) hasClient(name string) bool {
+	for x := range c.conns {
+		if x.client == name {
+			return true
+		}
+	}
+	return c.clients[name] != nil
+}
+
+// operator is the client that sends the requests of faults. It does not count as a real client.
+const operator = "operator"
+
+// The operator gives up an attempt after operatorTimeout, and a request after maxOperatorAttempts.
+const (
+	operatorTimeout     = time.Second
+	maxOperatorAttempts = 10
+)
+
+// neighbourKey is the key of an imaginary program that shares the cluster.
+const neighbourKey = "~castaway/neighbour"
+
+// Compact compacts the store up to the current revision, so that reads of older revisions fail, and watches that are
+// behind are canceled when they resume. It does nothing if the cluster stays unavailable for ten seconds.
+func (c *Cluster) Compact() {
+	var revision kv.Revision
+	c.Observe(func(w *raftsim.World) { revision = w.CommittedStore().Revision() })
+	if c.Operate(kv.CompactRequest{Revision: revision}) == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.narrative.addText(c.world.Now(), fmt.Sprint("the store is compacted up to revision ", revision))
+	}
+}
+
+// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client. It retries for about
+// ten seconds while the cluster is unavailable, and returns the last error.
+func (c *Cluster) Operate(request kv.Request) (err error) {
+	for range maxOperatorAttempts {
+		var leader raft.ID
+		c.Observe(func(w *raftsim.World) { leader = max(1, w.Leader()) })
+		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(server.ClientKey, operator))
+		ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
+		_, err = c.Member(leader).Do(ctx, request)
+		retry := isAmbiguous(err) || errors.Is(err, kv.ErrNoLeader)
+		if retry {
+			select {
+			case <-ctx.Done():
+			case <-c.closing:
+				retry = false
+			}
+		}
+		if cancel(); !retry {
+			break
+		}
+	}
+	return err
+}
+
+// isAmbiguous reports whether a client that gets err must assume that its request may have taken effect.
+func isAmbiguous(err error) bool {
+	return server.MayHaveApplied(err) || errors.Is(err, kv.ErrLeaderChanged) || status.Code(err) == codes.Unavailable
+}

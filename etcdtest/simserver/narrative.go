@@ -1,0 +1,121 @@
+package simserver
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// A narrative has the first maxNotable notable events of a run, such as faults and failed requests, and the last
+// maxRecent events of any kind. Its lines have at most maxLineBytes.
+const maxNotable, maxRecent, maxLineBytes = 30, 5, 200
+
+// narrative selects the events that explain a failure.
+type narrative struct {
+	notable, recent []narrated
+	// count is the number of events so far, selected or not.
+	count int
+	// surprised holds the real clients whose last request failed. What they do next is notable too.
+	surprised map[string]bool
+	// isOver, if not nil, reports whether later events no longer matter.
+	isOver func() bool
+}
+
+// narrated is an event of a narrative, with its position among all events. Unless text is set, event is formatted when
+// it is needed.
+type narrated struct {
+	number int
+	event  trace.Event
+	text   string
+}
+
+// observe considers e for the narrative. client is the real client that e concerns, or "".
+func (n *narrative) observe(e *trace.Event, client string) {
+	switch e.Kind {
+	case trace.TimerFired, trace.MessageSent, trace.MessageDelivered, trace.MessageDropped, trace.DiskWritten,
+		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.WatchOpened, trace.WatchClosed:
+	case trace.EntryApplied:
+		if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.First && e.N == 0 && e.Err == nil {
+			n.addText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
+		}
+	case trace.OpCompleted:
+		if client != operator {
+			n.add(narrated{event: *e}, n.surprised[client])
+			delete(n.surprised, client)
+		}
+	case trace.OpRefused, trace.OpUnknown:
+		if client != operator && n.add(narrated{event: *e}, true) {
+			n.surprised[client] = true
+		}
+	case trace.WatchDelivered:
+		if r := e.WatchResponse; r.CompactRevision != 0 {
+			n.addText(e.Time, fmt.Sprintf("%s: watch → canceled: compacted up to revision %d", e.Client, r.CompactRevision))
+		} else if len(r.Events) > 0 || r.Reason != "" {
+			n.add(narrated{event: *e}, r.Reason != "")
+		}
+	default:
+		if _, ok := e.Sentence(); ok && (e.Kind != trace.RoleChanged || e.Role == raft.Leader) {
+			n.add(narrated{event: *e}, true)
+		}
+	}
+}
+
+// addText adds a notable event that is not one of the simulator's.
+func (n *narrative) addText(at unit.Time, text string) {
+	n.add(narrated{event: trace.Event{Time: at}, text: text}, true)
+}
+
+// add appends x, and reports whether it was kept as a notable event.
+func (n *narrative) add(x narrated, isNotable bool) bool {
+	if n.isOver != nil && n.isOver() {
+		return false
+	}
+	n.count++
+	if x.number = n.count; isNotable && len(n.notable) < maxNotable {
+		n.notable = append(n.notable, x)
+		return true
+	}
+	if len(n.recent) == maxRecent {
+		n.recent = slices.Delete(n.recent, 0, 1)
+	}
+	n.recent = append(n.recent, x)
+	return false
+}
+
+// EndNarrativeWhen omits from Narrative the events that occur while isOver returns true, for example those after a test
+// has failed. isOver must not call the Cluster's methods.
+func (c *Cluster) EndNarrativeWhen(isOver func() bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.narrative.isOver = isOver
+}
+
+// Narrative describes the run so far in a few lines: the first faults and their consequences, such as new leaders,
+// failed requests and expired leases, and then the last events. A line with "…" stands for omitted events.
+func (c *Cluster) Narrative() string {
+	c.mu.Lock()
+	events := slices.Concat(c.narrative.notable, c.narrative.recent)
+	c.mu.Unlock()
+	slices.SortFunc(events, func(a, b narrated) int { return a.number - b.number })
+	var text strings.Builder
+	for i := range events {
+		x := &events[i]
+		if i > 0 && x.number > events[i-1].number+1 {
+			fmt.Fprintf(&text, "%17s\n", "…")
+		}
+		if x.text == "" {
+			x.text, _ = x.event.Sentence()
+		}
+		if len(x.text) > maxLineBytes {
+			x.text = strings.ToValidUTF8(x.text[:maxLineBytes], "") + "…"
+		}
+		text.WriteString(scenario.FormatTraceLine(x.event.Time, x.text) + "\n")
+	}
+	return text.String()
+}
