@@ -118,7 +118,11 @@ func (c *Cluster) updateConns(e *trace.Event) {
 		switch a := e.Action.(type) {
 		case action.PauseClient:
 			c.pausedClients[a.Client] = true
-		case action.Heal, action.EndFaults, action.Settle:
+		case action.Heal:
+			if len(a.A) == 0 {
+				clear(c.partitions)
+			}
+		case action.EndFaults, action.Settle:
 			clear(c.partitions)
 		case action.Disconnect:
 			for x := range c.conns {
