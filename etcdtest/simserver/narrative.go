@@ -23,8 +23,9 @@ type narrative struct {
 	count int
 	// surprised holds the real clients whose last request failed. What they do next is notable too.
 	surprised map[string]bool
-	// isOver, if not nil, reports whether later events no longer matter.
-	isOver func() bool
+	// isOver and onChange are as in WatchNarrative.
+	isOver   func() bool
+	onChange func(text string)
 }
 
 // narrated is an event of a narrative, with its position among all events. Unless text is set, event is formatted when
@@ -78,7 +79,12 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 	}
 	n.count++
 	if x.number = n.count; isNotable && len(n.notable) < maxNotable {
-		n.notable = append(n.notable, x)
+		if x.text == "" {
+			x.text, _ = x.event.Sentence()
+		}
+		if n.notable = append(n.notable, x); n.onChange != nil {
+			n.onChange(n.String())
+		}
 		return true
 	}
 	if len(n.recent) == maxRecent {
@@ -88,20 +94,25 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 	return false
 }
 
-// EndNarrativeWhen omits from Narrative the events that occur while isOver returns true, for example those after a test
-// has failed. isOver must not call the Cluster's methods.
-func (c *Cluster) EndNarrativeWhen(isOver func() bool) {
+// WatchNarrative omits from Narrative the events that occur while isOver returns true, for example those after a test
+// has failed. It calls onChange with the narrative after each fault or consequence, before clients learn of it. Both
+// may be nil, and must not call the Cluster's methods.
+func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.narrative.isOver = isOver
+	c.narrative.isOver, c.narrative.onChange = isOver, onChange
 }
 
 // Narrative describes the run so far in a few lines: the first faults and their consequences, such as new leaders,
 // failed requests and expired leases, and then the last events. A line with "…" stands for omitted events.
 func (c *Cluster) Narrative() string {
 	c.mu.Lock()
-	events := slices.Concat(c.narrative.notable, c.narrative.recent)
-	c.mu.Unlock()
+	defer c.mu.Unlock()
+	return c.narrative.String()
+}
+
+func (n *narrative) String() string {
+	events := slices.Concat(n.notable, n.recent)
 	slices.SortFunc(events, func(a, b narrated) int { return a.number - b.number })
 	var text strings.Builder
 	for i := range events {
