@@ -36,17 +36,24 @@ func benchMachine(b *testing.B, watchers int, span func(key string) kv.Span) (*m
 // benchPut measures a put, including the delivery of its events to watchers.
 func benchPut(b *testing.B, watchers, want int, span func(key string) kv.Span) {
 	m, keys := benchMachine(b, watchers, span)
-	i, received := 0, 0
+	hub, i, received := m.Watches(), 0, 0
+	for id := range watchers / 100 {
+		hub.Stream(watch.StreamID(id + 1)).Grant(1)
+	}
+	var unacknowledged []watch.StreamID
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := m.Apply(0, kv.PutRequest{Key: keys[i%len(keys)], Value: "value"}); err != nil {
 			b.Fatal(err)
 		}
-		for s := range m.Watches().Ready() {
-			for r, ok := s.Next(); ok; r, ok = s.Next() {
-				received += len(r.Events)
-			}
+		hub.Flush(func(id watch.StreamID, r watch.Response) {
+			received += len(r.Events)
+			unacknowledged = append(unacknowledged, id)
+		})
+		for _, id := range unacknowledged {
+			hub.Stream(id).Grant(1)
 		}
+		unacknowledged = unacknowledged[:0]
 		i++
 	}
 	if received != want*i {

@@ -309,7 +309,7 @@ func TestClonesAreIsolated(t *testing.T) {
 			w.step(t)
 		}
 		kept, hash := w.leader.m.Clone(), w.leader.m.Hash()
-		revision := kept.Store().Revision()
+		revision, stream := kept.Store().Revision(), w.leader.stream
 		for range 15 {
 			w.step(t)
 		}
@@ -320,10 +320,9 @@ func TestClonesAreIsolated(t *testing.T) {
 		if _, err := kept.Apply(w.now, kv.PutRequest{Key: "k", Value: "v"}); err != nil {
 			t.Fatal(err)
 		}
-		for s := range kept.Watches().Ready() {
-			for _, ok := s.Next(); ok; _, ok = s.Next() {
-				continue
-			}
+		s := kept.Watches().Stream(stream)
+		for _, ok := s.Next(); ok; _, ok = s.Next() {
+			continue
 		}
 		w.check(t)
 	})

@@ -61,7 +61,7 @@ type Hub struct {
 	numCreated uint64
 	// weight is the total weight of all watchers, which Config.MaxWatchers limits.
 	weight int
-	// ready lists the streams that Ready has yet to return: exactly those with inReady set.
+	// ready lists the streams that Flush has yet to visit: exactly those with inReady set.
 	ready fifo[*Stream]
 	// working lists the streams with unfinished work of their own: exactly those with inWorking set.
 	working fifo[*Stream]
@@ -122,18 +122,6 @@ func (h *Hub) OpenAs(id StreamID) *Stream {
 
 // Stream returns the open stream with the given id, or nil if there is none.
 func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
-
-// Ready iterates over the streams that have got something new to read. A stream that is not read to the end is not
-// returned again for the same responses, so a stalled stream costs nothing. Streams can be read and closed during the
-// iteration. Like Stream.Next, it first does the work that is left, regardless of the budget.
-func (h *Hub) Ready() iter.Seq[*Stream] {
-	return func(yield func(*Stream) bool) {
-		for h.Busy() {
-			h.Work()
-		}
-		h.takeReady(yield)
-	}
-}
 
 // takeReady removes the streams from the ready list, and yields those that have something to read.
 func (h *Hub) takeReady(yield func(*Stream) bool) {

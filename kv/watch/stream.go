@@ -236,7 +236,7 @@ func (s *Stream) respond(r Response) {
 	s.push(r)
 }
 
-// markReady makes Hub.Ready return the stream.
+// markReady makes Hub.Flush visit the stream.
 func (s *Stream) markReady() {
 	if !s.inReady && !s.closed {
 		s.inReady = true

@@ -183,7 +183,7 @@ func TestReadyAndClose(t *testing.T) {
 		s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
 	}
 	ready := func() (ids []StreamID) {
-		for s := range h.Ready() {
+		for s := range h.takeReady {
 			ids = append(ids, s.ID())
 		}
 		return ids
@@ -201,7 +201,7 @@ func TestReadyAndClose(t *testing.T) {
 		t.Errorf("a closed stream is there: %v", ready())
 	}
 	h.Notify(f.apply(change{"k", "v"}))
-	for s := range h.Ready() {
+	for s := range h.takeReady {
 		if s != a || s.watchers.len() != 1 || len(readAll(s)) != 1 {
 			t.Errorf("stream %d", s.ID())
 		}
@@ -211,8 +211,8 @@ func TestReadyAndClose(t *testing.T) {
 	}
 }
 
-// A caller that uses Ready and Next needs to know nothing about the budget.
-func TestReadyIgnoresBudget(t *testing.T) {
+// A caller that uses Next needs to know nothing about the budget.
+func TestNextIgnoresBudget(t *testing.T) {
 	f := newFake()
 	h := New(Config{Budget: 1, Rules: StandardRules()}, f)
 	s := h.Open()
@@ -220,8 +220,8 @@ func TestReadyIgnoresBudget(t *testing.T) {
 	readAll(s)
 	for i := range 10 {
 		h.Notify(f.apply(change{"a", "v"}, change{"b", "v"}, change{"k", "v"}))
-		if ready := slices.Collect(h.Ready()); len(ready) != 1 || len(readAll(s)) != 1 {
-			t.Fatalf("put %d: %d streams are ready", i, len(ready))
+		if got := readAll(s); len(got) != 1 {
+			t.Fatalf("put %d: %v", i, got)
 		}
 	}
 }
