@@ -143,6 +143,9 @@ func (c *call) serveUnary() error {
 	if err != nil {
 		return err
 	}
+	if d.keys <= maxFewKeys && d.scans { // the reads that hold the memory may be waiting for this slot
+		c.slot.Release()
+	}
 	wait := (*admission.Budget).Acquire
 	if d.writes {
 		wait = (*admission.Budget).AcquireCommitted

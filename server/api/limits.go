@@ -46,7 +46,8 @@ const (
 )
 
 // budgets holds the resources that clients compete for. A call takes them in the order of the fields, so calls can't
-// deadlock. docs/serve/limits.md explains the amounts.
+// deadlock. The exception is scans, which is safe because a call that holds one of its slots never waits for a budget.
+// docs/serve/limits.md explains the amounts.
 type budgets struct {
 	// calls counts requests in progress and open streams. There is no waiting for it.
 	calls *admission.Budget

@@ -1,0 +1,140 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+const sentBytesMetric = "etcd_network_client_grpc_sent_bytes_total"
+
+// writeAndRead returns a transaction that puts a key, and then reads.
+func writeAndRead(read *pb.RangeRequest) *pb.TxnRequest {
+	return &pb.TxnRequest{Success: []*pb.RequestOp{
+		{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("a")}}},
+		{Request: &pb.RequestOp_RequestRange{RequestRange: read}},
+	}}
+}
+
+// A read that has waited for memory needs a slot to scan again. A write that waits for that memory must not keep it.
+func TestScanAndWriteDoNotDeadlock(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.server.budgets.scans, f.server.budgets.large = budget(slotBytes, slotBytes, 0), budget(1, 1, 0)
+		f.apply(put("k", strings.Repeat("v", 1<<20)))
+		conn, first := f.listen(nil).grpcClient(), &pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l"), Limit: 1}
+		unread := f.request(conn, "KV/Range", &pb.RangeRequest{Key: []byte("k")})
+		read, write := f.request(conn, "KV/Range", first), f.request(conn, "KV/Txn", writeAndRead(first))
+		f.expect("errors", []error{drain(unread), drain(read), drain(write)}, "[<nil> <nil> <nil>]")
+	})
+}
+
+// Whatever kind of scan some connections send, few are ahead of another connection's, which does not wait for a slot.
+func TestScansAreShared(t *testing.T) {
+	const perConn, conns = 16, 4
+	span := &pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l"), Limit: 1}
+	compare := &pb.Compare{Key: span.Key, RangeEnd: span.RangeEnd}
+	for name, c := range map[string]struct {
+		method  string
+		request any
+	}{
+		"range":            {"KV/Range", span},
+		"count":            {"KV/Range", &pb.RangeRequest{Key: span.Key, RangeEnd: span.RangeEnd, CountOnly: true}},
+		"old revision":     {"KV/Range", &pb.RangeRequest{Key: span.Key, Revision: 1}},
+		"range stream":     {"KV/RangeStream", span},
+		"comparison":       {"KV/Txn", &pb.TxnRequest{Compare: []*pb.Compare{compare}}},
+		"range in a write": {"KV/Txn", writeAndRead(span)},
+		"leases":           {"Lease/LeaseLeases", &pb.LeaseLeasesRequest{}},
+		"keys of a lease":  {"Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: 1, Keys: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var executing atomic.Int64
+			withServer(t, Config{}, func(f *fixture) {
+				p := f.listen(nil)
+				for i := range conns {
+					conn := p.grpcClient()
+					for range perConn + 1 {
+						f.request(conn, c.method, c.request)
+					}
+					f.expect("executing", executing.Load(), (i+1)*perConn)
+				}
+				other := p.grpcClient()
+				for range 2 {
+					f.request(other, c.method, c.request)
+					f.expect("executing, with another connection's", executing.Load(), conns*perConn+1)
+				}
+			}, beforeRequests(func(ctx context.Context, _ kv.Request) {
+				executing.Add(1)
+				<-ctx.Done()
+			}))
+		})
+	}
+}
+
+// The result of a RangeStream counts as an unread response until its last page has been sent.
+func TestRangeStreamHoldsMemory(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.server.budgets.large = budget(1, 1, 0)
+		for i := range 3 * maxPageKeys {
+			must(f.node.Do(f.ctx, put(fmt.Sprint("k", i), strings.Repeat("v", 200))))
+		}
+		p, all := f.listen(nil), &pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l")}
+		stalled := f.request(p.grpcClient(), "KV/RangeStream", all)
+		sent := f.counter(sentBytesMetric)
+		next := f.request(p.grpcClient(), "KV/RangeStream", all)
+		f.expect("bytes sent", f.counter(sentBytesMetric), sent)
+		f.expect("next stream", drain(next), nil)
+		f.expect("stalled stream", status.Code(drain(stalled)), codes.Unavailable)
+	})
+}
+
+// A client that reads a snapshot slowly is disconnected if another needs its clone, or the memory of its request.
+func TestSlowSnapshotReader(t *testing.T) {
+	const partBytes, padding = 32 << 10, 1 << 20
+	hash := func(f *fixture, conn *grpc.ClientConn) error {
+		return errorOf(pb.NewMaintenanceClient(conn).Hash(f.ctx, &pb.HashRequest{}))
+	}
+	largePut := func(f *fixture, conn *grpc.ClientConn) error {
+		return errorOf(pb.NewKVClient(conn).Put(f.ctx, &pb.PutRequest{Key: []byte("k"), Value: make([]byte, padding)}))
+	}
+	for name, c := range map[string]struct {
+		bytesPerSecond time.Duration
+		other          func(*fixture, *grpc.ClientConn) error
+		want           codes.Code
+	}{
+		"fast enough":   {2 << 20, hash, codes.OK},
+		"needs a clone": {1 << 19, hash, codes.Unavailable},
+		"needs memory":  {1 << 19, largePut, codes.Unavailable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withServer(t, Config{}, func(f *fixture) {
+				b := &f.server.budgets
+				b.clones, b.requests = budget(cloneBytes, cloneBytes, 0), budget(padding, padding, 0)
+				f.apply(slices.Repeat([]kv.Request{put("k", strings.Repeat("v", 1<<20))}, 8)...)
+				p, result := f.listen(nil), make(chan error)
+				snapshot := f.request(p.grpcClient(), "Maintenance/Snapshot", encoded(field(9, make([]byte, padding))))
+				go func() { result <- c.other(f, p.grpcClient()) }()
+				var err error
+				for pace := time.Tick(time.Second * partBytes / c.bytesPerSecond); err == nil; <-pace {
+					err = snapshot.RecvMsg(&pb.SnapshotResponse{})
+				}
+				if err == io.EOF { //nolint:errorlint // gRPC does not wrap it
+					err = nil
+				}
+				f.expect("snapshot", status.Code(err), c.want)
+				f.expect("other request", <-result, nil)
+			})
+		})
+	}
+}
