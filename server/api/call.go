@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"runtime"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -189,7 +190,9 @@ func (c *call) RecvMsg(message any) error {
 // read returns the next encoded request and its grant, which the caller must release even after an error.
 func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 	if c.transport == nil {
-		return data, grant, c.ServerStream.RecvMsg(&data)
+		var whole mem.BufferSlice
+		err = c.ServerStream.RecvMsg(&whole)
+		return whole, grant, err
 	}
 	var header [5]byte // a flag for compression, and the size
 	if err := c.transport.ReadMessageHeader(header[:]); err != nil {
@@ -285,10 +288,14 @@ func (c *call) send(r response, grant admission.Grant) error {
 		c.gateway.expect(grant)
 		grant = admission.Grant{}
 	}
-	data, err := r.encode(grant)
+	data, out, err := r.encode(grant)
 	if err != nil {
 		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
 	}
 	c.server.calls.sent.Add(float64(r.size))
-	return c.ServerStream.SendMsg(data)
+	if err = c.ServerStream.SendMsg(data); out != nil && c.Context().Err() != nil {
+		// gRPC drops a message without freeing it if the call has just been canceled.
+		runtime.AddCleanup(out, (*admission.Grant).Release, out.grant)
+	}
+	return err
 }

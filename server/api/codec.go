@@ -1,7 +1,6 @@
 package api
 
 import (
-	"runtime"
 	"sync/atomic"
 
 	"google.golang.org/grpc/mem"
@@ -82,20 +81,18 @@ func (r response) marshalTo(data []byte) (err error) {
 	return err
 }
 
-// encode returns r in buffers that release the grant once gRPC has written or dropped them.
-func (r response) encode(grant admission.Grant) (mem.BufferSlice, error) {
+// encode returns r in buffers that release the grant once gRPC has written or dropped them, and their pool, which
+// is nil if they need none.
+func (r response) encode(grant admission.Grant) (mem.BufferSlice, *outgoing, error) {
 	if grant == (admission.Grant{}) && r.size < minBufferBytes {
 		data := make([]byte, r.size)
-		return mem.BufferSlice{mem.SliceBuffer(data)}, r.marshalTo(data)
+		return mem.BufferSlice{mem.SliceBuffer(data)}, nil, r.marshalTo(data)
 	}
 	out := &outgoing{grant: &grant, pooled: r.size <= maxBufferBytes}
-	if !out.pooled { // gRPC does not free a message that it gets just as the client cancels the call
-		runtime.AddCleanup(out, (*admission.Grant).Release, out.grant)
-	}
 	data := out.Get(r.size)
 	if err := r.marshalTo(*data); err != nil {
 		out.grant.Release()
-		return nil, err
+		return nil, nil, err
 	}
 	out.grant.SetPending(true)
 	chunks := make(mem.BufferSlice, max(1, r.size/chunkBytes))
@@ -105,7 +102,7 @@ func (r response) encode(grant admission.Grant) (mem.BufferSlice, error) {
 		*data = (*data)[chunkBytes:]
 	}
 	chunks[len(chunks)-1] = mem.NewBuffer(data, out)
-	return chunks, nil
+	return chunks, out, nil
 }
 
 // outgoing is the mem.BufferPool of one encoded response. Through it, gRPC reports each chunk that it is done with.
