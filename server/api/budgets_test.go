@@ -1,15 +1,19 @@
 package api
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -135,6 +139,33 @@ func TestSlowSnapshotReader(t *testing.T) {
 				f.expect("snapshot", status.Code(err), c.want)
 				f.expect("other request", <-result, nil)
 			})
+		})
+	}
+}
+
+// Metrics that a client does not read count as an unread response.
+func TestUnreadMetrics(t *testing.T) {
+	large := prometheus.NewGauge(prometheus.GaugeOpts{Name: "large", Help: strings.Repeat("h", 1<<20)})
+	withServer(t, Config{Metrics: []prometheus.Collector{large}}, func(f *fixture) {
+		f.server.budgets.large = budget(1, 1, 0)
+		p := f.listen(nil)
+		stalled := p.send("GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n")
+		next := p.send("GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n")
+		isComplete := func(c net.Conn) bool { return len(readResult(http.ReadResponse(bufio.NewReader(c), nil)).body) > 1<<20 }
+		f.expect("complete", []bool{isComplete(next), isComplete(stalled)}, "[true false]")
+	})
+}
+
+// A request keeps its headers in memory for as long as it lasts.
+func TestLargeHeadersCount(t *testing.T) {
+	v2 := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	padding := strings.Repeat("p", 3*freeRequestBytes)
+	for _, head := range []string{"&" + padding + " HTTP/1.1", " HTTP/1.1\r\nPadding: " + padding} {
+		withServer(t, Config{V2: v2}, func(f *fixture) {
+			f.server.budgets.calls = budget(4, 4, 0)
+			p := f.listen(nil)
+			p.send("GET /v2/keys?wait=true" + head + "\r\nHost: h\r\n\r\n")
+			f.expect("next request", readResult(p.httpClient(1).Get("http://host/version")).code, 429)
 		})
 	}
 }

@@ -80,7 +80,7 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		x.Header().Set("Connection", "close")
 		return status.Error(codes.Unavailable, "castaway: gRPC needs a connection of its own")
 	}
-	place, ok := x.server.budgets.calls.TryAcquire(x.conn, 1)
+	place, ok := x.server.budgets.calls.TryAcquire(x.conn, 1+headerBytes(r)/freeRequestBytes)
 	if !ok {
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}
@@ -112,6 +112,18 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 	}
 	next.ServeHTTP(x, r)
 	return nil
+}
+
+// headerBytes returns the size of r's headers, counted as in HTTP/2 (RFC 9113, §6.5.2).
+func headerBytes(r *http.Request) int64 {
+	const fieldOverhead = 32
+	size := len(r.Method) + len(r.Host) + len(r.RequestURI)
+	for name, values := range r.Header {
+		for _, value := range values {
+			size += len(name) + len(value) + fieldOverhead
+		}
+	}
+	return int64(size)
 }
 
 func (x *exchange) setReadDeadline(t time.Time) {

@@ -89,18 +89,23 @@ func allows(list []string, name string) bool {
 
 // serveV2 serves the v2 API. Any read may list a directory, so it is a scan.
 func (s *Server) serveV2(w http.ResponseWriter, r *http.Request) {
-	x := w.(*exchange)
 	isWatch, _ := strconv.ParseBool(r.URL.Query().Get("wait")) // the v2 handler reports an invalid value
 	if isWatch {
-		defer x.endOnShutdown()()
+		defer w.(*exchange).endOnShutdown()()
 	}
 	if isWatch || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		s.config.V2.ServeHTTP(w, r)
 		return
 	}
+	s.serveScan(s.config.V2, w, r)
+}
+
+// serveScan serves a read that takes much time or memory. Only its response remains while the client reads.
+func (s *Server) serveScan(read http.Handler, w http.ResponseWriter, r *http.Request) {
+	x := w.(*exchange)
 	response, grant, err := scan(r.Context(), &s.budgets, x.conn, func() (*bufferedResponse, int64, error) {
 		response := &bufferedResponse{header: http.Header{}, code: http.StatusOK}
-		s.config.V2.ServeHTTP(response, r)
+		read.ServeHTTP(response, r)
 		return response, int64(max(response.Cap(), minBufferBytes)), nil
 	})
 	if err != nil {
@@ -130,9 +135,9 @@ func connOf(r *http.Request) *admission.Conn {
 }
 
 // newStatusHandler serves the health checks, /version and /metrics.
-func newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
+func (s *Server) newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", metrics)
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveScan(metrics, w, r) })
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
 	serveChecks(mux, "/livez", b, liveChecks)
 	serveChecks(mux, "/readyz", b, readyChecks)

@@ -49,7 +49,8 @@ const (
 // deadlock. The exception is scans, which is safe because a call that holds one of its slots never waits for a budget.
 // docs/serve/limits.md explains the amounts.
 type budgets struct {
-	// calls counts requests in progress and open streams. There is no waiting for it.
+	// calls counts requests in progress and open streams, and an HTTP request once more for every freeRequestBytes of
+	// its headers. There is no waiting for it.
 	calls *admission.Budget
 	// requests is the memory for encoded requests, and decoded that for decoded transactions.
 	requests, decoded *admission.Budget

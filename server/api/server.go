@@ -86,7 +86,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := newStatusHandler(b, newMetrics(b, c.Quota,
+	status := s.newStatusHandler(b, newMetrics(b, c.Quota,
 		append(c.Metrics, s.calls.started, s.calls.handled, s.calls.received, s.calls.sent)...))
 	handler, err := s.newHTTPHandler(status)
 	if err != nil {
@@ -158,13 +158,13 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the gate has removed TLS
-	headerBytes := maxHeaderBytes
+	headerLimit := maxHeaderBytes
 	if s.config.V2 != nil {
-		headerBytes = http.DefaultMaxHeaderBytes // clients of v2 put values into URLs
+		headerLimit = http.DefaultMaxHeaderBytes // clients of v2 put values into URLs
 	}
 	return &http.Server{
 		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
-		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytes,
+		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerLimit,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: int(min(s.config.MaxConcurrentStreams, math.MaxInt32)),
 			// Unlike in gRPC, unread bodies count against the connection's window. Those of waiting requests must not
