@@ -81,6 +81,8 @@ type SnapshotReceived struct {
 // The driver chooses the numbers in ascending order, and uses each only once per incarnation.
 type WatchCreate struct {
 	Stream uint64
+	// Client is the owner of the stream, or 0 if the driver does not tell its clients apart.
+	Client watch.ClientID
 	Create watch.CreateRequest
 	// RequireLeader rejects the watcher if the member has no leader, and cancels the stream after three election
 	// timeouts without one. Otherwise the stream is silent while the member is partitioned.

@@ -14,7 +14,7 @@ func (r *Replica) createWatcher(in WatchCreate) {
 	case in.RequireLeader && !r.knowsLeader():
 		r.refuseWatch(in.Stream, kv.ErrNoLeader)
 	default:
-		r.openStream(in.Stream).Create(in.Create)
+		r.openStream(in.Stream, in.Client).Create(in.Create)
 		if in.RequireLeader {
 			r.leaderless.addStream(in.Stream)
 		}
@@ -28,11 +28,11 @@ func (r *Replica) refuseWatch(streamID uint64, err error) {
 }
 
 // openStream returns the client's watch stream with streamID, creating it if necessary.
-func (r *Replica) openStream(streamID uint64) *watch.Stream {
+func (r *Replica) openStream(streamID uint64, client watch.ClientID) *watch.Stream {
 	if s := r.findStream(streamID); s != nil {
 		return s
 	}
-	return r.machine.Watches().OpenAs(watch.StreamID(streamID))
+	return r.machine.Watches().OpenAs(watch.StreamID(streamID), client)
 }
 
 // findStream returns the client's watch stream with streamID, or nil if there is none.

@@ -17,6 +17,7 @@ type nodeStream struct {
 	node *Node
 	// number is the stream's ID in the replica.
 	number    uint64
+	client    watch.ClientID
 	responses chan watch.Response
 	// numSent counts the calls of Next for which the replica has not been given credit yet.
 	numSent atomic.Int64
@@ -26,9 +27,19 @@ type nodeStream struct {
 	open bool
 }
 
+// clientIDKey is the context key of WithClientID.
+type clientIDKey struct{}
+
+// WithClientID returns a context for the requests of one client. A Node keeps a reserve of watchers that a client with
+// many can't use; see watch.Config.MaxWatchers.
+func WithClientID(ctx context.Context, id watch.ClientID) context.Context {
+	return context.WithValue(ctx, clientIDKey{}, id)
+}
+
 // Watch opens a watch stream without watchers. The caller must close it.
-func (n *Node) Watch(context.Context) WatchStream {
+func (n *Node) Watch(ctx context.Context) WatchStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen), credited: make(chan struct{}, 1)}
+	s.client, _ = ctx.Value(clientIDKey{}).(watch.ClientID)
 	if !n.locked(func() {
 		n.lastStream++
 		s.number = n.lastStream
@@ -96,7 +107,7 @@ func (s *nodeStream) Create(r watch.CreateRequest) {
 		if s.node.streams[s.number] == nil {
 			return // the replica would open the closed stream again, and nobody would close it
 		}
-		s.node.step(replica.WatchCreate{Stream: s.number, Create: r})
+		s.node.step(replica.WatchCreate{Stream: s.number, Client: s.client, Create: r})
 		if !s.open {
 			s.open = true // the replica has just created the stream
 			s.node.step(replica.WatchCredit{Stream: s.number, N: watchBufferLen})

@@ -397,3 +397,32 @@ func TestMaxWatchers(t *testing.T) {
 		t.Errorf("after a cancellation: %v", got)
 	}
 }
+
+// A client that takes all the watchers it can, on any number of streams, leaves some for clients that have few.
+func TestReserveForSmallClients(t *testing.T) {
+	h := New(Config{MaxWatchers: 2000, Rules: StandardRules()}, newFake())
+	// fill opens streams with one watcher each, until one is refused.
+	fill := func(h *Hub, client ClientID) (streams []*Stream) {
+		for {
+			s := h.OpenAs(h.lastStreamID+1, client)
+			s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+			if r, _ := s.Next(); r.Canceled {
+				return streams
+			}
+			streams = append(streams, s)
+		}
+	}
+	greedy, small := fill(h, 1), fill(h, 2)
+	if len(greedy) != 1800 || len(small) != 2 {
+		t.Fatalf("the clients have %d and %d watchers, want 1800 and 2", len(greedy), len(small))
+	}
+	clone := h.Clone(newFake())
+	small[0].Cancel(0)
+	small[1].Close()
+	for h.Busy() {
+		h.Work()
+	}
+	if len(h.clientWeights) != 1 || len(fill(clone, 2)) != 0 || len(fill(h, 2)) != 2 {
+		t.Errorf("the hub records %v, and its clone %v", h.clientWeights, clone.clientWeights)
+	}
+}

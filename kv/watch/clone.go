@@ -2,6 +2,7 @@ package watch
 
 import (
 	"container/list"
+	"maps"
 	"slices"
 )
 
@@ -9,7 +10,7 @@ import (
 // depends on the number of watchers and unread responses; events are shared.
 func (h *Hub) Clone(history History) *Hub {
 	twin := *h
-	twin.history, twin.buffering = history, list.List{}
+	twin.history, twin.buffering, twin.clientWeights = history, list.List{}, maps.Clone(h.clientWeights)
 	twin.streams = make(map[StreamID]*Stream, len(h.streams))
 	c := cloner{&twin, map[*Stream]*Stream{}, map[*watcher]*watcher{}}
 	//castaway:unordered the loop only fills maps, so iteration order has no effect

@@ -27,7 +27,8 @@ type Config struct {
 	// TotalBuffer limits the unread events of all streams together, in bytes. Those that have been read but not
 	// acknowledged are limited to half of it in addition, plus one response per stream.
 	TotalBuffer int
-	// MaxWatchers limits the number of watchers. A watcher counts once more for every 256 bytes of its span.
+	// MaxWatchers limits the number of watchers. A watcher counts once more for every 256 bytes of its span. The
+	// last tenth is reserved for clients that have at most a thousandth, so that one client can't lock out the others.
 	MaxWatchers int
 	// Budget limits the work of one step, in units such as one event looked up or one watcher visited.
 	Budget int
@@ -45,6 +46,10 @@ const (
 // StreamID identifies a stream within its hub and in clones of the hub.
 type StreamID uint64
 
+// ClientID identifies a client, which may have many streams. 0 means that the client is unknown, and may use all
+// of Config.MaxWatchers.
+type ClientID uint64
+
 // Hub delivers a store's events to all its watch streams. Create one with New.
 type Hub struct {
 	config  Config
@@ -59,8 +64,10 @@ type Hub struct {
 	lastStreamID StreamID
 	// numCreated counts the watchers created so far, and provides their sequence numbers.
 	numCreated uint64
-	// weight is the total weight of all watchers, which Config.MaxWatchers limits.
-	weight int
+	// weight is the total weight of all watchers, which Config.MaxWatchers limits. clientWeights has the part of each
+	// known client that has watchers.
+	weight        int
+	clientWeights map[ClientID]int
 	// ready lists the streams that Flush has yet to visit: exactly those with inReady set.
 	ready fifo[*Stream]
 	// working lists the streams with unfinished work of their own: exactly those with inWorking set.
@@ -102,6 +109,7 @@ func New(config Config, history History) *Hub {
 	revision := history.Revision()
 	h := &Hub{
 		config: config, history: history, revision: revision, streams: map[StreamID]*Stream{},
+		clientWeights: map[ClientID]int{},
 		fanOut: fanOut{index: tree{compare: bySpan}, begun: revision, finished: revision},
 		scan:   scan{index: tree{compare: bySpan}, waiting: tree{compare: byNext}},
 	}
@@ -110,12 +118,12 @@ func New(config Config, history History) *Hub {
 }
 
 // Open creates a watch stream without watchers. Usually each client has one stream.
-func (h *Hub) Open() *Stream { return h.OpenAs(h.lastStreamID + 1) }
+func (h *Hub) Open() *Stream { return h.OpenAs(h.lastStreamID+1, 0) }
 
-// OpenAs is like Open, but the caller chooses the ID. No open stream may have it.
-func (h *Hub) OpenAs(id StreamID) *Stream {
+// OpenAs is like Open, but the caller chooses the ID, which no open stream may have, and names the client.
+func (h *Hub) OpenAs(id StreamID, client ClientID) *Stream {
 	h.lastStreamID = max(h.lastStreamID, id)
-	s := &Stream{hub: h, id: id, watchers: tree{compare: byID}, lagging: tree{compare: byNext}}
+	s := &Stream{hub: h, id: id, client: client, watchers: tree{compare: byID}, lagging: tree{compare: byNext}}
 	h.streams[id] = s
 	return s
 }

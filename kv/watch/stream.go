@@ -9,8 +9,9 @@ import (
 
 // Stream contains watchers that share one reader, like the watches on one client connection. Create one with Hub.Open.
 type Stream struct {
-	hub *Hub
-	id  StreamID
+	hub    *Hub
+	id     StreamID
+	client ClientID
 	// watchers contains all of the stream's watchers, ordered by ID.
 	watchers tree
 	// nextID is the next watch ID to try when a client leaves the choice to the server.
@@ -76,7 +77,7 @@ func (s *Stream) Create(r CreateRequest) {
 	}
 	h, w := s.hub, s.newWatcher(r)
 	s.watchers.add(w)
-	h.weight += w.weight()
+	s.addWeight(w.weight())
 	s.minProgress = h.revision
 	s.respond(Response{ID: w.id, Created: true})
 	if w.start > 0 && w.start <= h.revision {
@@ -95,10 +96,34 @@ func (s *Stream) validateCreate(r CreateRequest) error {
 		return ErrEmptyRange
 	case r.ID != 0 && s.watchers.get(r.ID) != nil:
 		return ErrDuplicateID
-	case s.hub.weight+spanWeight(r.Span) > s.hub.config.MaxWatchers:
+	case !s.mayAddWeight(spanWeight(r.Span)):
 		return ErrTooManyWatchers
 	}
 	return nil
+}
+
+// Config.MaxWatchers divided by reserveDivisor is reserved for the clients that have at most Config.MaxWatchers divided
+// by smallClientDivisor.
+const reserveDivisor, smallClientDivisor = 10, 1000
+
+// mayAddWeight reports whether Config.MaxWatchers allows the stream another watcher of the given weight.
+func (s *Stream) mayAddWeight(weight int) bool {
+	h, limit := s.hub, s.hub.config.MaxWatchers
+	if s.client != 0 && h.clientWeights[s.client]+weight > limit/smallClientDivisor {
+		limit -= limit / reserveDivisor
+	}
+	return h.weight+weight <= limit
+}
+
+// addWeight adds delta to the weight of the hub's watchers, and to that of the client's.
+func (s *Stream) addWeight(delta int) {
+	h := s.hub
+	if h.weight += delta; s.client == 0 {
+		return
+	}
+	if h.clientWeights[s.client] += delta; h.clientWeights[s.client] == 0 {
+		delete(h.clientWeights, s.client)
+	}
 }
 
 // newWatcher builds the watcher that r requests. It allocates a watch ID if r.ID is 0.
@@ -138,7 +163,7 @@ func (s *Stream) Cancel(id ID) {
 func (s *Stream) remove(w *watcher) {
 	w.move(canceled, w.next)
 	s.watchers.remove(w)
-	s.hub.weight -= w.weight()
+	s.addWeight(-w.weight())
 }
 
 // RequestProgress requests a notification that everything up to the current revision has

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
 )
 
 const sentBytesMetric = "etcd_network_client_grpc_sent_bytes_total"
@@ -168,4 +169,29 @@ func TestLargeHeadersCount(t *testing.T) {
 			f.expect("next request", readResult(p.httpClient(1).Get("http://host/version")).code, 429)
 		})
 	}
+}
+
+// A connection that has all the watchers it can get leaves some for other connections, but not for its other streams.
+func TestWatchersAreReserved(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		// create reports whether the watcher was accepted. Long keys reach the limit with few watchers.
+		create := func(stream pb.Watch_WatchClient, keyBytes int) bool {
+			r := &pb.WatchCreateRequest{Key: make([]byte, keyBytes)}
+			f.noError(stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}}))
+			return !must(stream.Recv()).Canceled
+		}
+		// An unknown client takes all watchers up to the reserve, with keys that share their memory.
+		const keyBytes, weight = 256 * 999, 1000
+		unknown, long := f.node.Watch(f.ctx), watch.CreateRequest{Span: kv.Span{Key: strings.Repeat("k", keyBytes)}}
+		defer unknown.Close()
+		for range watch.DefaultMaxWatchers * 9 / 10 / weight {
+			unknown.Create(long)
+		}
+		p := f.listen(nil)
+		greedy, other := pb.NewWatchClient(p.grpcClient()), pb.NewWatchClient(p.grpcClient())
+		f.expect("accepted", []bool{
+			create(must(greedy.Watch(f.ctx)), keyBytes), create(must(greedy.Watch(f.ctx)), 1),
+			create(must(other.Watch(f.ctx)), 1),
+		}, "[true false true]")
+	})
 }

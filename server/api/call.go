@@ -23,6 +23,7 @@ import (
 // budgets for everything that it receives or sends.
 type call struct {
 	grpc.ServerStream
+	ctx    context.Context
 	server *Server
 	method *method
 	// conn is the connection of the client. It is nil for calls through Server.Conn, which have no limits.
@@ -66,7 +67,7 @@ func (s *Server) describe(forGateway bool) func(*grpc.ServiceDesc, string, *meth
 // serve admits the call and runs its handler.
 func (c *call) serve(forGateway bool) error {
 	defer c.release()
-	ctx := c.Context()
+	ctx := c.ServerStream.Context()
 	c.transport, _ = grpc.ServerTransportStreamFromContext(ctx).(transportStream)
 	if forGateway {
 		var err error
@@ -82,7 +83,7 @@ func (c *call) serve(forGateway bool) error {
 			return rpctypes.ErrGRPCRequestTooManyRequests
 		}
 	}
-	if c.method.unary != nil {
+	if c.ctx = withConn(ctx, c.conn); c.method.unary != nil {
 		return c.serveUnary()
 	}
 	if c.method.is(endless) && c.transport != nil {
@@ -92,6 +93,9 @@ func (c *call) serve(forGateway bool) error {
 	}
 	return c.method.stream(c)
 }
+
+// Context implements grpc.ServerStream.
+func (c *call) Context() context.Context { return c.ctx }
 
 func (c *call) release() {
 	c.endWork()

@@ -55,7 +55,7 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 			panic(http.ErrAbortHandler) // the connection is already closed
 		}
 		defer s.running.Done()
-		x := &exchange{ResponseWriter: w, server: s, conn: connOf(r)}
+		x := &exchange{ResponseWriter: w, server: s, conn: admission.FromContext(r.Context())}
 		x.ctx, x.cancel = context.WithCancelCause(r.Context())
 		defer x.release()
 		if r = r.WithContext(x.ctx); x.conn != nil {

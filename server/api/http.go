@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // The paths of the gateway that need special treatment.
@@ -127,12 +126,6 @@ type bufferedResponse struct {
 
 func (b *bufferedResponse) Header() http.Header  { return b.header }
 func (b *bufferedResponse) WriteHeader(code int) { b.code = code }
-
-// connOf returns the connection on which r arrived, or nil if it did not pass a gate.
-func connOf(r *http.Request) *admission.Conn {
-	c, _ := r.Context().Value(connKey{}).(*admission.Conn)
-	return c
-}
 
 // newStatusHandler serves the health checks, /version and /metrics.
 func (s *Server) newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {

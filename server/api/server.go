@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
@@ -151,8 +152,13 @@ func (g gateCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.Auth
 	return c, credentials.TLSInfo{State: *state, CommonAuthInfo: level}, nil
 }
 
-// connKey is the key of the *admission.Conn in the context of an HTTP request.
-type connKey struct{}
+// withConn returns a context for the requests of c, which may be nil. To the backend, a connection is a client.
+func withConn(ctx context.Context, c *admission.Conn) context.Context {
+	if c == nil {
+		return ctx
+	}
+	return server.WithClientID(admission.NewContext(ctx, c), watch.ClientID(c.ID))
+}
 
 func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	var protocols http.Protocols
@@ -173,7 +179,7 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 		},
 		BaseContext: func(net.Listener) context.Context { return s.stopped },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			return context.WithValue(ctx, connKey{}, c)
+			return withConn(ctx, admission.ConnAt(c.LocalAddr()))
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
 			if state == http.StateActive || state == http.StateIdle {

@@ -12,6 +12,8 @@ import (
 // called on a nil Conn.
 type Conn struct {
 	net.Conn
+	// ID is unique within the process, and not 0.
+	ID uint64
 	// TLS is the state after the handshake, or nil without TLS.
 	TLS *tls.ConnectionState
 
@@ -33,6 +35,21 @@ type Conn struct {
 	// working counts the requests that the server is executing. activity grows with the bytes written, and by
 	// minDrainBytes with each request that ends.
 	working, activity atomic.Int64
+}
+
+// lastConnID is the ID of the newest Conn of all Gates.
+var lastConnID atomic.Uint64
+
+// connKey is the context key of NewContext.
+type connKey struct{}
+
+// NewContext returns a context for the requests of c.
+func NewContext(ctx context.Context, c *Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
+
+// FromContext returns the Conn that was passed to NewContext, or nil if there is none.
+func FromContext(ctx context.Context) *Conn {
+	c, _ := ctx.Value(connKey{}).(*Conn)
+	return c
 }
 
 // localAddr is the local address of a Conn. It carries the Conn, because gRPC only shows addresses to its handlers.

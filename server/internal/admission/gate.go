@@ -104,7 +104,7 @@ func (g *Gate) isStopped() bool {
 
 // admit registers a new connection. At the limit, it closes a spare one, or else the new one and returns nil.
 func (g *Gate) admit(raw net.Conn) *Conn {
-	c := &Conn{Conn: raw, raw: raw, gate: g}
+	c := &Conn{Conn: raw, ID: lastConnID.Add(1), raw: raw, gate: g}
 	c.closed, c.markClosed = context.WithCancel(context.Background())
 	g.mu.Lock()
 	g.conns[c] = struct{}{}
