@@ -110,8 +110,8 @@ func New(config Config, history History) *Hub {
 	h := &Hub{
 		config: config, history: history, revision: revision, streams: map[StreamID]*Stream{},
 		clientWeights: map[ClientID]int{},
-		fanOut: fanOut{index: tree{compare: bySpan}, begun: revision, finished: revision},
-		scan:   scan{index: tree{compare: bySpan}, waiting: tree{compare: byNext}},
+		fanOut:        fanOut{index: tree{compare: bySpan}, begun: revision, finished: revision},
+		scan:          scan{index: tree{compare: bySpan}, waiting: tree{compare: byNext}},
 	}
 	h.budget.allow(config.Budget)
 	return h

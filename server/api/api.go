@@ -117,6 +117,7 @@ type service struct {
 	backend server.Backend
 	// stopping ends when the server takes no more requests.
 	stopping context.Context
+	budgets  *budgets
 }
 
 // fillHeader adds the cluster ID, member ID and term to a response header.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
 
 const sentBytesMetric = "etcd_network_client_grpc_sent_bytes_total"
@@ -62,6 +63,9 @@ func TestScansAreShared(t *testing.T) {
 		"range in a write": {"KV/Txn", writeAndRead(span)},
 		"leases":           {"Lease/LeaseLeases", &pb.LeaseLeasesRequest{}},
 		"keys of a lease":  {"Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: 1, Keys: true}},
+		"lock":             {"/v3lockpb.Lock/Lock", &coordination.LockRequest{Name: span.Key, Lease: 1}},
+		"leader":           {"/v3electionpb.Election/Leader", &coordination.LeaderRequest{Name: span.Key}},
+		"observe":          {"/v3electionpb.Election/Observe", &coordination.LeaderRequest{Name: span.Key}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var executing atomic.Int64

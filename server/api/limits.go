@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
@@ -158,6 +159,17 @@ func scan[R any](
 		}
 		granted = bytes
 	}
+}
+
+// doScan executes a request of a lock or an election with a slot of the scans. These calls can't hold one throughout,
+// because they wait for other clients.
+func (s *service) doScan(ctx context.Context, request kv.Request) (kv.Response, error) {
+	slot, err := acquire(ctx, s.budgets.scans, admission.FromContext(ctx), slotBytes)
+	if err != nil {
+		return nil, err
+	}
+	defer slot.Release()
+	return s.backend.Do(ctx, request)
 }
 
 // demand is what a request may take, as far as that can be told without executing it.

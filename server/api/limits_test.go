@@ -32,9 +32,12 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
-// request sends a request to a method of etcdserverpb, and leaves the response unread.
+// request sends a request to a method of etcdserverpb or one with a full name, and leaves the response unread.
 func (f *fixture) request(conn grpc.ClientConnInterface, method string, request any) grpc.ClientStream {
-	stream := must(conn.NewStream(f.ctx, &grpc.StreamDesc{ServerStreams: true}, "/etcdserverpb."+method))
+	if !strings.HasPrefix(method, "/") {
+		method = "/etcdserverpb." + method
+	}
+	stream := must(conn.NewStream(f.ctx, &grpc.StreamDesc{ServerStreams: true}, method))
 	_ = stream.SendMsg(request) // receiving reports a failure
 	synctest.Wait()
 	return stream
@@ -212,10 +215,6 @@ func (f *fixture) counter(name string) (value float64) {
 func TestUnreadResponses(t *testing.T) {
 	const valueBytes, limit = 1 << 10, 2 << 20
 	all := &pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l")}
-	write := &pb.TxnRequest{Success: []*pb.RequestOp{
-		{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("a")}}},
-		{Request: &pb.RequestOp_RequestRange{RequestRange: all}},
-	}}
 	viaGRPC := func(method string, request any) func(port, int) func() error {
 		return func(p port, n int) (read func() error) {
 			conn := p.grpcClient()
@@ -242,7 +241,7 @@ func TestUnreadResponses(t *testing.T) {
 	}
 	v2 := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 500*valueBytes)) })
 	for name, send := range map[string]func(port, int) func() error{
-		"range": viaGRPC("KV/Range", all), "write": viaGRPC("KV/Txn", write),
+		"range": viaGRPC("KV/Range", all), "write": viaGRPC("KV/Txn", writeAndRead(all)),
 		"range stream": viaGRPC("KV/RangeStream", all),
 		"snapshot":     viaGRPC("Maintenance/Snapshot", &pb.SnapshotRequest{}),
 		"gateway":      viaHTTP(httpRequest("/v3/kv/range", `{"key":"aw==","range_end":"bA=="}`)),
@@ -260,7 +259,7 @@ func TestUnreadResponses(t *testing.T) {
 				for range 3 {
 					send(p, 6)
 				}
-				sent := f.counter("etcd_network_client_grpc_sent_bytes_total")
+				sent := f.counter(sentBytesMetric)
 				f.expect(fmt.Sprint(sent, " bytes encoded is within the limit"), sent < limit+600*valueBytes, true)
 				client := pb.NewKVClient(p.grpcClient())
 				must(client.Put(f.ctx, &pb.PutRequest{Key: []byte("a")}))

@@ -53,8 +53,8 @@ func (s service) methods() (all []method) {
 		}
 	}
 	k, l, m := &kvService{service: s}, &leaseService{service: s}, &maintenanceService{service: s}
-	c, a, co := &clusterService{service: s}, &authService{service: s}, coordination.NewService(s.stopping, s.backend)
-	w, h := &watchService{service: s}, health.NewServer()
+	c, a, w := &clusterService{service: s}, &authService{service: s}, &watchService{service: s}
+	co, h := coordination.NewService(s.stopping, s.backend, s.doScan), health.NewServer()
 	add("etcdserverpb.KV", unary("Range", k.Range), unary("Put", k.Put), unary("DeleteRange", k.DeleteRange),
 		unary("Txn", k.Txn), unary("Compact", k.Compact), method{name: "RangeStream", stream: s.rangeStream})
 	add("etcdserverpb.Watch", bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", w.Watch))
@@ -134,7 +134,7 @@ func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc,
 // Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b. Unlike a Server, it
 // does not protect the process from its clients.
 func Register(g *grpc.Server, b server.Backend, c Config) {
-	methods := service{c, b, context.Background()}.methods()
+	methods := service{c, b, context.Background(), &budgets{}}.methods()
 	register(g, methods, func(d *grpc.ServiceDesc, name string, m *method) {
 		if m.unary != nil {
 			d.Methods = append(d.Methods, grpc.MethodDesc{MethodName: name, Handler: m.handleUnary})

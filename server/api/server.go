@@ -95,7 +95,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	}
 	s.http, s.status = s.newHTTPServer(handler), s.newHTTPServer(s.limit(status, nil))
 	s.grpc, s.gatewayServer = s.newGRPCServer(s.clientOptions()...), s.newGRPCServer()
-	methods := service{c, b, s.stopping}.methods()
+	methods := service{c, b, s.stopping, &s.budgets}.methods()
 	register(s.grpc, methods, s.describe(false))
 	register(s.gatewayServer, methods, s.describe(true))
 

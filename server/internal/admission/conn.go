@@ -44,7 +44,9 @@ var lastConnID atomic.Uint64
 type connKey struct{}
 
 // NewContext returns a context for the requests of c.
-func NewContext(ctx context.Context, c *Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
+func NewContext(ctx context.Context, c *Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, c)
+}
 
 // FromContext returns the Conn that was passed to NewContext, or nil if there is none.
 func FromContext(ctx context.Context) *Conn {

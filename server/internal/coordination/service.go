@@ -25,10 +25,17 @@ const (
 type Service struct {
 	backend  server.Backend
 	stopping context.Context
+	// scan executes a request that reads a whole queue, which can have any number of keys.
+	scan func(context.Context, kv.Request) (kv.Response, error)
 }
 
-// NewService returns the services of a backend. When stopping ends, calls that wait for their turn fail.
-func NewService(stopping context.Context, b server.Backend) *Service { return &Service{b, stopping} }
+// NewService returns the services of a backend. When stopping ends, calls that wait for their turn fail. scan replaces
+// b.Do for the requests that may visit many keys, so that it can limit them.
+func NewService(
+	stopping context.Context, b server.Backend, scan func(context.Context, kv.Request) (kv.Response, error),
+) *Service {
+	return &Service{b, stopping, scan}
+}
 
 // The errors of the services, as etcd sends them.
 var (
@@ -150,7 +157,7 @@ func (s *Service) Resign(ctx context.Context, r *ResignRequest) (*DoneResponse, 
 
 // Leader implements the Election service's Leader RPC: it returns the elected client's key and value.
 func (s *Service) Leader(ctx context.Context, r *LeaderRequest) (*LeaderResponse, error) {
-	resp, err := s.backend.Do(ctx, firstInQueue(string(r.Name)))
+	resp, err := s.scan(ctx, firstInQueue(string(r.Name)))
 	if err != nil {
 		return nil, err
 	}
@@ -183,7 +190,7 @@ func (s *Service) Observe(stream grpc.ServerStream) error {
 func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv.Revision) (kv.Revision, error) {
 	ctx, read := stream.Context(), firstInQueue(election)
 	read.Revision = at
-	resp, err := s.backend.Do(ctx, read)
+	resp, err := s.scan(ctx, read)
 	if err != nil {
 		return 0, err
 	}

@@ -65,7 +65,7 @@ func (s *Service) enqueue(ctx context.Context, queue, value string, leaseID kv.L
 		return w, err
 	}
 	w = waiter{queue: queue, key: fmt.Sprintf("%s/%x", queue, int64(leaseID)), value: value, lease: leaseID}
-	resp, err := s.backend.Do(ctx, kv.TxnRequest{
+	resp, err := s.scan(ctx, kv.TxnRequest{
 		Compare: []kv.Compare{{Key: w.key, Target: kv.TargetCreate}},
 		Success: []kv.Request{kv.PutRequest{Key: w.key, Value: value, Lease: leaseID}, firstInQueue(queue)},
 		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: w.key}}, firstInQueue(queue)},
@@ -104,7 +104,7 @@ func (s *Service) leave(ctx context.Context, w waiter) {
 
 func (s *Service) awaitPredecessors(ctx context.Context, w waiter) error {
 	for {
-		resp, err := s.backend.Do(ctx, kv.RangeRequest{
+		resp, err := s.scan(ctx, kv.RangeRequest{
 			Span: kv.Prefix(w.queue + "/"), Target: kv.SortByCreate, Order: kv.SortDescend, Limit: 1,
 			MaxCreateRevision: w.created - 1, KeysOnly: true,
 		})
