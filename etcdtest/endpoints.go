@@ -3,7 +3,7 @@ package etcdtest
 import (
 	"testing/synctest"
 
-	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 )
 
 // Endpoint returns the URL at which other processes can connect to the cluster's first member.
@@ -24,18 +24,13 @@ func (c *Cluster) Endpoints() []string {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for id := raft.ID(len(c.ports) + 1); int(id) <= c.members; id++ {
-		p, err := c.sim.Member(id).Open(c.ctx, "127.0.0.1:0", c.nextClientName)
-		if err != nil {
+	if c.ports == nil {
+		var err error
+		if c.ports, err = c.sim.Listen(simserver.ListenConfig{NextClientName: c.nextClientName}); err != nil {
 			c.t.Fatalf("etcdtest: Endpoints: %v", err)
 		}
-		c.ports = append(c.ports, p)
 	}
-	var urls []string
-	for _, p := range c.ports {
-		urls = append(urls, p.URL)
-	}
-	return urls
+	return c.ports.URLs()
 }
 
 // nextClientName allocates a client name, such as "c3", for a new connection from another process.

@@ -43,7 +43,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server/api"
 )
 
@@ -73,7 +72,7 @@ type Cluster struct {
 	clients int
 	closers []func() error
 	// ports are the endpoints for other processes, one for each member.
-	ports []*simserver.Port
+	ports *simserver.Ports
 	locks map[string]*Lock
 	// lockViolation describes the first use of a lock with a stale fencing token. It is nil if there was none.
 	lockViolation error
@@ -120,8 +119,8 @@ func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cl
 	if err != nil {
 		t.Fatalf("etcdtest: %v", err)
 	}
-	if world.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 60*unit.Second) {
-		t.Fatal("etcdtest: the cluster has no leader after a minute")
+	if !simserver.Elect(world) {
+		t.Fatal("etcdtest: the cluster has no leader after ten election timeouts")
 	}
 	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, stopInjecting: func() {}}
 	c.seed, c.repeatCommand = seed, repeatCommand
@@ -162,7 +161,6 @@ func (c *Cluster) serve(m *simserver.Member) {
 	g := grpc.NewServer(
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
-		grpc.StreamInterceptor(simserver.OrderKeepAlives),
 	)
 	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
 	c.servers = append(c.servers, g)
@@ -194,8 +192,10 @@ func (c *Cluster) close() {
 	for _, s := range c.servers {
 		s.Stop()
 	}
-	for _, p := range c.ports {
-		p.Close()
+	if c.ports != nil {
+		if err := c.ports.Close(); err != nil {
+			c.t.Errorf("etcdtest: %v", err)
+		}
 	}
 	c.serving.Wait()
 }

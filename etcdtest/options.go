@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -40,14 +41,14 @@ func applyOptions(t testing.TB, s settings, options []Option) settings {
 func (s *settings) config() raftsim.Config {
 	switch {
 	case s.scenario != nil:
-		return s.scenario.Config()
+		return simserver.ScenarioConfig(s.scenario)
 	case s.members == 0 && !s.faults: // a single member that is as fast as possible
-		c := raftsim.DefaultConfig(1)
+		c := simserver.DefaultConfig(1)
 		c.Network.Latency = action.Latency{Range: unit.Range{Min: action.MinLatency, Max: action.MinLatency}}
 		c.Disk = raftsim.Disk{}
 		return c
 	}
-	c := raftsim.DefaultConfig(cmp.Or(s.members, 3))
+	c := simserver.DefaultConfig(cmp.Or(s.members, 3))
 	c.Seed = s.seed
 	return c
 }
@@ -83,7 +84,7 @@ func Faults(seed uint64) Option {
 }
 
 // Scenario configures the cluster from a scenario (docs/reference/scenario.md), including its scheduled faults. The
-// scenario's clients run alongside the program. Members is ignored.
+// scenario's clients run alongside the program. Without a timing statement, the timing is etcd's. Members is ignored.
 func Scenario(text string) Option {
 	return func(s *settings) (err error) {
 		s.scenario, err = scenario.Parse(text)

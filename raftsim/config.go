@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -110,6 +111,8 @@ type Timing struct {
 	Election unit.Range
 	// Heartbeat is the time between two heartbeats of a leader.
 	Heartbeat unit.Time
+	// MinTTL is the shortest lease that members grant. If it is not positive, it is lease.MinTTL of Election.Max.
+	MinTTL kv.TTL
 }
 
 // Clocks bounds the offset and drift between the members' simulated clocks.

@@ -128,8 +128,8 @@ func (w *World) replicaConfig(h *host) replica.Config {
 		state.Watch.Buffer = c.StepBudget * (watch.DefaultBuffer / machine.DefaultBudget)
 		state.Watch.TotalBuffer = 2 * state.Watch.Buffer
 	}
-	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
-	state.Watch.Rules, state.User = c.Rules.Watch, wrapUserMachine(c.Machine)
+	state.Lease.MinTTL = cmp.Or(max(0, c.Timing.MinTTL), lease.MinTTL(time.Duration(c.Timing.Election.Max)))
+	state.Lease.Rules, state.Watch.Rules, state.User = c.Rules.Lease, c.Rules.Watch, wrapUserMachine(c.Machine)
 	return replica.Config{
 		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,

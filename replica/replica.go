@@ -245,5 +245,11 @@ func (r *Replica) Machine() *machine.Machine { return r.machine }
 // Store returns the member's store. The caller must not change it.
 func (r *Replica) Store() *mvcc.Store { return r.machine.Store() }
 
+// Members returns the configuration as of the last applied entry. The caller must not change it.
+func (r *Replica) Members() raft.Configuration { return r.members }
+
+// PendingProposals returns how many of this member's proposals have been neither applied nor refused.
+func (r *Replica) PendingProposals() int { return len(r.pending) }
+
 // Applied returns the index of the last applied entry.
 func (r *Replica) Applied() raft.Index { return r.applied.Index }

@@ -12,7 +12,14 @@ type Status struct {
 	Term raft.Term
 	// Leader is the ID of the leader that the member knows, 0 if it knows none.
 	Leader uint64
-	// Index is the index of the last log entry, and Applied that of the last applied one.
+	// Learner is set if the member has no vote.
+	Learner bool
+	// LeaderChanges counts the leaders that the member has seen since it started.
+	LeaderChanges int
+	// PendingProposals counts the writes in progress, and FailedProposals those that have timed out for lack of a quorum.
+	PendingProposals, FailedProposals int
+	// Index is the index of the last log entry (in a cluster, of the last committed one), and Applied that of the last
+	// applied one.
 	Index, Applied raft.Index
 	Revision       kv.Revision
 	// Compacted is the oldest revision that can be read.
@@ -53,5 +60,6 @@ func (n *Node) publishStatus() {
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),
 		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),
 		Size: state.Size(), Alarms: state.Alarms(),
+		LeaderChanges: 1, PendingProposals: int(core.Last().Index - n.replica.Applied()),
 	})
 }

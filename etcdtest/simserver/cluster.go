@@ -25,12 +25,15 @@ type Cluster struct {
 	// channel when it exits.
 	closing, done chan struct{}
 	closeOnce     sync.Once
+	// config is the configuration with which the simulation started.
+	config raftsim.Config
 
 	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
 	world   *raftsim.World
 	inputs  []input
 	members map[raft.ID]*Member
+	roster  roster
 	clients map[string]*clientSlots
 	// subscriptions holds the requests and watches in flight, by the name of the simulated client that executes each.
 	subscriptions map[string]*subscription
@@ -72,23 +75,25 @@ type subscriber interface {
 // it is called for each event, and must not call the Cluster's methods.
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
-		epoch:          time.Now().Add(-time.Duration(w.Now())),
-		inputReady:     make(chan struct{}, 1),
-		closing:        make(chan struct{}),
-		done:           make(chan struct{}),
-		world:          w,
-		members:        map[raft.ID]*Member{},
-		clients:        map[string]*clientSlots{},
-		subscriptions:  map[string]*subscription{},
-		opsByCallID:    map[string]int{},
-		conns:          map[*serverConn]struct{}{},
-		pausedClients:  map[string]bool{},
-		partitions:     map[link]bool{},
-		activity:       newActivity(),
-		narrative:      narrative{surprised: map[string]bool{}},
-		onEvent:        observe,
-		requestTimeout: 6*unit.Second + 2*w.Config().Timing.Election.Min,
+		epoch:         time.Now().Add(-time.Duration(w.Now())),
+		inputReady:    make(chan struct{}, 1),
+		closing:       make(chan struct{}),
+		done:          make(chan struct{}),
+		world:         w,
+		members:       map[raft.ID]*Member{},
+		clients:       map[string]*clientSlots{},
+		subscriptions: map[string]*subscription{},
+		opsByCallID:   map[string]int{},
+		conns:         map[*serverConn]struct{}{},
+		pausedClients: map[string]bool{},
+		partitions:    map[link]bool{},
+		activity:      newActivity(),
+		narrative:     narrative{surprised: map[string]bool{}},
+		onEvent:       observe,
+		config:        w.Config(),
 	}
+	c.requestTimeout = requestTimeout(&c.config)
+	c.initMembers()
 	go c.run()
 	return c
 }
@@ -220,6 +225,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 	if sub != nil && !sub.handleEvent(e) {
 		c.unsubscribe(e.Client)
 	}
+	c.updateMembers(e)
 	c.updateConns(e)
 	c.waiters = slices.DeleteFunc(c.waiters, func(x conditionWaiter) bool {
 		holds := x.condition(c.world)

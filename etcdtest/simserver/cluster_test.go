@@ -168,19 +168,6 @@ func TestCrashFailsRequestInFlight(t *testing.T) {
 	})
 }
 
-func TestRequireLeader(t *testing.T) {
-	inBubble(t, func(t *testing.T, c testCluster) {
-		c.execute("isolate S3")
-		time.Sleep(5 * time.Second)
-		if err := c.put(3, "k", "hasleader", "true", CallKey, "id"); !errors.Is(err, kv.ErrNoLeader) {
-			t.Errorf("error = %v, want %v", err, kv.ErrNoLeader)
-		}
-		if _, ok := c.OpForCall("id"); ok {
-			t.Error("the rejected request reached the world")
-		}
-	})
-}
-
 func TestCloseUnblocksCallers(t *testing.T) {
 	inBubble(t, func(t *testing.T, c testCluster) {
 		c.execute("pause S1")

@@ -142,11 +142,14 @@ func (c *Cluster) updateConns(e *trace.Event) {
 
 // updateConn severs, pauses or resumes a connection according to the state of its member and client.
 func (c *Cluster) updateConn(x *serverConn) {
-	if c.world.Replica(x.member) == nil {
+	m := c.member(x.member)
+	if !m.isListening() {
 		_ = x.sever()
 		return
 	}
-	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !c.world.IsResponsive(x.member))
+	// As in etcd, a member that is starting accepts connections, but serves them only when it has joined the cluster.
+	serving := m.lingering || m.joined && c.world.IsResponsive(x.member)
+	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
 }
 
 // errRefused is returned when a client dials a member that is down, or a cluster that is closing.
@@ -158,7 +161,7 @@ func (m *Member) accept(rawConn net.Conn, client string) (*serverConn, error) {
 	x := &serverConn{Conn: rawConn, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
-	if m.cluster.world.Replica(m.id) == nil {
+	if !m.isListening() {
 		_ = rawConn.Close()
 		return nil, errRefused
 	}
@@ -183,8 +186,10 @@ func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.cluster.catchUp()
 	serverEnd, err := m.accept(<-ends, client)
 	if err != nil {
+		m.cluster.sleep(ctx, m.cluster.roundTrip())
 		return nil, err
 	}
 	select {
@@ -240,23 +245,3 @@ func (l *inProcessListener) Close() error {
 }
 
 func (l *inProcessListener) Addr() net.Addr { return nameAddr(raft.Name(l.member.id)) }
-
-// tcpListener subjects the connections of a real listener to the member's crashes and pauses.
-type tcpListener struct {
-	net.Listener
-	member         *Member
-	nextClientName func() string
-}
-
-// Accept waits for the next TCP connection. It drops connections that arrive while the member is down.
-func (l *tcpListener) Accept() (net.Conn, error) {
-	for {
-		raw, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		if x, err := l.member.accept(raw, l.nextClientName()); err == nil {
-			return x, nil
-		}
-	}
-}

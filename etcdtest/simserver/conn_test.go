@@ -2,17 +2,9 @@ package simserver
 
 import (
 	"errors"
-	"io"
 	"net"
-	"net/http"
-	"slices"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
-
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -83,66 +75,4 @@ func TestPauseDelaysData(t *testing.T) {
 			must(t, errors.Join(<-done, <-done))
 		})
 	}
-}
-
-func TestPortAdvertisesItsURL(t *testing.T) {
-	c := startCluster(t)
-	port, err := c.Member(2).Open(t.Context(), "127.0.0.1:0", func() string { return "c1" })
-	must(t, err)
-	defer port.Close()
-	defer c.Close()
-	url := port.URL + "/v3/cluster/member/list"
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader("{}"))
-	must(t, err)
-	response, err := http.DefaultClient.Do(request)
-	must(t, err)
-	body, err := io.ReadAll(response.Body)
-	must(t, errors.Join(err, response.Body.Close()))
-	if !strings.Contains(string(body), port.URL) || !strings.Contains(string(body), `"S3"`) {
-		t.Errorf("want all members and %s in %s", port.URL, body)
-	}
-}
-
-// keepAliveSource is a stream that receives a keep-alive request for each ID in a channel.
-type keepAliveSource struct {
-	grpc.ServerStream
-	ids chan int64
-}
-
-func (s keepAliveSource) RecvMsg(m any) error {
-	id, ok := <-s.ids
-	if !ok {
-		return io.EOF
-	}
-	m.(*pb.LeaseKeepAliveRequest).ID = id
-	return nil
-}
-
-func TestOrderKeepAlivesSortsEachInstant(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		source := keepAliveSource{ids: make(chan int64)}
-		go func() {
-			defer close(source.ids)
-			for _, batch := range [][]int64{{9, 7, 8}, {2, 1}} {
-				for _, id := range batch {
-					source.ids <- id
-				}
-				time.Sleep(time.Second)
-			}
-		}()
-		var got []int64
-		info := &grpc.StreamServerInfo{FullMethod: "/etcdserverpb.Lease/LeaseKeepAlive"}
-		err := OrderKeepAlives(nil, source, info, func(_ any, stream grpc.ServerStream) error {
-			for {
-				var r pb.LeaseKeepAliveRequest
-				if err := stream.RecvMsg(&r); err != nil {
-					return err
-				}
-				got = append(got, r.ID)
-			}
-		})
-		if want := []int64{7, 8, 9, 1, 2}; !errors.Is(err, io.EOF) || !slices.Equal(got, want) {
-			t.Errorf("received %v and then %v, want %v and EOF", got, err, want)
-		}
-	})
 }

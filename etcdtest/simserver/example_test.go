@@ -8,15 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func Example() {
-	world, err := raftsim.New(raftsim.DefaultConfig(3))
+	world, err := raftsim.New(simserver.DefaultConfig(3))
 	if err != nil {
 		log.Fatal(err)
 	}
-	world.Run(2 * unit.Second) // elect a leader
+	simserver.Elect(world)
 	cluster := simserver.Start(world, nil)
 	defer cluster.Close()
 

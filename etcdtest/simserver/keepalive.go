@@ -1,74 +1,128 @@
 package simserver
 
 import (
-	"cmp"
+	"context"
+	"errors"
+	"io"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
+	"github.com/castaway-kv/castaway/kv"
 )
 
-// OrderKeepAlives is a server interceptor that makes lease renewals deterministic. clientv3 renews all its leases at
-// once, in map order; the interceptor sorts them by ID.
-func OrderKeepAlives(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	if info.FullMethod != "/etcdserverpb.Lease/LeaseKeepAlive" {
-		return next(srv, stream)
-	}
-	s := &sortedKeepAliveStream{ServerStream: stream, arrived: make(chan struct{}, 1)}
-	go s.readLoop()
-	return next(srv, s)
+// maxQueuedRenewals bounds the requests of a keep-alive stream that have been received but not begun.
+const maxQueuedRenewals = 1 << 16
+
+// renewalQueue holds the requests that have been received on a keep-alive stream.
+type renewalQueue struct {
+	// arrived and taken signal changes to the goroutines that take and add requests.
+	arrived, taken chan struct{}
+
+	mu    sync.Mutex
+	ids   []kv.LeaseID
+	times []time.Time
+	// err is set once the stream has no more requests.
+	err error
 }
 
-// sortedKeepAliveStream sorts the keep-alive requests that arrive at the same virtual time.
-type sortedKeepAliveStream struct {
-	grpc.ServerStream
-	arrived chan struct{}
-	// sorted holds the requests that RecvMsg returns next.
-	sorted []*pb.LeaseKeepAliveRequest
-
-	mu       sync.Mutex
-	unsorted []*pb.LeaseKeepAliveRequest
-	err      error
-}
-
-// readLoop receives requests until the stream ends.
-func (s *sortedKeepAliveStream) readLoop() {
+// KeepAlive implements server.ClusterBackend.
+//
+// A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
+// once. It responds when the last is done, in the order of the requests. That also makes the time of each response
+// independent of that order, which is random in clientv3.
+func (m *Member) KeepAlive(
+	ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
+) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	q := &renewalQueue{arrived: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
+	go q.fill(ctx, receive)
 	for {
-		r := &pb.LeaseKeepAliveRequest{}
-		err := s.ServerStream.RecvMsg(r)
-		s.mu.Lock()
-		if err == nil {
-			s.unsorted = append(s.unsorted, r)
-		}
-		s.err = err
-		s.mu.Unlock()
 		select {
-		case s.arrived <- struct{}{}:
-		default: // already signaled
+		case <-q.arrived:
+		case <-ctx.Done():
+			return ctx.Err()
 		}
-		if err != nil {
+		time.Sleep(time.Nanosecond) // wait for the other requests of this instant
+		ids, end := q.take()
+		responses, err := m.renewAll(ctx, ids)
+		for i := 0; i < len(ids) && err == nil; i++ {
+			err = send(responses[ids[i]])
+		}
+		switch {
+		case err != nil:
+			return err
+		case errors.Is(end, io.EOF):
+			return nil
+		case end != nil:
+			return end
+		}
+	}
+}
+
+// fill receives requests until the stream or ctx ends.
+func (q *renewalQueue) fill(ctx context.Context, receive func() (kv.LeaseID, error)) {
+	for ctx.Err() == nil {
+		id, err := receive()
+		q.mu.Lock()
+		if q.err = err; err == nil {
+			q.ids, q.times = append(q.ids, id), append(q.times, time.Now())
+		}
+		full := len(q.ids) >= maxQueuedRenewals
+		q.mu.Unlock()
+		if signal(q.arrived); err != nil {
 			return
 		}
+		if full {
+			select {
+			case <-q.taken:
+			case <-ctx.Done():
+			}
+		}
 	}
 }
 
-// RecvMsg implements grpc.ServerStream.
-func (s *sortedKeepAliveStream) RecvMsg(m any) error {
-	for len(s.sorted) == 0 {
-		<-s.arrived
-		time.Sleep(time.Nanosecond) // wait for the other requests of this instant
-		s.mu.Lock()
-		s.sorted, s.unsorted = s.unsorted, nil
-		err := s.err
-		s.mu.Unlock()
-		slices.SortFunc(s.sorted, func(a, b *pb.LeaseKeepAliveRequest) int { return cmp.Compare(a.ID, b.ID) })
-		if len(s.sorted) == 0 && err != nil {
-			return err
-		}
+// take removes the requests that arrived before the current instant. If no more will follow, it also returns why.
+func (q *renewalQueue) take() (ids []kv.LeaseID, end error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	n, _ := slices.BinarySearchFunc(q.times, time.Now(), time.Time.Compare)
+	ids, q.ids, q.times = q.ids[:n:n], q.ids[n:], q.times[n:]
+	if signal(q.taken); len(q.ids) > 0 {
+		signal(q.arrived)
+		return ids, nil
 	}
-	*m.(*pb.LeaseKeepAliveRequest) = pb.LeaseKeepAliveRequest{ID: s.sorted[0].ID}
-	s.sorted = s.sorted[1:]
-	return nil
+	return ids, q.err
+}
+
+// signal wakes the goroutine that waits on c, now or later. c must have a capacity of one.
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // already signaled
+	}
+}
+
+// renewAll renews the leases concurrently, each once. If that fails, it returns the error for the lowest ID.
+func (m *Member) renewAll(ctx context.Context, ids []kv.LeaseID) (map[kv.LeaseID]kv.LeaseKeepAliveResponse, error) {
+	responses := map[kv.LeaseID]kv.LeaseKeepAliveResponse{}
+	for _, id := range ids {
+		responses[id] = kv.LeaseKeepAliveResponse{}
+	}
+	ids = slices.Sorted(maps.Keys(responses))
+	outcomes := make([]outcome, len(ids))
+	var renewals sync.WaitGroup
+	for i, id := range ids {
+		renewals.Go(func() { outcomes[i].response, outcomes[i].err = m.Do(ctx, kv.LeaseKeepAliveRequest{ID: id}) })
+	}
+	renewals.Wait()
+	for i, o := range outcomes {
+		if o.err != nil {
+			return nil, o.err
+		}
+		responses[ids[i]] = o.response.(kv.LeaseKeepAliveResponse)
+	}
+	return responses, nil
 }

@@ -1,13 +1,12 @@
 package simserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -18,124 +17,268 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Member is one simulated member. It implements server.Backend, so that etcd's API can be served from it.
+// Member is one simulated member. It implements server.ClusterBackend, so that etcd's API can be served from it. It
+// adds what an etcd server does around its Raft node and store, as far as clients can tell.
 type Member struct {
 	cluster *Cluster
 	id      raft.ID
-	// urls are the advertised client URLs.
-	urls []string
 	// dialed passes connections from Dial to the Listener.
 	dialed chan *serverConn
+
+	// Cluster.mu guards the remaining fields.
+
+	clientURLs, peerURLs []string
+	// port is nil unless the cluster listens.
+	port *port
+	// published is set once the member has joined for the first time. Until then, it has no name in member lists.
+	published bool
+	// committed is set once the member's addition is committed, and removed once its removal is.
+	committed, removed bool
+	// addedAsLearner is set if a client has asked to add the member as a learner.
+	addedAsLearner bool
+	// lingering is set while the member still responds although it has stopped because of its removal.
+	lingering bool
+	process
 }
 
 var _ server.ClusterBackend = (*Member)(nil)
+
+// process is the part of a member's state that is lost when it stops.
+type process struct {
+	up        bool
+	startedAt unit.Time
+	// joined is set once the member has applied joinIndex, which is 0 until it is known. Only then does it serve clients.
+	joined    bool
+	joinIndex raft.Index
+	// leader is the leader that the member knows, and leaderChanges how often it has learned of one.
+	leader        raft.ID
+	leaderChanges int
+	// electedAt is when the member itself last became the leader.
+	electedAt unit.Time
+	// waiting holds the requests that wait for a leader, oldest first.
+	waiting []*pendingCall
+	// firstRead is the oldest linearizable read that has arrived and is not complete, or nil.
+	firstRead       *pendingCall
+	failedProposals int
+	// leaderless is canceled when the member has had no leader for too long, by leaderlessTimer. It is nil until a stream
+	// needs it.
+	leaderless       context.Context //nolint:containedctx // a signal, not the context of a request
+	cancelLeaderless context.CancelFunc
+	leaderlessTimer  *time.Timer
+}
+
+// roster holds the members that exist in the simulation.
+type roster struct {
+	// list is ordered by ID.
+	list []*Member
+	// lastAdded is the ID of the last member that a client has asked to add.
+	lastAdded raft.ID
+	// ports is nil unless the cluster listens.
+	ports *Ports
+}
 
 // Member returns the member with the given ID. IDs start at 1.
 func (c *Cluster) Member(id raft.ID) *Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.member(id)
+}
+
+// member is Member for callers that hold c.mu.
+func (c *Cluster) member(id raft.ID) *Member {
 	m := c.members[id]
 	if m == nil {
-		m = &Member{cluster: c, id: id, dialed: make(chan *serverConn)}
+		host := "http://" + raft.Name(id)
+		m = &Member{
+			cluster: c, id: id, dialed: make(chan *serverConn),
+			clientURLs: []string{host + ":2379"}, peerURLs: []string{host + ":2380"},
+		}
 		c.members[id] = m
 	}
 	return m
 }
 
-// Do implements server.Backend. After a connection error or a timeout, the request may or may not have taken effect.
-func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
-	response, err := m.do(ctx, request)
-	client, _ := identifyClient(ctx)
-	m.cluster.countUnknown(client, request, err)
-	return response, err
+// longAgo is the start time of the members that run when the cluster starts, so that they count as well connected.
+const longAgo = -unit.MaxDuration
+
+// initMembers enrolls the members with which the cluster starts.
+func (c *Cluster) initMembers() {
+	c.enrollMembers()
+	for _, m := range c.roster.list {
+		m.update()
+		m.startedAt, m.electedAt = longAgo, longAgo
+		view := c.world.Member(m.id)
+		m.committed, m.published, m.removed = !view.Removed, !view.Removed, view.Removed && view.Dead
+	}
 }
 
-func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error) {
-	if err := kv.Validate(request); err != nil {
-		return nil, err
-	}
-	if requiresLeader(ctx) && m.Status().Leader == 0 {
-		return nil, kv.ErrNoLeader
-	}
-	call := &pendingCall{m.cluster, metadataValue(ctx, CallKey), make(chan replica.Reply, 1)}
-	client, label := identifyClient(ctx)
-	m.cluster.submit(input{
-		member: m.id, client: client, label: label, content: string(kv.AppendRequest(nil, request)),
-		schedule: func(at unit.Time) {
-			if ctx.Err() != nil {
-				return // a paused client's request arrived together with its cancellation
+// enrollMembers adds the simulation's new members to the roster.
+func (c *Cluster) enrollMembers() {
+	for _, id := range c.world.MemberIDs() {
+		i, found := slices.BinarySearchFunc(c.roster.list, id, func(m *Member, id raft.ID) int {
+			return cmp.Compare(m.id, id)
+		})
+		if !found {
+			c.roster.list = slices.Insert(c.roster.list, i, c.member(id))
+			if c.roster.ports != nil {
+				c.roster.ports.add(c.member(id))
 			}
-			_, err := m.cluster.startInSlot(client, at, call, func(name string) action.Action {
-				return action.Invoke{Client: name, Member: action.Target(m.id), Request: request}
-			})
-			if err != nil {
-				call.fail(err)
-			}
-		},
-	})
-	select {
-	case r := <-call.reply:
-		return r.Response, r.Err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-m.cluster.closing:
-		return nil, server.ErrStopped
-	}
-}
-
-// pendingCall is a request in flight. It turns the simulator's events for that request into a response on reply.
-type pendingCall struct {
-	cluster *Cluster
-	// callID is the ID that the client sent in the request's gRPC metadata under CallKey, or "".
-	callID string
-	reply  chan replica.Reply
-}
-
-// handleEvent delivers the response or error if e ends the request. It reports whether the request is still pending.
-func (c *pendingCall) handleEvent(e *trace.Event) bool {
-	switch e.Kind {
-	case trace.OpInvoked:
-		if c.callID != "" {
-			c.cluster.opsByCallID[c.callID] = e.Op
 		}
-		return true
-	case trace.OpCompleted:
-		c.reply <- replica.Reply{Response: e.Response}
-	case trace.OpRefused:
-		c.fail(definiteError(e.Err))
-	case trace.OpUnknown:
-		c.fail(indeterminateError(e.Cause))
+	}
+}
+
+// updateMembers makes the members follow the simulation, in which e has just happened.
+func (c *Cluster) updateMembers(e *trace.Event) {
+	switch e.Kind {
+	case trace.ActionDone:
+		if _, changes := e.Action.(action.Reconfigure); changes {
+			c.enrollMembers()
+		}
+	case trace.MemberStarted:
+		c.enrollMembers()
+		c.member(e.Member).restart(true)
+	case trace.MembersChanged:
+		for _, m := range c.roster.list {
+			m.removed = m.committed && !e.Members.IsMember(m.id)
+			m.committed = m.committed || e.Members.IsMember(m.id)
+		}
+	case trace.PropertyViolated:
+		for _, m := range c.roster.list {
+			m.joined = true // so that its clients learn that the run has ended
+			m.updateConns()
+		}
 	default:
-		return true
 	}
-	return false
+	for _, m := range c.roster.list {
+		m.update()
+	}
 }
 
-// fail ends the request with err.
-func (c *pendingCall) fail(err error) { c.reply <- replica.Reply{Err: err} }
-
-// definiteError translates the simulator's error for a rejected request into the one that etcd would return.
-func definiteError(err error) error {
-	switch {
-	case errors.Is(err, raftsim.ErrConnectionRefused):
-		return status.Error(codes.Unavailable, err.Error())
-	case errors.Is(err, replica.ErrTooManyRequests):
-		return status.Error(codes.ResourceExhausted, err.Error())
-	case errors.Is(err, replica.ErrTransferring):
-		return kv.ErrLeaderChanged
+// restart forgets the member's process. up says whether a new one runs.
+func (m *Member) restart(up bool) {
+	for _, call := range m.waiting {
+		call.fail(errConnectionLost)
 	}
-	if _, notLeader := errors.AsType[*replica.NotLeaderError](err); notLeader {
-		return kv.ErrNoLeader
+	if m.joined && errors.Is(m.cluster.world.Member(m.id).DeadReason, replica.ErrRemoved) {
+		m.linger()
 	}
-	return err
+	m.stopLeaderlessTimer()
+	m.process = process{up: up, startedAt: m.cluster.world.Now(), electedAt: longAgo}
+	m.updateConns()
 }
 
-// indeterminateError returns the error for a request whose outcome is unknown.
-func indeterminateError(cause trace.Cause) error {
-	if cause == trace.CauseTimeout {
-		return kv.ErrTimeout
+// lingerTime is how long etcd continues after it has applied its own removal, so that its response gets out.
+const lingerTime = time.Second
+
+// linger keeps the connections of a member that has stopped because it was removed open for lingerTime.
+func (m *Member) linger() {
+	m.lingering = true
+	time.AfterFunc(lingerTime, func() {
+		m.cluster.submit(input{member: m.id, schedule: func(unit.Time) {
+			m.lingering = false
+			m.updateConns()
+		}})
+	})
+}
+
+// isListening reports whether the member accepts connections.
+func (m *Member) isListening() bool { return m.up || m.lingering }
+
+// update makes m follow the state of its replica.
+func (m *Member) update() {
+	r := m.cluster.world.Replica(m.id)
+	if up := r != nil; up != m.up {
+		m.restart(up)
 	}
-	return status.Error(codes.Unavailable, "connection error: "+cause.Describe("the member"))
+	if r == nil {
+		return
+	}
+	if m.port != nil {
+		m.port.setOpen(true)
+	}
+	if leader := r.Node().Leader(); leader != m.leader {
+		m.setLeader(leader)
+	}
+	if !m.joined && m.hasCaughtUp(r) {
+		m.joined, m.published = true, true
+		m.updateConns()
+	}
+}
+
+// updateConns makes the member's port and connections follow its state.
+func (m *Member) updateConns() {
+	if m.port != nil {
+		m.port.setOpen(m.isListening())
+	}
+	for x := range m.cluster.conns {
+		if x.member == m.id {
+			m.cluster.updateConn(x)
+		}
+	}
+}
+
+// hasCaughtUp reports whether a starting member has applied all that its first leader had committed. etcd knows that
+// when it applies an entry in which it has published its name, and serves no client before.
+func (m *Member) hasCaughtUp(r *replica.Replica) bool {
+	w := m.cluster.world
+	if m.leader == 0 || w.Replica(m.leader) == nil {
+		return false
+	}
+	if m.joinIndex == 0 {
+		// A leader knows what is committed only after committing in its own term (§8). Without no-op entries, that
+		// would wait for a client.
+		leader := w.Replica(m.leader).Node()
+		if e, ok := leader.Entry(leader.Commit()); m.cluster.config.Options.NoOp &&
+			(leader.Commit() == 0 || ok && e.Term != leader.Term() || leader.Role() != raft.Leader) {
+			return false
+		}
+		m.joinIndex = leader.Commit()
+	}
+	return r.Applied() >= m.joinIndex && r.Members().IsMember(m.id)
+}
+
+// setLeader notes that the member knows another leader than before, or none.
+func (m *Member) setLeader(leader raft.ID) {
+	m.leader = leader
+	if leader == 0 {
+		m.startLeaderlessTimer()
+		return
+	}
+	m.stopLeaderlessTimer()
+	if m.leaderChanges++; leader == m.id {
+		m.electedAt = m.cluster.world.Now()
+	}
+	m.resumeRequests()
+}
+
+// isConnected reports whether m and the member id can exchange messages, and have both been running since the given
+// time.
+func (m *Member) isConnected(id raft.ID, since unit.Time) bool {
+	w, other := m.cluster.world, m.cluster.member(id)
+	return id == m.id || other.up && w.IsResponsive(id) && max(m.startedAt, other.startedAt) <= since &&
+		!w.IsBlocked(m.id, id) && !w.IsBlocked(id, m.id)
+}
+
+// countConnected returns for how many of members isConnected is true.
+func (m *Member) countConnected(members []raft.ID, since unit.Time) int {
+	return count(members, func(id raft.ID) bool { return m.isConnected(id, since) })
+}
+
+// reachesQuorum reports whether isConnected is true for a majority of the voters that r knows.
+func (m *Member) reachesQuorum(r *replica.Replica, since unit.Time) bool {
+	voters := r.Node().Members().Voters
+	return m.countConnected(voters, since) >= quorum(len(voters))
+}
+
+func quorum(voters int) int { return voters/2 + 1 }
+
+func count(members []raft.ID, condition func(raft.ID) bool) (n int) {
+	for _, id := range members {
+		if condition(id) {
+			n++
+		}
+	}
+	return n
 }
 
 // State implements server.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the
@@ -151,21 +294,25 @@ func (m *Member) Status() (s server.Status) {
 	m.withReplica(func(r *replica.Replica) {
 		core, state := r.Node(), r.Machine()
 		s = server.Status{
-			Term: core.Term(), Leader: uint64(core.Leader()), Index: core.Last().Index, Applied: r.Applied(),
-			Revision:  state.Store().Revision(),
-			Compacted: state.Store().Compacted(),
-			Size:      state.Size(),
-			Alarms:    state.Alarms(),
+			Term: core.Term(), Leader: uint64(core.Leader()), Index: core.Commit(), Applied: r.Applied(),
+			Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),
+			Size: state.Size(), Alarms: state.Alarms(),
+			Learner: m.isLearner(r), LeaderChanges: m.leaderChanges,
+			PendingProposals: r.PendingProposals(), FailedProposals: m.failedProposals,
 		}
 	})
 	return s
 }
 
+func (m *Member) isLearner(r *replica.Replica) bool {
+	return slices.Contains(r.Members().Learners, m.id)
+}
+
 // withReplica calls f with the member's replica, unless the member is down.
 func (m *Member) withReplica(f func(*replica.Replica)) {
 	m.cluster.Observe(func(w *raftsim.World) {
-		if r := w.Replica(m.id); r != nil {
-			f(r)
+		if m.up {
+			f(w.Replica(m.id))
 		}
 	})
 }
@@ -177,41 +324,6 @@ func (m *Member) Identity() server.Identity {
 
 // clusterID is the arbitrary cluster ID that simulated members put in etcd's response headers.
 const clusterID = 0xca57a3a7
-
-// advertise sets the client URLs that Members reports for this member.
-func (m *Member) advertise(urls ...string) {
-	m.cluster.mu.Lock()
-	defer m.cluster.mu.Unlock()
-	m.urls = urls
-}
-
-// Members implements server.ClusterBackend. It lists all members that have not been removed.
-func (m *Member) Members() (list []server.Member) {
-	m.cluster.Observe(func(w *raftsim.World) {
-		for _, id := range w.MemberIDs() {
-			if v := w.Member(id); !v.Removed {
-				x := server.Member{ID: uint64(id), Name: raft.Name(id), Learner: !v.Members.IsVoter(id)}
-				if other := m.cluster.members[id]; other != nil {
-					x.ClientURLs = other.urls
-				}
-				list = append(list, x)
-			}
-		}
-	})
-	return list
-}
-
-// MoveLeader implements server.ClusterBackend. It transfers leadership from m to member targetID, and waits until that
-// member leads.
-func (m *Member) MoveLeader(ctx context.Context, targetID uint64) error {
-	if m.Status().Leader != uint64(m.id) {
-		return status.Error(codes.FailedPrecondition, "etcdserver: not leader")
-	}
-	if err := m.cluster.Do(action.Transfer{To: action.Target(targetID)}); err != nil {
-		return status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
-	}
-	return m.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Leader() == raft.ID(targetID) })
-}
 
 // Defragment does nothing, because a simulated member takes its snapshots by the number of entries.
 func (*Member) Defragment(context.Context) error { return nil }

@@ -1,10 +1,13 @@
 package simserver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
+	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -16,22 +19,53 @@ import (
 
 // watchStream implements server.WatchStream. Each of its watchers is a separate simulated watch, so that the trace
 // shows which events each watcher received. Cluster.mu guards all fields.
+//
+// Separate watches have separate latencies, but a real stream keeps its order. So each response is delivered exactly the
+// longest latency after it was sent, and watchers are announced in the order in which the client asked for them.
 type watchStream struct {
 	member        *Member
 	client, label string
-	requireLeader bool
 
 	responses chan watch.Response
-	// queue buffers watch responses while the responses channel is full.
-	queue    []watch.Response
+	// queue holds the responses that are not yet due or don't fit into the channel, in the order of delivery. timer
+	// expires when the first is due.
+	queue []timedResponse
+	timer *time.Timer
+
 	watchers map[watch.ID]*watcher
 	nextID   watch.ID
-	// progressPending counts the watchers that have yet to respond to the client's progress request.
-	progressPending int
-	// minProgress is the lowest revision that any watcher has reported for the pending progress request.
-	minProgress kv.Revision
-	ended       bool
-	err         error
+	// unannounced holds the oldest watcher that has had no response yet, and all watchers after it.
+	unannounced []*watcher
+	// lastAnnounced is the position of the last response to a request for a watcher.
+	lastAnnounced position
+	// progressWanted is set while the client waits for a progress notification for the whole stream.
+	progressWanted bool
+	// lastEvent is the highest revision of any event that has been queued.
+	lastEvent kv.Revision
+	ended     bool
+	err       error
+}
+
+// position orders the responses of a stream: by the time at which they are due, and then by their first revision.
+type position struct {
+	due      unit.Time
+	revision kv.Revision
+}
+
+func (p position) after(q position) bool {
+	return cmp.Or(cmp.Compare(p.due, q.due), cmp.Compare(p.revision, q.revision)) > 0
+}
+
+func later(p, q position) position {
+	if p.after(q) {
+		return p
+	}
+	return q
+}
+
+type timedResponse struct {
+	position
+	response watch.Response
 }
 
 // watcher is one watch of a watchStream. It forwards the simulator's events for that watch to the stream.
@@ -40,10 +74,18 @@ type watcher struct {
 	id     watch.ID
 	create watch.CreateRequest
 	// slotName is the name of the simulated client, such as "c1/2", that runs this watch on behalf of the real
-	// client.
+	// client. It is "" before and after that.
 	slotName string
-	// progressPending is set while this watcher owes a response to the client's progress request.
+	// backlog holds the watcher's responses until it is announced. last is the position of the last one after that.
+	backlog   []timedResponse
+	announced bool
+	last      position
+	// canceled is set once the client has canceled the watcher.
+	canceled bool
+	// progressPending is set while this watcher owes a response to the client's progress request, and progress is the
+	// revision of its last one.
 	progressPending bool
+	progress        kv.Revision
 	// idle is set if the watcher has received no events since the last Tick, so a periodic progress notification is
 	// due.
 	idle bool
@@ -54,92 +96,117 @@ const responseBuffer = 16
 
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
-	s := &watchStream{
-		member:        m,
-		requireLeader: requiresLeader(ctx),
-		responses:     make(chan watch.Response, responseBuffer),
-		watchers:      map[watch.ID]*watcher{},
-	}
+	s := &watchStream{member: m, responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{}}
 	s.client, s.label = identifyClient(ctx)
 	return s
 }
 
-// submit queues fn to be called by the simulation's goroutine, unless the stream has ended by then. sortKey orders
-// simultaneous requests.
+// locked calls f with Cluster.mu held.
+func (s *watchStream) locked(f func()) {
+	s.member.cluster.mu.Lock()
+	defer s.member.cluster.mu.Unlock()
+	f()
+}
+
+// submit queues fn to be called by the simulation's goroutine. sortKey orders simultaneous requests.
 func (s *watchStream) submit(sortKey string, fn func(at unit.Time)) {
-	s.member.cluster.submit(input{
-		member: s.member.id, client: s.client, label: s.label, content: sortKey,
-		schedule: func(at unit.Time) {
-			if !s.ended {
-				fn(at)
-			}
-		},
-	})
+	s.member.cluster.submit(input{member: s.member.id, client: s.client, label: s.label, content: sortKey, schedule: fn})
 }
 
 // Responses implements server.WatchStream.
 func (s *watchStream) Responses() <-chan watch.Response { return s.responses }
 
 // Err implements server.WatchStream.
-func (s *watchStream) Err() error {
-	s.member.cluster.mu.Lock()
-	defer s.member.cluster.mu.Unlock()
-	return s.err
+func (s *watchStream) Err() (err error) {
+	s.locked(func() { err = s.err })
+	return err
 }
 
 // Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
-func (s *watchStream) Next() {
-	s.member.cluster.mu.Lock()
-	defer s.member.cluster.mu.Unlock()
-	s.flush()
-}
+func (s *watchStream) Next() { s.locked(s.flush) }
 
 // AwaitCapacity implements server.WatchStream. It never blocks, because the simulation must not depend on how fast the
 // client reads.
 func (*watchStream) AwaitCapacity(context.Context) error { return nil }
 
-// send queues r for the Responses channel, without blocking.
-func (s *watchStream) send(r watch.Response) {
-	s.queue = append(s.queue, r)
-	s.flush()
+// sentAt returns the position of a response that the member sends at the given time.
+func (s *watchStream) sentAt(t unit.Time) position {
+	return position{due: t + s.member.cluster.config.Network.Latency.Max + 1}
 }
 
-// flush moves queued responses into the Responses channel until it is full.
+// afterRoundTrip returns the position of a response that is not simulated, to a request that the client sends at t. It
+// is not after that of any simulated response to a request of the same time.
+func (s *watchStream) afterRoundTrip(t unit.Time) position {
+	return s.sentAt(t + s.member.cluster.config.Network.Latency.Min - 1)
+}
+
+// send queues r for the Responses channel, behind all responses that are not after p.
+func (s *watchStream) send(p position, r watch.Response) {
+	if s.ended {
+		return
+	}
+	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].after(p) })
+	if s.queue = slices.Insert(s.queue, i, timedResponse{p, r}); i == 0 {
+		s.flush()
+	}
+}
+
+// flush moves the responses that are due into the Responses channel until it is full.
 func (s *watchStream) flush() {
-	for len(s.queue) > 0 && !s.ended {
-		select {
-		case s.responses <- s.queue[0]:
-			s.queue = s.queue[1:]
-		default:
+	c := s.member.cluster
+	for len(s.queue) > 0 && len(s.responses) < cap(s.responses) {
+		// In real time, the simulation may be late, and must first produce what comes before this response.
+		if wait := time.Duration(s.queue[0].due - c.world.Now()); wait > 0 {
+			wait = max(1, time.Duration(s.queue[0].due)-time.Since(c.epoch))
+			if s.timer == nil {
+				s.timer = time.AfterFunc(wait, func() { c.catchUp(); s.Next() })
+			} else {
+				s.timer.Reset(wait)
+			}
 			return
 		}
+		s.responses <- s.queue[0].response
+		s.queue[0], s.queue = timedResponse{}, s.queue[1:]
 	}
 }
 
 // finish closes the Responses channel and makes Err return err. Later calls have no effect.
 func (s *watchStream) finish(err error) {
 	if !s.ended {
-		s.ended, s.err = true, err
+		s.ended, s.err, s.queue = true, err, nil
 		close(s.responses)
 	}
 }
 
 // Create implements server.WatchStream.
 func (s *watchStream) Create(r watch.CreateRequest) {
-	s.submit(fmt.Sprintf("watch %+v", r), func(at unit.Time) {
-		if err := s.create(r, at); err != nil {
-			s.send(watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error()})
-		}
-	})
-}
-
-// create validates r, assigns a watch ID if r has none, and starts the simulated watch at startTime.
-func (s *watchStream) create(r watch.CreateRequest, startTime unit.Time) (err error) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
 	}
 	x := &watcher{stream: s, id: r.ID, create: r}
-	switch {
+	var err error
+	s.locked(func() { err = s.add(x) })
+	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
+		if err == nil && !s.ended {
+			x.slotName, err = s.member.cluster.startInSlot(s.client, at, x, func(name string) action.Action {
+				return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
+					Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true,
+				}}
+			})
+		}
+		if err != nil {
+			s.remove(x, at)
+			x.send(s.afterRoundTrip(at), watch.Response{
+				ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error(), Revision: s.revision(),
+			})
+		}
+	})
+}
+
+// add validates a new watcher, and assigns it an ID if it has none. That happens in the order of the client's requests.
+func (s *watchStream) add(x *watcher) error {
+	s.unannounced = append(s.unannounced, x)
+	switch r := &x.create; {
 	case r.End != "" && r.End != "\x00" && r.End <= r.Key:
 		return watch.ErrEmptyRange
 	case r.ID != 0 && s.watchers[r.ID] != nil:
@@ -151,31 +218,53 @@ func (s *watchStream) create(r watch.CreateRequest, startTime unit.Time) (err er
 		x.id = s.nextID
 		s.nextID++
 	}
-	x.slotName, err = s.member.cluster.startInSlot(s.client, startTime, x, func(name string) action.Action {
-		return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
-			Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, RequireLeader: s.requireLeader, Once: true,
-		}}
-	})
-	if err == nil {
-		s.watchers[x.id] = x
+	s.watchers[x.id], x.progressPending = x, s.progressWanted // the notification will apply to x too
+	return nil
+}
+
+// remove takes x out of the stream, which then no longer waits for its progress.
+func (s *watchStream) remove(x *watcher, at unit.Time) {
+	if s.watchers[x.id] == x {
+		delete(s.watchers, x.id)
 	}
-	return err
+	s.mergeProgress(s.sentAt(at), at)
 }
 
 // Cancel implements server.WatchStream.
 func (s *watchStream) Cancel(id watch.ID) {
+	var x *watcher
+	s.locked(func() {
+		if x = s.watchers[id]; x != nil {
+			delete(s.watchers, id) // the client may use the ID again at once
+		}
+	})
 	s.submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
-		if x := s.watchers[id]; x != nil {
-			s.stopWatcher(x, at)
-			s.send(watch.Response{ID: id, Canceled: true, Revision: s.revision()})
+		if x != nil {
+			if x.canceled = true; x.isCreated() {
+				x.cancel(at)
+			}
 		}
 	})
 }
 
-// stopWatcher removes x from the stream, and stops its simulated watch at stopTime.
-func (s *watchStream) stopWatcher(x *watcher, stopTime unit.Time) {
-	delete(s.watchers, x.id)
-	s.schedule(stopTime, action.StopWatch{Client: x.slotName})
+// isCreated reports whether the watcher has had its first response.
+func (x *watcher) isCreated() bool { return x.announced || len(x.backlog) > 0 }
+
+// cancel stops the watcher, and confirms that to the client.
+func (x *watcher) cancel(at unit.Time) {
+	s := x.stream
+	x.stop(at)
+	x.send(s.afterRoundTrip(at), watch.Response{ID: x.id, Canceled: true, Revision: s.revision()})
+	s.lastAnnounced = later(s.lastAnnounced, x.last) // for a new watcher with the same ID
+	s.remove(x, at)
+}
+
+// stop ends the simulated watch, if it runs.
+func (x *watcher) stop(at unit.Time) {
+	if x.slotName != "" {
+		x.stream.schedule(at, action.StopWatch{Client: x.slotName})
+	}
+	x.slotName = ""
 }
 
 // revision returns the current revision of the member's store, or 0 if the member is down.
@@ -187,41 +276,63 @@ func (s *watchStream) revision() kv.Revision {
 }
 
 // RequestProgress implements server.WatchStream.
-func (s *watchStream) RequestProgress() {
-	s.submit("progress", func(at unit.Time) {
-		s.progressPending, s.minProgress = len(s.watchers), 0
-		if s.progressPending == 0 {
-			s.send(watch.Response{ID: watch.NoID, Revision: s.revision()})
+func (s *watchStream) RequestProgress() { s.submit("progress", s.requestProgress) }
+
+// requestProgress asks all watchers for their progress. Those that are not yet created are asked when they are.
+func (s *watchStream) requestProgress(at unit.Time) {
+	s.progressWanted = len(s.watchers) > 0 // as in etcd, there is no response without one
+	for _, x := range s.sortedWatchers() {
+		if x.progressPending = true; x.isCreated() {
+			x.requestProgress(at)
 		}
-		for _, id := range s.sortedIDs() {
-			s.requestWatcherProgress(s.watchers[id], at)
-			s.watchers[id].progressPending = true
+	}
+}
+
+// mergeProgress sends the progress notification that the client waits for, once all watchers have reported theirs. It
+// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested anew.
+func (s *watchStream) mergeProgress(p position, at unit.Time) {
+	if !s.progressWanted {
+		return
+	}
+	var lowest kv.Revision
+	for _, x := range s.watchers {
+		if x.progressPending || !x.announced {
+			return
 		}
-	})
+		lowest, p = min(cmp.Or(lowest, x.progress), x.progress), later(p, x.last)
+	}
+	switch s.progressWanted = false; {
+	case lowest == 0:
+	case lowest < s.lastEvent:
+		s.requestProgress(at)
+	default:
+		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
+	}
 }
 
 // Tick implements server.WatchStream. It requests a progress notification for each ProgressNotify watcher that has had
 // no events since the last Tick.
 func (s *watchStream) Tick() {
 	s.submit("tick", func(at unit.Time) {
-		for _, id := range s.sortedIDs() {
-			x := s.watchers[id]
+		for _, x := range s.sortedWatchers() {
 			if x.create.ProgressNotify && x.idle {
-				s.requestWatcherProgress(x, at)
+				x.requestProgress(at)
 			}
 			x.idle = true
 		}
 	})
 }
 
-// sortedIDs returns the IDs of the stream's watchers in ascending order.
-func (s *watchStream) sortedIDs() []watch.ID {
-	return slices.Sorted(maps.Keys(s.watchers))
+// sortedWatchers returns the stream's watchers in the order of their IDs.
+func (s *watchStream) sortedWatchers() []*watcher {
+	return slices.SortedFunc(maps.Values(s.watchers), func(a, b *watcher) int { return cmp.Compare(a.id, b.id) })
 }
 
-// requestWatcherProgress schedules a request for a progress notification on x's simulated watch.
-func (s *watchStream) requestWatcherProgress(x *watcher, at unit.Time) {
-	s.schedule(at, action.RequestProgress{Client: x.slotName})
+// requestProgress schedules a request for a progress notification on x's simulated watch.
+func (x *watcher) requestProgress(at unit.Time) {
+	if x.slotName != "" {
+		x.stream.schedule(at, action.RequestProgress{Client: x.slotName})
+	}
 }
 
 // schedule makes the simulation execute act at virtual time t. It ignores errors, because they occur only after the
@@ -233,8 +344,8 @@ func (s *watchStream) schedule(t unit.Time, act action.Action) {
 // Close implements server.WatchStream.
 func (s *watchStream) Close() {
 	s.submit("close", func(at unit.Time) {
-		for _, id := range s.sortedIDs() {
-			s.stopWatcher(s.watchers[id], at)
+		for _, x := range append(s.sortedWatchers(), s.unannounced...) {
+			x.stop(at)
 		}
 		s.finish(nil)
 	})
@@ -244,9 +355,15 @@ func (s *watchStream) Close() {
 func (x *watcher) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.WatchDelivered:
-		x.forward(*e.WatchResponse)
+		if x.slotName != "" {
+			x.forward(x.stream.sentAt(e.Sent), *e.WatchResponse, e.Time+1)
+		}
 	case trace.WatchClosed:
-		delete(x.stream.watchers, x.id)
+		if e.Cause == trace.CauseConnection || e.Cause == trace.CauseDown {
+			x.fail(errConnectionLost)
+		}
+		x.slotName = ""
+		x.stream.remove(x, e.Time+1)
 		return false
 	case trace.ActionDone: // the watch was stopped before it began
 		_, stopped := e.Action.(action.StopWatch)
@@ -259,54 +376,69 @@ func (x *watcher) handleEvent(e *trace.Event) bool {
 // fail ends the watcher's whole stream with err.
 func (x *watcher) fail(err error) { x.stream.finish(err) }
 
-// forward sends a response of the simulated watch to the stream, under the client's watch ID.
-func (x *watcher) forward(r watch.Response) {
-	s := x.stream
-	switch {
-	case r.ID == watch.NoID && r.Canceled && r.Reason == kv.ErrNoLeader.Error():
-		s.finish(kv.ErrNoLeader) // as in etcd, this ends the whole stream
-		return
-	case r.ID == watch.NoID && r.Canceled:
-		s.send(r)
-		return
-	case r.Created || r.Canceled:
-	case len(r.Events) == 0:
-		x.forwardProgress(r)
-		return
-	default:
-		x.idle = false
-		if r.Events = x.filterEvents(r.Events); len(r.Events) == 0 {
-			return
-		}
-	}
-	r.ID = x.id
-	s.send(r)
-}
-
-// filterEvents returns events without the puts or deletes that the watch's NoPut and NoDelete options exclude.
-func (x *watcher) filterEvents(events []kv.Event) []kv.Event {
-	if !x.create.NoPut && !x.create.NoDelete {
-		return events
-	}
-	return slices.DeleteFunc(slices.Clone(events), func(e kv.Event) bool {
-		return x.create.NoPut && e.Kind == kv.EventPut || x.create.NoDelete && e.Kind == kv.EventDelete
-	})
-}
-
-// forwardProgress passes the progress notification r to the stream. If r answers a stream-wide RequestProgress, the
-// responses of all watchers are merged into one notification with their lowest revision.
-func (x *watcher) forwardProgress(r watch.Response) {
-	s := x.stream
-	if !x.progressPending {
+// forward sends a response of the simulated watch to the stream, under the client's watch ID. next is the earliest
+// time for further actions.
+func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
+	if r.ID != watch.NoID || !r.Canceled {
 		r.ID = x.id
-		s.send(r)
+	}
+	switch {
+	case r.Canceled:
+		x.send(p, r)
+	case r.Created:
+		if x.send(p, r); x.canceled {
+			x.cancel(next)
+		} else if x.progressPending {
+			x.requestProgress(next)
+		}
+	case len(r.Events) > 0:
+		x.forwardEvents(p, r)
+	case x.progressPending:
+		x.progressPending, x.progress = false, r.Revision
+	default:
+		x.send(p, r)
+	}
+	if len(r.Events) == 0 {
+		x.stream.mergeProgress(p, next)
+	}
+}
+
+// forwardEvents sends the events that the watcher's filters let pass, in fragments if it allows them.
+func (x *watcher) forwardEvents(p position, r watch.Response) {
+	if x.create.NoPut || x.create.NoDelete {
+		r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool {
+			return x.create.NoPut && e.Kind == kv.EventPut || x.create.NoDelete && e.Kind == kv.EventDelete
+		})
+	}
+	if len(r.Events) == 0 {
 		return
 	}
-	x.progressPending = false
-	if s.progressPending--; s.minProgress == 0 || r.Revision < s.minProgress {
-		s.minProgress = r.Revision
+	x.idle, p.revision = false, r.Events[0].KV.ModRevision
+	x.stream.lastEvent = max(x.stream.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
+	if !x.create.Fragment {
+		x.send(p, r)
+		return
 	}
-	if s.progressPending == 0 {
-		s.send(watch.Response{ID: watch.NoID, Revision: s.minProgress})
+	for _, part := range r.Fragments() {
+		x.send(p, part)
+	}
+}
+
+// send passes r to the stream, behind the watcher's earlier responses and the first one of each earlier watcher.
+func (x *watcher) send(p position, r watch.Response) {
+	s := x.stream
+	if x.announced {
+		x.last = later(p, x.last)
+		s.send(x.last, r)
+		return
+	}
+	x.backlog = append(x.backlog, timedResponse{p, r})
+	for len(s.unannounced) > 0 && len(s.unannounced[0].backlog) > 0 {
+		next, backlog := s.unannounced[0], s.unannounced[0].backlog
+		s.unannounced, s.lastAnnounced = s.unannounced[1:], later(backlog[0].position, s.lastAnnounced)
+		next.backlog, next.announced, next.last = nil, true, s.lastAnnounced
+		for _, r := range backlog {
+			next.send(r.position, r.response)
+		}
 	}
 }

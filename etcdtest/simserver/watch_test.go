@@ -1,7 +1,6 @@
 package simserver
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -100,19 +99,6 @@ func TestSlowReaderMissesNothing(t *testing.T) {
 				t.Fatalf("response = %+v, want the event of revision %d", r, want)
 			}
 			stream.Next()
-		}
-	})
-}
-
-func TestWatchEndsWithoutLeader(t *testing.T) {
-	inBubble(t, func(t *testing.T, c testCluster) {
-		stream := c.Member(2).Watch(c.clientContext("hasleader", "true"))
-		stream.Create(watch.CreateRequest{Span: watchedKey})
-		expectResponses(t, stream, "0 created")
-		c.execute("isolate S2")
-		time.Sleep(10 * time.Second)
-		if !errors.Is(stream.Err(), kv.ErrNoLeader) {
-			t.Errorf("error = %v, want %v", stream.Err(), kv.ErrNoLeader)
 		}
 	})
 }

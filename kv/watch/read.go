@@ -148,10 +148,7 @@ func (h *Hub) batchLen(q *queuedResponse, maxSize int) int {
 // takeFragment removes and returns as much of s.rest as fits into FragmentBytes, and at least one event.
 func (s *Stream) takeFragment() Response {
 	part := s.rest
-	n, size := 1, eventSize(&part.Events[0])
-	for ; n < len(part.Events) && overhead+size+eventSize(&part.Events[n]) <= FragmentBytes; n++ {
-		size += eventSize(&part.Events[n])
-	}
+	n, size := firstFragment(part.Events)
 	s.hub.budget.spendOnEvents(n)
 	if n == len(part.Events) {
 		s.rest = Response{}
@@ -161,4 +158,27 @@ func (s *Stream) takeFragment() Response {
 	part.Fragment, part.Events, s.rest.Events = true, part.Events[:n:n], part.Events[n:]
 	s.inFlight.push(size)
 	return part
+}
+
+// firstFragment returns how many events fit into FragmentBytes, but at least one, and their size.
+func firstFragment(events []kv.Event) (n, size int) {
+	n, size = 1, eventSize(&events[0])
+	for ; n < len(events) && overhead+size+eventSize(&events[n]) <= FragmentBytes; n++ {
+		size += eventSize(&events[n])
+	}
+	return n, size
+}
+
+// Fragments splits r as a Stream does for a watcher that allows fragments.
+func (r Response) Fragments() (parts []Response) {
+	for len(r.Events) > 1 {
+		n, _ := firstFragment(r.Events)
+		if n == len(r.Events) {
+			break
+		}
+		part := r
+		part.Fragment, part.Events, r.Events = true, r.Events[:n:n], r.Events[n:]
+		parts = append(parts, part)
+	}
+	return append(parts, r)
 }

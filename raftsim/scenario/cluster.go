@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -189,6 +190,7 @@ type clusterStatement struct {
 var timingSettings = []setting[raftsim.Config]{
 	rangeSetting("election", func(c *raftsim.Config) *unit.Range { return &c.Timing.Election }),
 	durationSetting("heartbeat", func(c *raftsim.Config) *unit.Time { return &c.Timing.Heartbeat }),
+	ttlSetting("min-ttl", func(c *raftsim.Config) *kv.TTL { return &c.Timing.MinTTL }),
 }
 
 var clocksSettings = []setting[raftsim.Config]{

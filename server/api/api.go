@@ -115,9 +115,16 @@ func (c *Config) bodyTooLarge() error {
 type service struct {
 	config  Config
 	backend server.Backend
+	// cluster is the backend if that is a member of a cluster, and otherwise nil.
+	cluster server.ClusterBackend
 	// stopping ends when the server takes no more requests.
 	stopping context.Context
 	budgets  *budgets
+}
+
+func newService(stopping context.Context, b server.Backend, c Config, budgets *budgets) service {
+	cluster, _ := b.(server.ClusterBackend)
+	return service{c, b, cluster, stopping, budgets}
 }
 
 // fillHeader adds the cluster ID, member ID and term to a response header.

@@ -68,3 +68,13 @@ func (m *methodCounter) countHandled(err error) {
 	}
 	m.handled[min(s.Code(), codes.Unauthenticated)].Inc()
 }
+
+// NewSyncHistogram returns etcd's histogram of WAL sync durations. Use its Observe method as server.Config.OnSync,
+// and add it to Config.Metrics.
+func NewSyncHistogram() prometheus.Histogram {
+	return prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name:    "etcd_disk_wal_fsync_duration_seconds",
+		Help:    "Latency of WAL syncs.",
+		Buckets: prometheus.ExponentialBuckets(0.001, 2, 14),
+	})
+}

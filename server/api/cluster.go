@@ -2,52 +2,120 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/server"
 )
 
-// errSingleMember is returned for every membership change.
+// errSingleMember is returned for every membership change, unless the backend is a server.ClusterBackend.
 var errSingleMember = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
 
-// clusterService implements etcd's Cluster gRPC service. It lists members, and rejects membership changes.
+// clusterService implements etcd's Cluster gRPC service.
 type clusterService struct {
 	pb.UnimplementedClusterServer
 	service
 }
 
-func (s *clusterService) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
-	id := s.backend.Identity()
-	list := []server.Member{{ID: id.Member, Name: s.config.Name, ClientURLs: s.config.ClientURLs}}
-	if peer, ok := s.backend.(server.ClusterBackend); ok {
-		list = peer.Members()
-	}
-	resp := &pb.MemberListResponse{
-		Header: s.fillHeader(&pb.ResponseHeader{}),
-	}
-	for _, m := range list {
-		resp.Members = append(resp.Members, &pb.Member{
-			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: []string{server.PeerURL}, IsLearner: m.Learner,
+// header returns the header of the service's responses, which has no revision.
+func (s *clusterService) header() *pb.ResponseHeader { return s.fillHeader(&pb.ResponseHeader{}) }
+
+func membersToWire(members []server.Member) (list []*pb.Member) {
+	for _, m := range members {
+		list = append(list, &pb.Member{
+			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: m.PeerURLs, IsLearner: m.Learner,
 		})
 	}
-	return resp, nil
+	return list
 }
 
-func (*clusterService) MemberAdd(context.Context, *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
-	return nil, errSingleMember
+func (s *clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+	list := []server.Member{{
+		ID: s.backend.Identity().Member, Name: s.config.Name,
+		ClientURLs: s.config.ClientURLs, PeerURLs: []string{server.PeerURL},
+	}}
+	var err error
+	if s.cluster != nil {
+		list, err = s.cluster.Members(ctx, r.Linearizable)
+	}
+	return &pb.MemberListResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
 }
 
-func (*clusterService) MemberRemove(context.Context, *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
-	return nil, errSingleMember
+func (s *clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
+	if s.cluster == nil {
+		return nil, errSingleMember
+	}
+	id, list, err := s.cluster.AddMember(ctx, r.PeerURLs, r.IsLearner)
+	resp := &pb.MemberAddResponse{Header: s.header(), Members: membersToWire(list)}
+	if i := slices.IndexFunc(list, func(m server.Member) bool { return m.ID == id }); i >= 0 {
+		resp.Member = &pb.Member{ID: id, PeerURLs: list[i].PeerURLs, IsLearner: r.IsLearner}
+	}
+	return resp, wireError(err)
 }
 
-func (*clusterService) MemberUpdate(context.Context, *pb.MemberUpdateRequest) (*pb.MemberUpdateResponse, error) {
-	return nil, errSingleMember
+func (s *clusterService) MemberRemove(
+	ctx context.Context, r *pb.MemberRemoveRequest,
+) (*pb.MemberRemoveResponse, error) {
+	if s.cluster == nil {
+		return nil, errSingleMember
+	}
+	list, err := s.cluster.RemoveMember(ctx, r.ID)
+	return &pb.MemberRemoveResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
 }
 
-func (*clusterService) MemberPromote(context.Context, *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
-	return nil, errSingleMember
+func (s *clusterService) MemberUpdate(
+	ctx context.Context, r *pb.MemberUpdateRequest,
+) (*pb.MemberUpdateResponse, error) {
+	if s.cluster == nil {
+		return nil, errSingleMember
+	}
+	list, err := s.cluster.UpdateMember(ctx, r.ID, r.PeerURLs)
+	return &pb.MemberUpdateResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
 }
+
+func (s *clusterService) MemberPromote(
+	ctx context.Context, r *pb.MemberPromoteRequest,
+) (*pb.MemberPromoteResponse, error) {
+	if s.cluster == nil {
+		return nil, errSingleMember
+	}
+	list, err := s.cluster.PromoteMember(ctx, r.ID)
+	return &pb.MemberPromoteResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
+}
+
+// interceptedBy returns m with each call passed through b.Intercept.
+func (m method) interceptedBy(b server.ClusterBackend) method {
+	unary, stream := m.unary, m.stream
+	if unary != nil {
+		m.unary = func(ctx context.Context, request any) (response any, err error) {
+			_, isStatus := request.(*pb.StatusRequest)
+			read, _ := request.(*pb.RangeRequest)
+			call := server.Call{ServedByLearner: isStatus || read.GetSerializable()}
+			err = b.Intercept(ctx, call, func(ctx context.Context) (err error) {
+				response, err = unary(ctx, request)
+				return err
+			})
+			return response, wireError(err)
+		}
+		return m
+	}
+	call := server.Call{Stream: true, ServedByLearner: m.name == "Snapshot"}
+	m.stream = func(s grpc.ServerStream) error {
+		return wireError(b.Intercept(s.Context(), call, func(ctx context.Context) error {
+			return stream(contextStream{s, ctx})
+		}))
+	}
+	return m
+}
+
+// contextStream is a stream with another context.
+type contextStream struct {
+	grpc.ServerStream
+	ctx context.Context //nolint:containedctx // that of the stream
+}
+
+func (s contextStream) Context() context.Context { return s.ctx }

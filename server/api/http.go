@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,7 +13,10 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/grpc/metadata"
+
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/monitor"
 )
 
 // The paths of the gateway that need special treatment.
@@ -131,15 +135,26 @@ func (b *bufferedResponse) WriteHeader(code int) { b.code = code }
 func (s *Server) newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveScan(metrics, w, r) })
-	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
-	serveChecks(mux, "/livez", b, liveChecks)
-	serveChecks(mux, "/readyz", b, readyChecks)
+	monitor.HandleHealth(mux, b)
 	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		versions := versionResponse{Version, storageVersion, storageVersion}
 		_ = json.NewEncoder(w).Encode(versions) // fails only if the client has disconnected
 	})
-	return mux
+	cluster, ok := b.(server.ClusterBackend)
+	if !ok {
+		return mux
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A member knows its clients by their address.
+		ctx := metadata.NewIncomingContext(r.Context(), metadata.Pairs(server.ClientKey, r.RemoteAddr))
+		if err := cluster.Intercept(ctx, server.Call{ServedByLearner: true}, func(ctx context.Context) error {
+			mux.ServeHTTP(w, r.WithContext(ctx))
+			return nil
+		}); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
 }
 
 // versionResponse is the JSON body of /version.

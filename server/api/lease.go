@@ -6,6 +6,8 @@ import (
 	"io"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/castaway-kv/castaway/kv"
 )
 
 // leaseService implements etcd's Lease gRPC service.
@@ -33,6 +35,16 @@ func (s *leaseService) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest
 }
 
 func (s *leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error {
+	if s.cluster != nil {
+		return s.cluster.KeepAlive(stream.Context(), func() (kv.LeaseID, error) {
+			r, err := stream.Recv()
+			return kv.LeaseID(r.GetID()), err
+		}, func(r kv.LeaseKeepAliveResponse) error {
+			resp := ResponseToWire(r).(*pb.LeaseKeepAliveResponse)
+			s.fillHeader(resp.Header)
+			return stream.Send(resp)
+		})
+	}
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {

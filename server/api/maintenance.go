@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/etcddb"
 )
 
@@ -30,7 +29,10 @@ func (s *maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Sta
 		Header: s.newHeader(), Version: Version, StorageVersion: storageVersion, Leader: now.Leader,
 		DbSize: size, DbSizeInUse: size, DbSizeQuota: s.config.Quota,
 		RaftTerm: uint64(now.Term), RaftIndex: uint64(now.Index), RaftAppliedIndex: uint64(now.Applied),
-		DowngradeInfo: &pb.DowngradeInfo{},
+		IsLearner: now.Learner, DowngradeInfo: &pb.DowngradeInfo{},
+	}
+	if now.Leader == 0 {
+		resp.Errors = append(resp.Errors, kv.ErrNoLeader.Error())
 	}
 	for _, a := range now.Alarms {
 		resp.Errors = append(resp.Errors, formatAlarm(a))
@@ -90,8 +92,8 @@ func foldHash(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
 
 // MoveLeader transfers leadership. In a single-member cluster, the only valid target is the member itself.
 func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
-	if peer, ok := s.backend.(server.ClusterBackend); ok {
-		if err := peer.MoveLeader(ctx, r.TargetID); err != nil {
+	if s.cluster != nil {
+		if err := s.cluster.MoveLeader(ctx, r.TargetID); err != nil {
 			return nil, wireError(err)
 		}
 	} else if r.TargetID != s.backend.Identity().Member {

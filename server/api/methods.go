@@ -48,6 +48,9 @@ func (m *method) is(t trait) bool { return m.traits&t != 0 }
 func (s service) methods() (all []method) {
 	add := func(service string, methods ...method) {
 		for _, m := range methods {
+			if s.cluster != nil {
+				m = m.interceptedBy(s.cluster)
+			}
 			m.name = "/" + service + "/" + m.name
 			all = append(all, m)
 		}
@@ -134,7 +137,7 @@ func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc,
 // Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b. Unlike a Server, it
 // does not protect the process from its clients.
 func Register(g *grpc.Server, b server.Backend, c Config) {
-	methods := service{c, b, context.Background(), &budgets{}}.methods()
+	methods := newService(context.Background(), b, c, &budgets{}).methods()
 	register(g, methods, func(d *grpc.ServiceDesc, name string, m *method) {
 		if m.unary != nil {
 			d.Methods = append(d.Methods, grpc.MethodDesc{MethodName: name, Handler: m.handleUnary})

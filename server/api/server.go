@@ -23,6 +23,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/monitor"
 )
 
 const (
@@ -87,7 +88,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := s.newStatusHandler(b, newMetrics(b, c.Quota,
+	status := s.newStatusHandler(b, monitor.Metrics(b, c.Quota,
 		append(c.Metrics, s.calls.started, s.calls.handled, s.calls.received, s.calls.sent)...))
 	handler, err := s.newHTTPHandler(status)
 	if err != nil {
@@ -95,7 +96,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	}
 	s.http, s.status = s.newHTTPServer(handler), s.newHTTPServer(s.limit(status, nil))
 	s.grpc, s.gatewayServer = s.newGRPCServer(s.clientOptions()...), s.newGRPCServer()
-	methods := service{c, b, s.stopping, &s.budgets}.methods()
+	methods := newService(s.stopping, b, c, &s.budgets).methods()
 	register(s.grpc, methods, s.describe(false))
 	register(s.gatewayServer, methods, s.describe(true))
 

@@ -160,24 +160,6 @@ func TestSingleMember(t *testing.T) {
 	})
 }
 
-// leaderlessCluster is a ClusterBackend with two members and no leader.
-type leaderlessCluster struct{ server.Backend }
-
-func (leaderlessCluster) Members() []server.Member {
-	return []server.Member{{ID: 1}, {ID: 2, Learner: true}}
-}
-
-func (leaderlessCluster) MoveLeader(context.Context, uint64) error { return kv.ErrNoLeader }
-
-func TestClusterBackend(t *testing.T) {
-	withServer(t, Config{}, func(f *fixture) {
-		urls := []string{server.PeerURL}
-		f.expect("members", must(f.MemberList(f.ctx, &pb.MemberListRequest{})).Members,
-			[]*pb.Member{{ID: 1, PeerURLs: urls}, {ID: 2, PeerURLs: urls, IsLearner: true}})
-		f.expect("transfer", errorOf(f.MoveLeader(f.ctx, &pb.MoveLeaderRequest{TargetID: 1})), rpctypes.ErrGRPCNoLeader)
-	}, func(b server.Backend) server.Backend { return leaderlessCluster{b} })
-}
-
 func TestAuthIsDisabled(t *testing.T) {
 	withServer(t, Config{}, func(f *fixture) {
 		f.expect("enabled", must(f.AuthStatus(f.ctx, &pb.AuthStatusRequest{})).Enabled, false)

@@ -35,6 +35,9 @@ soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every i
 soak-compat: ## Run 10,000 random programs on etcd and on our store.
 	cd tools/compat && $(SOAK_TEST) . -v -run '^TestPrograms$$' -rapid.checks=$(or $(RUNS),10000)
 
+soak-faults: ## Apply the same faults to three etcd processes and to the simulation, and compare what clients get.
+	cd tools/compat && $(SOAK_TEST) . -v -run '^TestFaults$$' -all-faults
+
 soak-v2: ## Compare the v2 API with etcd 3.5 on 1,000 random programs (ARGS=-update records its responses).
 	cd tools/compat && $(SOAK_TEST) . -v -run '^TestV2' -etcd35 -rapid.checks=$(or $(RUNS),1000) $(ARGS)
 

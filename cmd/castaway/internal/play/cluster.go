@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -86,7 +87,7 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d",
 			action.MaxMembers, o.members)
 	}
-	c := raftsim.DefaultConfig(o.members)
+	c := simserver.DefaultConfig(o.members)
 	// Every parsed scenario has a client for interactively typed commands. Add that client here too, so that a run
 	// saved as a scenario replays identically.
 	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}}
@@ -95,7 +96,7 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 		if err != nil {
 			return c, err
 		}
-		c, o.bug = s.Config(), s.Bug()
+		c, o.bug = simserver.ScenarioConfig(s), s.Bug()
 	}
 	if o.seed != "" {
 		n, err := strconv.ParseUint(o.seed, 10, 64)

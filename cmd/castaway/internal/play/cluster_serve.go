@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -30,7 +28,7 @@ import (
 type servedCluster struct {
 	cluster *simserver.Cluster
 	members int
-	ports   []*simserver.Port
+	ports   *simserver.Ports
 	serving sync.WaitGroup
 
 	mu sync.Mutex
@@ -48,12 +46,13 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 		return err
 	}
 	s := &servedCluster{members: config.Members, out: out}
+	simserver.Elect(world) // without a leader, clients wait
 	s.cluster = simserver.Start(world, s.printEvent)
 	defer s.stop()
 	if err := s.cluster.Await(ctx, hasStarted); err != nil {
 		return cli.Failure(err)
 	}
-	urls, err := s.listen(ctx, o.port)
+	urls, err := s.listen(o.port)
 	if err != nil {
 		return cli.Failure(err)
 	}
@@ -125,20 +124,12 @@ func (s *servedCluster) printEvent(e *trace.Event) {
 
 // listen serves the members on consecutive localhost ports starting at firstPort, and returns their URLs. If firstPort
 // is 0, it uses any free ports.
-func (s *servedCluster) listen(ctx context.Context, firstPort uint16) (urls []string, err error) {
-	for i := range s.members {
-		address := "127.0.0.1:0"
-		if firstPort != 0 {
-			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(int(firstPort)+i))
-		}
-		p, err := s.cluster.Member(raft.ID(i+1)).Open(ctx, address, s.nextClientName)
-		if err != nil {
-			return nil, fmt.Errorf("%w; choose other ports with --port", err)
-		}
-		s.ports = append(s.ports, p)
-		urls = append(urls, p.URL)
+func (s *servedCluster) listen(firstPort uint16) (urls []string, err error) {
+	s.ports, err = s.cluster.Listen(simserver.ListenConfig{FirstPort: firstPort, NextClientName: s.nextClientName})
+	if err != nil {
+		return nil, fmt.Errorf("%w; choose other ports with --port", err)
 	}
-	return urls, nil
+	return s.ports.URLs(), nil
 }
 
 // nextClientName returns the simulator's client name for a new connection: c1, c2 and so on.
@@ -234,8 +225,8 @@ func formatMembers(w *raftsim.World) string {
 // stop shuts down the simulation and its listeners, and waits for the playground's HTTP server to exit.
 func (s *servedCluster) stop() {
 	s.cluster.Close()
-	for _, p := range s.ports {
-		p.Close()
+	if s.ports != nil {
+		_ = s.ports.Close() // the run is over
 	}
 	s.serving.Wait()
 }

@@ -1,4 +1,5 @@
-package api
+// Package monitor serves what etcd offers to monitoring systems over HTTP: health checks and metrics.
+package monitor
 
 import (
 	"context"
@@ -13,11 +14,19 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// HandleHealth adds /health, /livez and /readyz to mux.
+func HandleHealth(mux *http.ServeMux, b server.Backend) {
+	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
+	serveChecks(mux, "/livez", b, liveChecks)
+	serveChecks(mux, "/readyz", b, readyChecks)
+}
+
 // serveHealth serves /health exactly as etcd does, which includes not setting a Content-Type. The query parameter
-// "exclude" names alarms to ignore.
+// "exclude" names alarms to ignore, and "serializable=true" checks only the member itself.
 func serveHealth(w http.ResponseWriter, r *http.Request, b server.Backend) {
 	resp, code := healthResponse{Health: "true"}, http.StatusOK
-	if why := unhealthyReason(r.Context(), b, r.URL.Query()["exclude"]); why != "" {
+	query := r.URL.Query()
+	if why := unhealthyReason(r.Context(), b, query["exclude"], query.Get("serializable") == "true"); why != "" {
 		resp, code = healthResponse{"false", why}, http.StatusServiceUnavailable
 	}
 	w.WriteHeader(code)
@@ -31,7 +40,7 @@ type healthResponse struct {
 }
 
 // unhealthyReason returns why the server is unhealthy, or "" if it is healthy.
-func unhealthyReason(ctx context.Context, b server.Backend, excluded []string) string {
+func unhealthyReason(ctx context.Context, b server.Backend, excluded []string, serializable bool) string {
 	for _, a := range b.Status().Alarms {
 		name := "NOSPACE"
 		if a.Alarm == kv.Corrupt {
@@ -41,7 +50,13 @@ func unhealthyReason(ctx context.Context, b server.Backend, excluded []string) s
 			return "ALARM " + name
 		}
 	}
-	if err := checkProgress(ctx, b); err != nil {
+	check := checkProgress
+	if serializable {
+		check = checkRead
+	} else if b.Status().Leader == 0 {
+		return "RAFT NO LEADER"
+	}
+	if err := check(ctx, b); err != nil {
 		return "RANGE ERROR:" + err.Error()
 	}
 	return ""
@@ -63,18 +78,24 @@ var (
 	}
 )
 
-// checkRead is a health check that passes if b can serve a linearizable read.
+// checkRead is a health check that passes if b can serve a serializable read.
 func checkRead(ctx context.Context, b server.Backend) error {
-	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}})
+	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: true})
 	return err
 }
 
-// checkProgress is like checkRead, but also fails while the disk is stalled. In etcd, that blocks linearizable reads.
+// checkProgress is a health check that passes if b can serve a linearizable read. It also fails while the disk is
+// stalled, which blocks such reads in etcd. A learner serves none, so it only needs a leader.
 func checkProgress(ctx context.Context, b server.Backend) error {
-	if b.Status().DiskStalled {
+	status := b.Status()
+	switch {
+	case status.DiskStalled:
 		return fmt.Errorf("%w: the disk does not respond", kv.ErrTimeout)
+	case status.Learner && status.Leader == 0:
+		return kv.ErrNoLeader
 	}
-	return checkRead(ctx, b)
+	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: status.Learner})
+	return err
 }
 
 // checkNotCorrupt is a health check that fails while the CORRUPT alarm is raised.
@@ -87,8 +108,13 @@ func checkNotCorrupt(_ context.Context, b server.Backend) error {
 	return nil
 }
 
-// checkNotLearner is a health check that always passes, because a single-member cluster has no learners.
-func checkNotLearner(context.Context, server.Backend) error { return nil }
+// checkNotLearner is a health check that fails while the member has no vote.
+func checkNotLearner(_ context.Context, b server.Backend) error {
+	if b.Status().Learner {
+		return errors.New("not supported for learner")
+	}
+	return nil
+}
 
 // serveChecks registers a handler at path that runs all health checks, and one at path/name for each single check.
 func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []healthCheck) {

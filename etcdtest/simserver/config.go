@@ -1,0 +1,73 @@
+package simserver
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// etcdTiming is what etcd makes of its default --heartbeat-interval and --election-timeout.
+var etcdTiming = raftsim.Timing{
+	Election:  unit.Range{Min: unit.Second, Max: 2 * unit.Second},
+	Heartbeat: 100 * unit.Millisecond,
+	MinTTL:    2,
+}
+
+// DefaultConfig is like raftsim.DefaultConfig, but has etcd's timing: a heartbeat every 100 ms, election timeouts of
+// 1 to 2 s, and leases of at least 2 s. As in etcd, it follows that a request times out after 7 s.
+func DefaultConfig(members int) raftsim.Config {
+	c := raftsim.DefaultConfig(members)
+	c.Timing = etcdTiming
+	return c
+}
+
+// ScenarioConfig returns the configuration with which s serves real clients. If s has neither a timing statement nor
+// a bug, it gets etcd's timing. Its actions may then be due before the first election timeout, so S1 campaigns at once,
+// unless s itself chooses a member for that.
+func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
+	c := s.Config()
+	if s.Bug() != "" {
+		return c // the bug shows only with the timing for which the scenario was made
+	}
+	for statement := range s.Lines() {
+		if strings.HasPrefix(statement, "timing ") {
+			return c
+		}
+	}
+	c.Timing = etcdTiming
+	if !slices.ContainsFunc(c.Schedule, func(s action.Scheduled) bool {
+		_, campaigns := s.Action.(action.Timeout)
+		return campaigns && s.At < etcdTiming.Election.Min
+	}) {
+		first := action.Scheduled{At: unit.Microsecond, Action: action.Timeout{Member: 1}}
+		i := 0
+		for i < len(c.Schedule) && c.Schedule[i].At <= first.At {
+			i++
+		}
+		c.Schedule = slices.Insert(c.Schedule, i, first)
+	}
+	return c
+}
+
+// Elect runs w until it has a leader and the news has reached the other members, so that clients need not wait for
+// the first election. Call it before Start. It returns false if there is no leader after ten election timeouts.
+func Elect(w *raftsim.World) bool {
+	timing := w.Config().Timing
+	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*timing.Election.Max) {
+		return false
+	}
+	first := w.Replica(w.Leader()).Node().Last().Index
+	w.RunWhile(func(w *raftsim.World) bool {
+		for _, id := range w.MemberIDs() {
+			if r := w.Replica(id); r != nil && (r.Node().Leader() == 0 || r.Applied() < first) {
+				return true
+			}
+		}
+		return false
+	}, 2*timing.Heartbeat)
+	return true
+}

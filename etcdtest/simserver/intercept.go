@@ -1,0 +1,103 @@
+package simserver
+
+import (
+	"context"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Intercept implements server.ClusterBackend. As in etcd, a learner refuses most calls, and so does a member without a
+// leader if the client requires one. A stream that requires a leader ends after three election timeouts without one.
+//
+// A call that never enters the simulation still takes a round trip. Otherwise a client that retries without a pause
+// would keep virtual time from advancing.
+func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(context.Context) error) error {
+	began := time.Now()
+	defer func() {
+		if time.Since(began) < time.Duration(2*m.cluster.config.Network.Latency.Min) {
+			m.cluster.sleep(ctx, m.cluster.roundTrip())
+		}
+	}()
+	leaderless, err := m.admit(call, requiresLeader(ctx))
+	if err != nil {
+		return err
+	}
+	if leaderless == nil {
+		return handle(ctx)
+	}
+	streamCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(leaderless, cancel)()
+	if err = handle(streamCtx); leaderless.Err() != nil {
+		return kv.ErrNoLeader
+	}
+	return err
+}
+
+// admit returns an error if the member refuses a call. For a stream that needs a leader, it returns a context that ends
+// when the stream must.
+func (m *Member) admit(call server.Call, needsLeader bool) (leaderless context.Context, err error) {
+	// The call may arrive in the instant of an event. It must see the state after it, whichever goroutine runs first.
+	m.cluster.catchUp()
+	m.cluster.mu.Lock()
+	defer m.cluster.mu.Unlock()
+	switch {
+	case !m.up:
+		return nil, server.ErrStopped
+	case !call.ServedByLearner && m.isLearner(m.cluster.world.Replica(m.id)):
+		return nil, kv.ErrNotSupportedForLearner
+	case needsLeader && m.leader == 0:
+		return nil, kv.ErrNoLeader
+	case needsLeader && call.Stream:
+		if m.leaderless == nil {
+			m.leaderless, m.cancelLeaderless = context.WithCancel(context.Background())
+		}
+		return m.leaderless, nil
+	}
+	return nil, nil //nolint:nilnil // the call is admitted without a condition
+}
+
+// startLeaderlessTimer ends the streams that require a leader in three election timeouts.
+func (m *Member) startLeaderlessTimer() {
+	if m.leaderless != nil {
+		m.leaderlessTimer = time.AfterFunc(time.Duration(3*m.cluster.config.Timing.Election.Min), m.cancelLeaderless)
+	}
+}
+
+// stopLeaderlessTimer undoes startLeaderlessTimer.
+func (m *Member) stopLeaderlessTimer() {
+	if m.leaderlessTimer != nil && !m.leaderlessTimer.Stop() {
+		m.leaderless = nil // it has been canceled, so new streams need another
+	}
+	m.leaderlessTimer = nil
+}
+
+// catchUp runs the simulation up to the current time, unless the cluster is closed.
+func (c *Cluster) catchUp() {
+	select {
+	case <-c.closing:
+	default:
+		c.advance() // if there was anything to do, the timer of Cluster.run is due too, and will be set again
+	}
+}
+
+// roundTrip returns the mean time of a round trip between a client and a member.
+func (c *Cluster) roundTrip() time.Duration {
+	return time.Duration(c.config.Network.Latency.Min + c.config.Network.Latency.Max)
+}
+
+// sleep waits for d, or until ctx or the cluster ends.
+func (c *Cluster) sleep(ctx context.Context, d time.Duration) {
+	if d <= 0 {
+		return
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	case <-c.closing:
+	}
+}

@@ -1,0 +1,183 @@
+//go:build unix
+
+package compat
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+// etcdCluster is a faultyCluster of etcd processes with their default timing. Clients reach them on Unix sockets, and
+// other members through a relay that stands still during a partition.
+type etcdCluster struct {
+	t            *testing.T
+	ctx          context.Context //nolint:containedctx // ends the processes
+	program, dir string
+	processes    []*exec.Cmd
+
+	mu       sync.Mutex
+	changed  sync.Cond
+	peerURLs []string
+	// isolated is the peer URL of the member that is isolated, or "".
+	isolated string
+}
+
+func startEtcdCluster(t *testing.T, program string) *etcdCluster {
+	dir, err := os.MkdirTemp("", "compat") // t.TempDir's path can be too long for a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &etcdCluster{t: t, ctx: beforeTimeout(t), program: program, dir: dir}
+	c.changed.L = &c.mu
+	t.Cleanup(func() {
+		c.setIsolated("")
+		for _, p := range c.processes {
+			if p != nil {
+				_ = p.Wait() // its context has ended
+			}
+		}
+		_ = os.RemoveAll(dir)
+	})
+	for range 3 {
+		c.newPeerURL()
+	}
+	for member := range 3 {
+		c.start(member, "new")
+	}
+	return c
+}
+
+func (c *etcdCluster) path(name string, member int) string {
+	return filepath.Join(c.dir, fmt.Sprint(name, member))
+}
+
+// start starts a member's process. state is its --initial-cluster-state.
+func (c *etcdCluster) start(member int, state string) {
+	var peers []string
+	for i, url := range c.peerURLs {
+		peers = append(peers, memberName(i)+"="+url)
+	}
+	clientURL := "unix://" + c.path("client", member)
+	cmd := exec.CommandContext(c.ctx, c.program, "--name", memberName(member), "--data-dir", c.path("data", member),
+		"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
+		"--listen-peer-urls", "unix://"+c.path("peer", member), "--initial-advertise-peer-urls", c.peerURLs[member],
+		"--initial-cluster", strings.Join(peers, ","), "--initial-cluster-state", state,
+		"--unsafe-no-fsync", "--log-level", "panic")
+	cmd.Stderr = c.t.Output()
+	if err := cmd.Start(); err != nil {
+		c.t.Fatal(err)
+	}
+	c.processes[member] = cmd
+}
+
+func (c *etcdCluster) startAdded(member int) { c.start(member, "existing") }
+
+// newPeerURL starts the relay for one more member.
+func (c *etcdCluster) newPeerURL() string {
+	l, err := new(net.ListenConfig).Listen(c.ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { _ = l.Close() })
+	url, socket := "http://"+l.Addr().String(), c.path("peer", len(c.peerURLs))
+	c.peerURLs, c.processes = append(c.peerURLs, url), append(c.processes, nil)
+	go func() {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+			go c.relay(conn, url, socket)
+		}
+	}()
+	return url
+}
+
+// senderHeader is the HTTP header by which a Raft connection names its origin.
+var senderHeader = regexp.MustCompile(`(?i)X-PeerURLs: (\S+)`)
+
+// relay passes data between a connection from a member, and the member that has the given peer URL and socket.
+func (c *etcdCluster) relay(conn net.Conn, url, socket string) {
+	defer func() { _ = conn.Close() }()
+	member, err := new(net.Dialer).DialContext(c.ctx, "unix", socket)
+	if err != nil {
+		return
+	}
+	requests := bufio.NewReader(conn)
+	_, _ = requests.Peek(1) // an error comes again
+	head, _ := requests.Peek(requests.Buffered())
+	sender := url
+	if match := senderHeader.FindSubmatch(head); match != nil {
+		sender = string(match[1])
+	}
+	pass := func(read func([]byte) (int, error), to net.Conn) {
+		defer func() { _ = to.Close() }()
+		for buffer := make([]byte, 32<<10); ; {
+			n, err := read(buffer)
+			c.mu.Lock()
+			for c.isolated == url || c.isolated == sender {
+				c.changed.Wait()
+			}
+			c.mu.Unlock()
+			if _, failed := to.Write(buffer[:n]); err != nil || failed != nil {
+				return
+			}
+		}
+	}
+	go pass(member.Read, conn)
+	pass(requests.Read, member)
+}
+
+func (c *etcdCluster) setIsolated(url string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isolated = url
+	c.changed.Broadcast()
+}
+
+func (c *etcdCluster) inject(f fault, member int) {
+	var err error
+	switch p := c.processes[member]; f {
+	case kill:
+		err = p.Process.Kill()
+		_ = p.Wait() // it reports the signal
+	case restart:
+		c.start(member, "existing")
+	case pause:
+		err = p.Process.Signal(syscall.SIGSTOP)
+	case resume:
+		err = p.Process.Signal(syscall.SIGCONT)
+	case isolate:
+		c.setIsolated(c.peerURLs[member])
+	case heal:
+		c.setIsolated("")
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *etcdCluster) clientConfig(members ...int) clientv3.Config {
+	config := clientv3.Config{Logger: zap.NewNop()}
+	for _, member := range members {
+		config.Endpoints = append(config.Endpoints, "unix://"+c.path("client", member))
+	}
+	return config
+}
+
+func (c *etcdCluster) address(member int) (network, address string) {
+	return "unix", c.path("client", member)
+}

@@ -1,0 +1,326 @@
+//go:build unix
+
+package compat
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+)
+
+var allFaults = flag.Bool("all-faults", false,
+	"let TestFaults also compare the outcomes that take minutes, or need a machine that is not overloaded")
+
+// differences lists the outcomes in which the simulation is meant to differ. See docs/reference/compatibility.md.
+var differences = []string{"healthy: user add"}
+
+// TestFaults applies the same faults to three etcd processes and to simulated clusters, and compares what clients get.
+// The simulation runs twice: in virtual time with etcdtest's client, and on TCP ports with the stock client.
+func TestFaults(t *testing.T) {
+	program := buildEtcd(t)
+	var etcd, virtual, ports map[string]string
+	var runs sync.WaitGroup
+	runs.Go(func() {
+		t.Run("etcd", func(t *testing.T) { etcd = probeAll(beforeTimeout(t), t, startEtcdCluster(t, program)) })
+	})
+	runs.Go(func() {
+		t.Run("ports", func(t *testing.T) {
+			ports = probeAll(beforeTimeout(t), t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), true})
+		})
+	})
+	t.Run("virtual", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			virtual = probeAll(ctx, t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), false})
+		})
+	})
+	if runs.Wait(); t.Failed() {
+		return
+	}
+	equal := 0
+	for _, name := range slices.Sorted(maps.Keys(etcd)) {
+		want := etcd[name]
+		inBubble, probed := virtual[name] // it has no HTTP
+		same := ports[name] == want && (!probed || inBubble == want)
+		if t.Logf("%-72s %s", name, want); same == slices.Contains(differences, name) {
+			t.Errorf("%s:\n  etcd:            %s\n  on ports:        %s\n  in virtual time: %s",
+				name, want, ports[name], inBubble)
+		}
+		if same {
+			equal++
+		}
+	}
+	t.Logf("%d of %d outcomes are equal", equal, len(etcd))
+}
+
+// fault is an action of the scenario language that applies to one member.
+type fault string
+
+const (
+	kill, restart fault = "kill", "restart"
+	pause, resume fault = "pause", "resume"
+	isolate, heal fault = "isolate", "heal"
+)
+
+// faultyCluster starts with the members 0, 1 and 2.
+type faultyCluster interface {
+	inject(f fault, member int)
+	// clientConfig returns the configuration of a client of the given members.
+	clientConfig(members ...int) clientv3.Config
+	// address returns where a member serves HTTP, or "" if it does not.
+	address(member int) (network, address string)
+	// newPeerURL returns the peer URL for the next member, and startAdded starts that member once it has been added.
+	newPeerURL() string
+	startAdded(member int)
+}
+
+func memberName(member int) string { return fmt.Sprint("S", member+1) }
+
+// simulatedCluster is a faultyCluster in the simulator. It is reached through TCP ports, or within the process.
+type simulatedCluster struct {
+	*etcdtest.Cluster
+	ports bool
+}
+
+func (c simulatedCluster) inject(f fault, member int) {
+	if f == heal {
+		c.Do(string(f))
+	} else {
+		c.Do(string(f) + " " + memberName(member))
+	}
+}
+
+func (c simulatedCluster) clientConfig(members ...int) clientv3.Config {
+	config := clientv3.Config{Logger: zap.NewNop()}
+	if !c.ports {
+		config = c.Config()
+	}
+	config.Endpoints = nil
+	for _, member := range members {
+		url := "http://" + memberName(member) + ":2379"
+		if c.ports {
+			url = c.Endpoints()[member]
+		}
+		config.Endpoints = append(config.Endpoints, url)
+	}
+	return config
+}
+
+func (c simulatedCluster) address(member int) (network, address string) {
+	if !c.ports {
+		return "", ""
+	}
+	return "tcp", strings.TrimPrefix(c.Endpoints()[member], "http://")
+}
+
+func (simulatedCluster) newPeerURL() string { return "http://127.0.0.1:1" }
+func (simulatedCluster) startAdded(int)     {}
+
+// prober applies faults to a cluster, and records the outcomes of calls.
+type prober struct {
+	faultyCluster
+	t   *testing.T
+	ctx context.Context //nolint:containedctx // ends before the test's timeout
+	// clients holds a client of each member, and ids the members' IDs.
+	clients []*clientv3.Client
+	ids     []uint64
+	// The members by their role when the cluster was last healthy.
+	leader, follower, other int
+
+	running  sync.WaitGroup
+	mu       sync.Mutex
+	outcomes map[string]string
+}
+
+// A probe makes calls, and returns their outcome: an error, or a value to compare.
+type probe func(context.Context) any
+
+// observe runs a probe in the background, and records the class of its outcome. A patience of 0 sets no limit.
+func (p *prober) observe(name string, patience time.Duration, run probe) {
+	p.running.Go(func() {
+		ctx, cancel := context.WithCancel(p.ctx)
+		defer cancel()
+		if patience > 0 {
+			ctx, cancel = context.WithTimeout(ctx, patience)
+			defer cancel()
+		}
+		p.record(name, run(ctx))
+	})
+}
+
+// observeHealthy runs a probe that needs a healthy cluster, and waits for it. A busy machine can cause an election at
+// any time, so an outcome counts only if no election or overload is to blame.
+func (p *prober) observeHealthy(name string, run probe) {
+	p.await(name, func(ctx context.Context) bool {
+		outcome := run(ctx)
+		p.record(name, outcome)
+		return !transient.MatchString(classify(outcome))
+	})
+}
+
+var transient = regexp.MustCompile("timed out|leader changed|no leader|unhealthy cluster|^" + noResponse)
+
+func (p *prober) record(name string, outcome any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.outcomes[name] = classify(outcome)
+}
+
+const noResponse = "no response"
+
+// classify describes an outcome without the details that depend on chance.
+func classify(outcome any) string {
+	err, isError := outcome.(error)
+	etcdError, isEtcdError := errors.AsType[rpctypes.EtcdError](err)
+	switch {
+	case outcome == nil:
+		return "ok"
+	case !isError:
+		return fmt.Sprint(outcome)
+	case errors.Is(err, context.DeadlineExceeded), status.Code(err) == codes.DeadlineExceeded:
+		return noResponse
+	case isEtcdError: // a timeout's possible reason depends on who wins the election
+		text, _, _ := strings.Cut(err.Error(), ", possibly due to")
+		return fmt.Sprint(etcdError.Code(), ": ", text)
+	case status.Code(err) == codes.Unavailable:
+		return "connection lost"
+	}
+	return err.Error()
+}
+
+// errorOnly makes the error of a call its outcome.
+func errorOnly[T any](_ T, err error) any { return err }
+
+// await waits until a condition holds. Each check may take ten seconds, which is longer than etcd's request timeout.
+func (p *prober) await(what string, condition func(context.Context) bool) {
+	for ; ; time.Sleep(50 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
+		holds := condition(ctx)
+		if cancel(); holds {
+			return
+		}
+		if p.ctx.Err() != nil {
+			p.t.Fatalf("%s: still waiting at the end of the test", what)
+		}
+	}
+}
+
+// connect returns a new client of the given members.
+func (p *prober) connect(members ...int) *clientv3.Client {
+	client, err := clientv3.New(p.clientConfig(members...))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(func() { _ = client.Close() })
+	return client
+}
+
+// putWithin writes a key, and gives up after the given time.
+func (p *prober) putWithin(client *clientv3.Client, patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	defer cancel()
+	_, err := client.Put(ctx, "k", "v")
+	return err
+}
+
+// writeAgain writes until that succeeds, and returns an error only if ctx ends first.
+func (p *prober) writeAgain(ctx context.Context, client *clientv3.Client) error {
+	for p.putWithin(client, time.Second) != nil && ctx.Err() == nil {
+		time.Sleep(20 * time.Millisecond)
+	}
+	return ctx.Err()
+}
+
+func (p *prober) status(ctx context.Context, member int) (*clientv3.StatusResponse, error) {
+	return p.clients[member].Status(ctx, p.clients[member].Endpoints()[0])
+}
+
+// settle waits for all probes, and then until each of the three members accepts writes. It connects new clients, which
+// are not backing off, and finds the leader.
+func (p *prober) settle() {
+	p.running.Wait()
+	p.clients, p.ids = nil, make([]uint64, 3)
+	for member := range 3 {
+		p.clients = append(p.clients, p.connect(member))
+		if err := p.writeAgain(p.ctx, p.clients[member]); err != nil {
+			p.t.Fatalf("%s accepts no writes: %v", memberName(member), err)
+		}
+	}
+	p.await("a leader", func(ctx context.Context) (found bool) {
+		for member := range 3 {
+			s, err := p.status(ctx, member)
+			if err != nil {
+				return false
+			}
+			if p.ids[member] = s.Header.MemberId; s.Leader == s.Header.MemberId {
+				p.leader, p.follower, p.other, found = member, (member+1)%3, (member+2)%3, true
+			}
+		}
+		return found
+	})
+}
+
+// grant returns a new lease.
+func (p *prober) grant(ttl int64) (id clientv3.LeaseID) {
+	p.await("a lease", func(ctx context.Context) bool {
+		r, err := p.clients[p.leader].Grant(ctx, ttl)
+		if err == nil {
+			id = r.ID
+		}
+		return err == nil
+	})
+	return id
+}
+
+// observeHTTP records the status code of a GET request, and the parts of the body that match a pattern.
+func (p *prober) observeHTTP(name string, member int, path, pattern string) {
+	network, address := p.address(member)
+	if address == "" {
+		return
+	}
+	client := http.Client{Transport: &http.Transport{
+		DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		},
+	}}
+	p.observe(name+" "+path, 0, func(ctx context.Context) any {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost"+path, nil)
+		if err != nil {
+			return err
+		}
+		response, err := client.Do(request)
+		if failure, ok := errors.AsType[*net.OpError](err); ok {
+			return failure.Op + " fails"
+		} else if err != nil {
+			return err
+		}
+		body, err := io.ReadAll(response.Body)
+		if err := errors.Join(err, response.Body.Close()); err != nil {
+			return err
+		}
+		parts := regexp.MustCompile("(?m)"+pattern).FindAllString(string(body), -1)
+		return fmt.Sprint(response.StatusCode, slices.Sorted(slices.Values(parts)))
+	})
+}
