@@ -81,6 +81,13 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 	if err := os.CopyFS(dir, os.DirFS(n.config.Dir)); err != nil {
 		t.Fatal(err)
 	}
+	sizes, err := (&faultyDisk{dir: dir}).sizes("log/*/*")
+	for path, size := range sizes { // two sectors of the allocated zeros stand for all of them
+		err = errors.Join(err, os.Truncate(path, size+1024))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }
 

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"encoding/binary"
 	"errors"
 	"maps"
 	"math/rand/v2"
@@ -122,7 +123,7 @@ func (d *faultyDisk) partialWrite(pattern string, write func() error) error {
 	return errDisk
 }
 
-// sizes returns the sizes of some files.
+// sizes returns the sizes of some files, without the space that a log file has only allocated.
 func (d *faultyDisk) sizes(pattern string) (map[string]int64, error) {
 	paths, err := filepath.Glob(filepath.Join(d.dir, pattern))
 	if err != nil {
@@ -134,9 +135,28 @@ func (d *faultyDisk) sizes(pattern string) (map[string]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		sizes[path] = info.Size()
+		if sizes[path] = info.Size(); info.Size() == files.SegmentSize {
+			data, err := os.ReadFile(path)
+			if err != nil {
+				return nil, err
+			}
+			sizes[path] = writtenBytes(data)
+		}
 	}
 	return sizes, nil
+}
+
+// writtenBytes returns where the records of a log file end, by following their length prefixes.
+func writtenBytes(data []byte) int64 {
+	end := 0
+	for end < len(data) {
+		length, n := binary.Uvarint(data[end:])
+		if length == 0 {
+			break
+		}
+		end += n + int(min(length, files.SegmentSize))
+	}
+	return int64(min(end, len(data)))
 }
 
 // markSynced records that the log is durable, except for stale files.
@@ -173,8 +193,10 @@ func (d *faultyDisk) losePower() error {
 		if err != nil {
 			return err
 		}
-		data = data[:durable+d.random.Int64N(size-durable+1)]
-		for from := int(durable); from < len(data); from = (from/512 + 1) * 512 {
+		if len(data) != files.SegmentSize || d.random.IntN(4) == 0 { // an allocated file usually keeps its size
+			data = data[:durable+d.random.Int64N(size-durable+1)]
+		}
+		for from := int(durable); from < min(len(data), int(size)); from = (from/512 + 1) * 512 {
 			if d.random.IntN(3) == 0 {
 				clear(data[from:min(len(data), (from/512+1)*512)])
 			}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -121,7 +122,7 @@ func TestRepairInterrupted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data[len(data)*3/4] ^= 1
+		data[len(bytes.TrimRight(data, "\x00"))*3/4] ^= 1
 		if err := os.WriteFile(file, data, 0o600); err != nil {
 			t.Fatal(err)
 		}

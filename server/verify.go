@@ -59,14 +59,10 @@ func Verify(dir string) (Report, error) {
 	if _, err := readIdentity(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, err
 	}
-	for i, segment := range log.Segments {
+	for _, segment := range log.Segments {
 		r.Bytes += int64(len(segment))
-		if recovered.Torn && i == recovered.End.Segment {
-			r.Torn += int64(len(segment)) - recovered.End.Size
-		} else if recovered.Torn && i > recovered.End.Segment {
-			r.Torn += int64(len(segment))
-		}
 	}
+	r.Torn = files.TornBytes(log.Segments, recovered.End)
 	return r, r.replay(dir, recovered)
 }
 

@@ -3,6 +3,7 @@ package files
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -30,9 +31,29 @@ func measureSizes(t *testing.T, path string) durableSizes {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d[file] = info.Size()
+		if d[file] = info.Size(); info.Size() == SegmentSize {
+			d[file] = writtenBytes(t, file)
+		}
 	}
 	return d
+}
+
+// writtenBytes returns where the records of an allocated file end, by following their length prefixes.
+func writtenBytes(t *testing.T, path string) (end int64) {
+	t.Helper()
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	for r := bufio.NewReader(file); ; {
+		length, _ := binary.ReadUvarint(r) // 0 at the end of the file
+		if length == 0 {
+			return end
+		}
+		n, _ := r.Discard(int(length))
+		end += int64(len(binary.AppendUvarint(nil, length)) + n)
+	}
 }
 
 // powerLoss takes from a log all that was not durable.

@@ -18,11 +18,29 @@ func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 		if i == end.Segment {
 			from = end.Size
 		}
-		if rest := segments[i][from:]; len(rest) > 0 {
-			return endsMidRecord(rest) || hasEmptySector(segments[i], from)
+		if data := trimAllocated(segments[i]); from < int64(len(data)) {
+			return endsMidRecord(data[from:]) || hasEmptySector(data, from)
 		}
 	}
 	return true
+}
+
+// TornBytes returns the size of what was written after the end of a log, without the zeros that were only allocated.
+func TornBytes(segments [][]byte, end wal.LogEnd) (size int64) {
+	for i := end.Segment; i < len(segments); i++ {
+		rest := segments[i]
+		if i == end.Segment {
+			rest = rest[end.Size:]
+		}
+		size += int64(len(bytes.TrimRight(rest, "\x00")))
+	}
+	return size
+}
+
+// trimAllocated returns a file without the empty sectors at its end, which a crash leaves in the newest one.
+func trimAllocated(data []byte) []byte {
+	sectors := (len(bytes.TrimRight(data, "\x00")) + sectorSize - 1) / sectorSize
+	return data[:min(len(data), sectors*sectorSize)]
 }
 
 // endsMidRecord reports whether b, the tail of a file, is an incomplete record after tidwall/wal's length prefix.

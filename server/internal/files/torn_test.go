@@ -11,15 +11,15 @@ import (
 )
 
 // A write of several sectors: whatever subset of them a crash leaves, and wherever the file ends, the rest is torn.
-// If all of it is there and a bit has flipped, it is not.
+// If all of it is there and a bit has flipped, it is not. Allocated space after it makes no difference.
 func TestIsTorn(t *testing.T) {
 	path := t.TempDir()
 	m, _, err := start(path, nil)
 	if err := errors.Join(err, m.entries("a"), m.sync()); err != nil {
 		t.Fatal(err)
 	}
-	before, err := readLog(m.dir.logPath())
-	if err := errors.Join(err, m.entries(strings.Repeat("large", 300), "b"), m.sync(), m.dir.Close()); err != nil {
+	durable := m.dir.log.size
+	if err := errors.Join(m.entries(strings.Repeat("large", 300), "b"), m.sync(), m.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
 	after, err := readLog(m.dir.logPath())
@@ -27,14 +27,14 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := len(after.Segments) - 1
-	durable, whole := len(before.Segments[last]), after.Segments[last]
+	whole, zeros := after.Segments[last], make([]byte, 3*sectorSize)
 	check := func(what string, at int, data []byte, want bool) {
 		segments := append(slices.Clone(after.Segments[:last]), data)
 		r, err := wal.Recover(segments, wal.StandardRules())
 		if err != nil || r.Loss != nil {
 			t.Fatalf("%s %d: %+v, %v", what, at, r, err)
 		}
-		if r.Torn && IsTorn(segments, r.End) != want {
+		if r.Torn && r.End.Size < int64(len(whole)) && IsTorn(segments, r.End) != want {
 			t.Errorf("%s %d: torn is %v", what, at, !want)
 		}
 	}
@@ -44,6 +44,7 @@ func TestIsTorn(t *testing.T) {
 			flipped := bytes.Clone(whole)
 			flipped[at] ^= 1 << bit
 			check("bit flip in", at, flipped, false)
+			check("allocated, bit flip in", at, append(flipped, zeros...), false)
 		}
 	}
 	first := durable / sectorSize
@@ -55,5 +56,6 @@ func TestIsTorn(t *testing.T) {
 			}
 		}
 		check("sectors", kept, data, true)
+		check("allocated, sectors", kept, append(data, zeros...), true)
 	}
 }

@@ -36,6 +36,10 @@ type volumeLog struct {
 	numDurable int
 	// size is the length of the newest WAL file, in bytes.
 	size int
+	// newestName is the name of the newest WAL file.
+	newestName string
+	// allocated is the newest WAL file at the time of the last sync, which extended it to SegmentSize, or nil.
+	allocated *os.File
 }
 
 // volumeName returns the name of the WAL directory (volume) or file whose first record has the given number. It
@@ -192,11 +196,14 @@ func (d *Dir) write(records []wal.Encoded) error {
 	size := 0
 	for i := range records {
 		v.batch.Write(records[i].Number, records[i].Data)
-		v.trackSize(len(records[i].Data))
+		v.trackSize(&records[i])
 		size += len(records[i].Data)
 	}
 	v.next += uint64(len(records))
 	err := d.step("write", func() error { return v.current.WriteBatch(&v.batch) })
+	if err != nil {
+		v.newestName = "" // the sizes of the files are unknown, so they must not be truncated
+	}
 	if size > SegmentSize {
 		v.batch = tidwall.Batch{} // release the large buffer
 	}
@@ -205,10 +212,10 @@ func (d *Dir) write(records []wal.Encoded) error {
 
 // trackSize adds an appended record to the size of the current WAL file. It mirrors when tidwall/wal starts a new
 // file, so that Sync knows when to sync the directory.
-func (v *volumeLog) trackSize(recordBytes int) {
+func (v *volumeLog) trackSize(r *wal.Encoded) {
 	var prefix [binary.MaxVarintLen64]byte
-	if v.size += binary.PutUvarint(prefix[:], uint64(recordBytes)) + recordBytes; v.size >= SegmentSize {
-		v.numFiles, v.size = v.numFiles+1, 0
+	if v.size += binary.PutUvarint(prefix[:], uint64(len(r.Data))) + len(r.Data); v.size >= SegmentSize {
+		v.numFiles, v.size, v.newestName = v.numFiles+1, 0, volumeName(r.Number+1)
 	}
 }
 
@@ -240,7 +247,7 @@ func (d *Dir) startVolume(number uint64) error {
 	if err != nil {
 		return err
 	}
-	v.current, v.next, v.numFiles, v.numDurable, v.size = log, number, 1, -1, 0
+	v.current, v.next, v.numFiles, v.numDurable, v.size, v.newestName = log, number, 1, -1, 0, volumeName(number)
 	return nil
 }
 
@@ -251,7 +258,31 @@ func (v *volumeLog) close() error {
 	}
 	log := v.current
 	v.current = nil
-	return log.Close()
+	return errors.Join(v.releaseAllocated(), log.Close())
+}
+
+// allocateNewest extends the newest WAL file to its final size. A sync then has to write only the new records, and
+// rarely the file system's journal.
+func (v *volumeLog) allocateNewest() (err error) {
+	if err := v.releaseAllocated(); err != nil {
+		return err
+	}
+	if v.allocated, err = os.OpenFile(filepath.Join(v.path, v.newestName), os.O_WRONLY, 0); err == nil {
+		allocate(v.allocated, SegmentSize)
+	}
+	return err
+}
+
+// releaseAllocated closes the allocated file, and removes the zeros after its records unless it is full.
+func (v *volumeLog) releaseAllocated() (err error) {
+	f := v.allocated
+	if f == nil {
+		return nil
+	}
+	if v.allocated = nil; filepath.Base(f.Name()) == v.newestName {
+		err = f.Truncate(int64(v.size))
+	}
+	return errors.Join(err, f.Close())
 }
 
 // Sync makes all appended records durable.
@@ -261,13 +292,16 @@ func (d *Dir) Sync() error {
 		if v.current == nil {
 			return nil
 		}
+		if v.numFiles == v.numDurable {
+			return d.step("sync", func() error { return syncData(v.allocated) })
+		}
+		if err := d.step("allocate", v.allocateNewest); err != nil {
+			return err
+		}
 		if err := d.step("sync", v.current.Sync); err != nil {
 			return err
 		}
-		// tidwall/wal does not sync the directory after it creates a file, so do that here if there are new files.
-		if v.numFiles == v.numDurable {
-			return nil
-		}
+		// tidwall/wal does not sync the directory after it creates a file.
 		if err := d.step("sync", func() error { return syncDir(v.path) }); err != nil {
 			return err
 		}

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package files
+
+import "os"
+
+// allocate does nothing, because it only helps together with fdatasync.
+func allocate(*os.File, int64) {}
+
+// syncData makes f durable.
+func syncData(f *os.File) error { return f.Sync() }
