@@ -7,9 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -63,9 +61,10 @@ func (s *traceTail) String() string {
 
 // Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground. It
 // returns an error if the scenario language can't express part of the run.
-func (c *Cluster) Scenario() (text string, err error) {
-	c.sim.Observe(func(w *raftsim.World) { text, err = simserver.Scenario(w) })
-	return text, err
+func (c *Cluster) Scenario() (string, error) {
+	var text strings.Builder
+	err := c.sim.WriteScenario(&text)
+	return text.String(), err
 }
 
 // reportFailure logs the last events of a failed test, the command that reruns it, and a minimal set of faults that

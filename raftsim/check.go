@@ -77,7 +77,10 @@ func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0
 
 // remove stops expecting a response to client request a, because a member has just sent one.
 func (c *responseCheck) remove(a attempt) {
-	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a })
+	if i := slices.IndexFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a }); i >= 0 {
+		copy(c.pending[1:], c.pending[:i]) // responses are roughly in order, so that few requests precede a
+		c.pending = c.pending[1:]
+	}
 }
 
 // expectResponse starts tracking request attempt a, which has just reached member h, for the Responsiveness check. It

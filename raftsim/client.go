@@ -129,7 +129,7 @@ func (c *client) clone() client {
 // client's index in Config.Clients.
 func (c *client) nextKey(purpose random.Purpose, i int) random.Key {
 	c.choices++
-	return random.Key{Purpose: purpose, From: uint16(i), Ordinal: c.choices}
+	return random.Key{Purpose: purpose, From: uint16(i), To: uint16(i >> 16), Ordinal: c.choices}
 }
 
 // connection returns the client's connection to member, creating it on first use.
@@ -159,7 +159,10 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 
 // clientIndex returns the index in Config.Clients of the named client, or −1 if there is none.
 func (w *World) clientIndex(name string) int {
-	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
+	if i, ok := w.clientIndexes[name]; ok {
+		return i
+	}
+	return -1
 }
 
 // memberFor resolves target t to the member that gets client c's next request. If t selects no member, for example

@@ -62,27 +62,46 @@ func mayRetry(r kv.Request, o linearize.Outcome) bool {
 const maxRetries = 1000
 
 func (c *Config) validateClients() error {
-	if len(c.Clients) > MaxClients {
-		return fmt.Errorf("clients: %d are more than %d", len(c.Clients), MaxClients)
-	}
 	if c.Rules.Client.MayRetry == nil || c.Rules.Client.MustRead == nil {
 		return fmt.Errorf("rules: Client is not set: use StandardRules")
 	}
 	if c.Rules.Host.TrustsDisk == nil {
 		return fmt.Errorf("rules: Host is not set: use StandardRules")
 	}
-	seen := map[string]bool{}
+	index, active := indexClients(c.Clients), 0
 	for i := range c.Clients {
 		client := &c.Clients[i]
-		if client.Name == "" || seen[client.Name] {
-			return fmt.Errorf("client %q: the name must be set and unique", client.Name)
+		if err := c.validateClient(client, index[client.Name] != i); err != nil {
+			return err
 		}
-		seen[client.Name] = true
-		if err := client.validate(c); err != nil {
-			return fmt.Errorf("client %s: %w", client.Name, err)
+		if !client.Manual {
+			active++
 		}
 	}
+	if active > MaxClients {
+		return fmt.Errorf("clients: %d with a workload or a watch are more than %d", active, MaxClients)
+	}
 	return nil
+}
+
+// validateClient returns an error that names client, if it is invalid or its name is taken by another one.
+func (c *Config) validateClient(client *Client, taken bool) error {
+	if client.Name == "" || taken {
+		return fmt.Errorf("client %q: the name must be set and unique", client.Name)
+	}
+	if err := client.validate(c); err != nil {
+		return fmt.Errorf("client %s: %w", client.Name, err)
+	}
+	return nil
+}
+
+// indexClients maps the name of each client to its index.
+func indexClients(clients []Client) map[string]int {
+	index := make(map[string]int, len(clients))
+	for i := range clients {
+		index[clients[i].Name] = i
+	}
+	return index
 }
 
 // validate returns an error that names the first setting of client x that is invalid in a run configured by c.

@@ -20,6 +20,7 @@ import (
 
 // Limits of a configuration. Package action defines those that also apply to actions.
 const (
+	// MaxClients limits the clients that run a workload or a watch. Any number can be manual.
 	MaxClients = 1000
 	// MaxBatch is the upper limit of Config.Batch, the number of log entries per AppendEntries message.
 	MaxBatch = 1024
@@ -50,6 +51,8 @@ type Config struct {
 	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
+	// Bug names the known bug that has been injected into Rules, so that a saved run can repeat it, or is "".
+	Bug string
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
 	// Core replaces the members' Raft implementation; nil means package raft. Scenario files can't express it, and a
@@ -225,8 +228,9 @@ func (e *ScheduleError) Error() string { return "schedule: " + e.Err.Error() }
 func (e *ScheduleError) Unwrap() error { return e.Err }
 
 func (c *Config) validateSchedule() error {
+	scope := c.Scope()
 	for i, s := range c.Schedule {
-		if err := s.Validate(c.Scope()); err != nil {
+		if err := s.Validate(scope); err != nil {
 			return &ScheduleError{i, err}
 		}
 	}
@@ -234,29 +238,37 @@ func (c *Config) validateSchedule() error {
 }
 
 // Scope returns the members, clients and events that actions may refer to in a run of c.
-func (c *Config) Scope() action.Scope { return (*configScope)(c) }
+func (c *Config) Scope() action.Scope { return &configScope{config: c} }
 
-// configScope implements action.Scope. It searches the configuration on demand, so that validating one action
+// configScope implements action.Scope. It indexes the configuration on demand, so that validating one action
 // usually does not depend on the length of the schedule.
-type configScope Config
-
-func (c *configScope) InitialMembers() int { return c.Members }
-
-// Joins reports whether a scheduled membership change adds member to the cluster.
-func (c *configScope) Joins(member action.Target) bool {
-	return slices.ContainsFunc(c.Schedule, func(s action.Scheduled) bool {
-		change, ok := action.Innermost(s.Action).(action.Reconfigure)
-		return ok && slices.Contains(change.NewMembers(), member)
-	})
+type configScope struct {
+	config  *Config
+	clients map[string]int
+	joining []action.Target
 }
 
-func (c *configScope) HasClient(name string) bool {
-	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name })
+func (s *configScope) InitialMembers() int { return s.config.Members }
+
+// Joins reports whether a scheduled membership change adds member to the cluster.
+func (s *configScope) Joins(member action.Target) bool {
+	if s.joining == nil {
+		s.joining = action.NewMembers(s.config.Schedule)
+	}
+	return slices.Contains(s.joining, member)
+}
+
+func (s *configScope) HasClient(name string) bool {
+	if s.clients == nil {
+		s.clients = indexClients(s.config.Clients)
+	}
+	_, ok := s.clients[name]
+	return ok
 }
 
 // IsManual reports whether the named client exists and is driven only by scheduled actions.
-func (c *configScope) IsManual(name string) bool {
-	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name && x.Manual })
+func (s *configScope) IsManual(name string) bool {
+	return s.HasClient(name) && s.config.Clients[s.clients[name]].Manual
 }
 
 // HasEvent reports whether name is a trace event that an action can wait for, such as "becomes-leader".

@@ -182,7 +182,10 @@ type trigger struct {
 // fireTriggers counts e against each waiting conditional action (action.When) whose pattern it matches, and schedules
 // those that have reached their required number of matches.
 func (w *World) fireTriggers(e *trace.Event) {
-	for i := range w.triggers {
+	for w.firstArmed < len(w.triggers) && w.triggers[w.firstArmed].disarmed {
+		w.firstArmed++
+	}
+	for i := w.firstArmed; i < len(w.triggers); i++ {
 		x := &w.triggers[i]
 		if x.disarmed || !e.Matches(&x.Pattern) {
 			continue

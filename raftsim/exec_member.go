@@ -137,7 +137,7 @@ func (w *World) execClockRate(a action.ClockRate) (skipReason trace.Cause) {
 
 // execClockJump steps a.Member's clock by a.By.
 func (w *World) execClockJump(a action.ClockJump) (skipReason trace.Cause) {
-	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, h.clock.rate, a.By) })
+	return w.onMember(a.Member, func(h *host) trace.Cause { return w.setClock(h, h.clock.Rate(), a.By) })
 }
 
 // execSetWallClock only traces the action, because members use nothing but their monotonic clocks.
@@ -162,8 +162,8 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 	} else {
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
-	h.clock.jump(w.now, delta)
-	h.clock.setRate(w.now, rate)
+	h.clock.Jump(w.now, delta)
+	h.clock.SetRate(w.now, rate)
 	w.armMemberTimer(h)
 	return trace.NoCause
 }

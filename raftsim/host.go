@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/clock"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -38,7 +39,7 @@ type host struct {
 	// replica is nil while the member is down.
 	replica *replica.Replica
 	storage storage.Storage
-	clock   clock
+	clock   clock.Clock
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
 	// stalled is set while a slow WAL fsync blocks the member from handling messages and timers.
@@ -99,13 +100,14 @@ func (w *World) addHost(id raft.ID) {
 	h := w.host(id)
 	h.absent, h.cluster, h.diskSlowdown = false, w.cluster, 1
 	k := random.Key{Purpose: random.ClockOffset, From: uint16(id)}
-	h.clock.reading = unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
+	offset := unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
 	k.Purpose = random.ClockRate
 	drift := w.config.Clocks.Drift
-	h.clock.rate = int64(w.rng.Choose(k, uint64(drift)+1)) - drift/2
+	rate := int64(w.rng.Choose(k, uint64(drift)+1)) - drift/2
 	if w.config.Benign {
-		h.clock.rate = 0
+		rate = 0
 	}
+	h.clock = clock.New(offset, rate)
 }
 
 // replicaConfig derives the replica.Config of member h from the run's Config.
@@ -218,14 +220,14 @@ func (w *World) resumeMember(h *host) {
 // armMemberTimer schedules a wake-up for the next timeout of h's replica, unless h is down or suspended.
 func (w *World) armMemberTimer(h *host) {
 	if h.isResponsive() {
-		w.setTimer(&h.timer, h.clock.timeOfReading(h.wakeAt, w.now), scheduledEvent{kind: doMemberTimer, member: h.id})
+		w.setTimer(&h.timer, h.clock.TimeOfReading(h.wakeAt, w.now), scheduledEvent{kind: doMemberTimer, member: h.id})
 	}
 }
 
 // stepMember feeds input to h's replica, performs the resulting disk writes, sends and replies, and checks safety.
 func (w *World) stepMember(h *host, input replica.Input) {
 	w.lastStepped = h.id
-	e := h.replica.Step(h.clock.read(w.now), input)
+	e := h.replica.Step(h.clock.Read(w.now), input)
 	w.persist(h, e)
 	if h.replica == nil {
 		return // the disk has failed

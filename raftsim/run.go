@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -65,7 +67,7 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 // A schedule with Invoke gives the same run.
 func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
 	invoke := action.Invoke{Client: client, Member: member, Request: request}
-	if err := action.Validate(w.config.Scope(), invoke); err != nil {
+	if err := w.validateNewAction(invoke); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 	c := &w.clients[w.clientIndex(client)]
@@ -97,12 +99,14 @@ func (w *World) AddClient(c Client) error {
 	if !c.Manual {
 		return errors.New("raftsim: only a manual client can be added to a run")
 	}
-	config := w.config
-	config.Clients = append(slices.Clip(config.Clients), c) // clones share the old slice
-	if err := config.validateClients(); err != nil {
+	if err := w.config.validateClient(&c, w.clientIndex(c.Name) >= 0); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
-	w.config = config
+	if !w.ownsClients {
+		w.config.Clients, w.clientIndexes = slices.Clone(w.config.Clients), maps.Clone(w.clientIndexes)
+		w.ownsClients = true
+	}
+	w.config.Clients, w.clientIndexes[c.Name] = append(w.config.Clients, c), len(w.clients)
 	w.clients = append(w.clients, w.newClient(len(w.clients)))
 	return nil
 }
@@ -149,11 +153,11 @@ func (w *World) Schedule(s action.Scheduled) error {
 // validateNewAction returns an error if action a is malformed, or names an unknown member or client. A membership
 // change may name the members that it adds.
 func (w *World) validateNewAction(a action.Action) error {
-	c := w.config
-	if _, ok := action.Innermost(a).(action.Reconfigure); ok {
-		c.Schedule = append(slices.Clip(c.Schedule), action.Scheduled{Action: a}) // the change may name new members
+	scope := &configScope{config: &w.config, clients: w.clientIndexes}
+	if change, ok := action.Innermost(a).(action.Reconfigure); ok {
+		scope.joining = append(action.NewMembers(w.config.Schedule), change.NewMembers()...)
 	}
-	return action.Validate(c.Scope(), a)
+	return action.Validate(scope, a)
 }
 
 // armActionTimer sets actionTimer to the time of the next scheduled action, or stops it if no action remains.
@@ -177,3 +181,21 @@ func (w *World) runNextAction() {
 
 // ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
 func (w *World) ActionsDone() int { return w.actionsDone }
+
+// ForgetActions removes the executed actions from Config.Schedule, which then no longer reproduces the run. It keeps
+// membership changes, to which later actions may refer, and faults of clocks, which the check of leases looks for.
+func (w *World) ForgetActions() {
+	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {
+		_, changesMembers := action.Innermost(s.Action).(action.Reconfigure)
+		return !changesMembers && !action.ChangesClock(s.Action)
+	})
+	w.config.Schedule = append(kept, w.config.Schedule[w.actionsDone:]...)
+	w.actionsDone, w.ownsSchedule = len(kept), true
+}
+
+// PageOut moves the older parts of the record and of the safety checks' data to store, without changing the run. Call
+// it and ForgetActions regularly to bound the memory of a long run. Every call must pass the same store.
+func (w *World) PageOut(store record.Store) {
+	w.record.PageOut(store, len(w.clients))
+	w.safety.PageOut(store)
+}

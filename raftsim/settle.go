@@ -58,7 +58,7 @@ const quorumTimeout = 5 * unit.Second
 // member replaces it.
 func (w *World) endMemberFaults(h *host) {
 	w.repairDisk(h)
-	h.clock.setRate(w.now, 0)
+	h.clock.SetRate(w.now, 0)
 	switch {
 	case h.paused:
 		w.resumeMember(h)

@@ -49,15 +49,15 @@ func (w *World) Member(id raft.ID) MemberView {
 		Paused:        h.paused,
 		Dead:          h.fatalErr != nil,
 		Removed:       !h.absent && !w.safety.Config().IsMember(id),
-		Clock:         h.clock.rawReading(w.now),
-		ClockRate:     h.clock.rate,
+		Clock:         h.clock.RawReading(w.now),
+		ClockRate:     h.clock.Rate(),
 		DeadReason:    h.fatalErr,
 		Disk:          DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
 	if n := h.core(); n != nil {
 		v.State = n.State()
-		v.TimerFrom = time.Duration(h.clock.toWorldTime(v.TimerFrom))
-		v.TimerUntil = time.Duration(h.clock.toWorldTime(v.TimerUntil))
+		v.TimerFrom = time.Duration(h.clock.ToWorldTime(v.TimerFrom))
+		v.TimerUntil = time.Duration(h.clock.ToWorldTime(v.TimerUntil))
 	}
 	v.ID = id
 	if r := h.replica; r != nil {

@@ -93,7 +93,7 @@ func (w *World) LeaseRemaining(id kv.LeaseID) int64 {
 	if !ok {
 		return -1
 	}
-	return max(0, int64(deadline)-max(int64(h.clock.latest), int64(h.clock.rawReading(w.now))))
+	return max(0, int64(deadline-h.clock.Peek(w.now)))
 }
 
 // WatcherView describes the current state of a watching client.

@@ -41,11 +41,15 @@ type World struct {
 	network  network.Network
 	operator operator
 	// triggers lists every action that was set to run after some trace event, including those that have already run.
-	triggers  []trigger
-	clients   []client
-	record    record.Log
-	safety    safety.Checker
-	responses responseCheck
+	triggers []trigger
+	// firstArmed is an index in triggers before which all are disarmed.
+	firstArmed int
+	clients    []client
+	// clientIndexes maps the name of each client to its index in clients and config.Clients.
+	clientIndexes map[string]int
+	record        record.Log
+	safety        safety.Checker
+	responses     responseCheck
 	// settleDeadline is when the cluster must have recovered after all faults were ended, or 0 if there is no deadline.
 	settleDeadline unit.Time
 	// quorumDeadline is when to stop waiting for recovery if too many voters have lost data to form a quorum.
@@ -59,6 +63,8 @@ type World struct {
 
 	// ownsSchedule is set if no clone of this World shares config.Schedule, so that it can be modified in place.
 	ownsSchedule bool
+	// ownsClients is the same for config.Clients and clientIndexes.
+	ownsClients bool
 	// lastSnapshot is the most recently saved snapshot file, kept so that identical snapshots share memory.
 	lastSnapshot string
 	// copiedBytes is the size of the whole files that the last step read or wrote, for estimating its CPU cost.
@@ -80,11 +86,12 @@ func New(c Config) (*World, error) {
 		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
 	w := &World{
-		config:      c,
-		rng:         rng,
-		network:     network.New(rng, c.Network),
-		safety:      safety.New(c.Members),
-		actionTimer: stoppedTimer,
+		config:        c,
+		rng:           rng,
+		network:       network.New(rng, c.Network),
+		safety:        safety.New(c.Members),
+		actionTimer:   stoppedTimer,
+		clientIndexes: indexClients(c.Clients),
 	}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
@@ -113,7 +120,7 @@ func (w *World) Hash() uint64 { return w.hash.Sum() }
 // Config returns the configuration that reproduces this run, including actions added by World.Do or World.Schedule.
 func (w *World) Config() Config {
 	c := w.config
-	c.Schedule = slices.Clip(c.Schedule) // Do can append to it
+	c.Schedule, c.Clients = slices.Clip(c.Schedule), slices.Clip(c.Clients) // Do and AddClient can append to them
 	return c
 }
 
@@ -229,7 +236,7 @@ func (w *World) Clone() *World {
 	if w.config.Core != nil {
 		return nil
 	}
-	w.ownsSchedule = false
+	w.ownsSchedule, w.ownsClients = false, false
 	c := *w
 	c.queue = w.queue.clone()
 	c.network = w.network.Clone()

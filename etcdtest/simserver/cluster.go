@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
@@ -51,6 +52,17 @@ type Cluster struct {
 	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
+
+	// checker follows the run. It has found it correct up to consistentUntil, and continues at the logical time
+	// nextCheck.
+	checker         *check.Incremental
+	consistentUntil unit.Time
+	nextCheck       int64
+	// actions and records hold what the world has executed and recorded, except for the latest part.
+	actions savedActions
+	records blockStore
+	// failure is set if records could not be read. That ends the run.
+	failure error
 }
 
 // input is a client request or a fault that is queued for the simulation. Inputs with the same time are ordered by
@@ -92,6 +104,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		onEvent:       observe,
 		config:        w.Config(),
 	}
+	c.checker, c.records.indexes = check.NewIncremental(), map[string]int{}
 	c.requestTimeout = requestTimeout(&c.config)
 	c.initMembers()
 	go c.run()
@@ -105,7 +118,7 @@ func (c *Cluster) Close() {
 }
 
 // Observe calls f with the simulation in its current state. f must neither modify the simulation nor call the
-// Cluster's methods.
+// Cluster's methods. The simulation's schedule lacks most actions that were executed long ago; see WriteScenario.
 func (c *Cluster) Observe(f func(*raftsim.World)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,25 +184,32 @@ func (c *Cluster) advance() time.Duration {
 	for _, a := range c.takeInputs(now) {
 		a.schedule(unit.Time(now))
 	}
-	next, more := c.world.NextStepTime()
-	for more && next <= unit.Time(now) {
+	if c.failure == nil {
+		c.runUntil(unit.Time(now))
+	}
+	if c.world.Violation() != nil || c.failure != nil {
+		c.failAll(errRunEnded)
+	}
+	switch next, more := c.world.NextStepTime(); {
+	case len(c.inputs) > 0:
+		return 1
+	case more && c.failure == nil:
+		return max(1, time.Duration(next)-time.Since(c.epoch))
+	}
+	return time.Hour // the world is idle
+}
+
+// runUntil runs the simulation up to time t, and dispatches its events.
+func (c *Cluster) runUntil(t unit.Time) {
+	defer catchSpoolError(&c.failure)
+	for next, more := c.world.NextStepTime(); more && next <= t; next, more = c.world.NextStepTime() {
 		c.world.Step()
 		for i := range c.world.Events() {
 			c.dispatch(&c.world.Events()[i])
 		}
-		next, more = c.world.NextStepTime()
+		c.upkeep()
 	}
-	c.world.RunUntil(unit.Time(now))
-	if c.world.Violation() != nil {
-		c.failAll(errRunEnded)
-	}
-	switch {
-	case len(c.inputs) > 0:
-		return 1
-	case more:
-		return max(1, time.Duration(next)-time.Since(c.epoch))
-	}
-	return time.Hour // the world is idle
+	c.world.RunUntil(t)
 }
 
 // takeInputs dequeues the requests and faults submitted before now, in deterministic order. Inputs submitted exactly

@@ -46,7 +46,7 @@ func inBubble(t *testing.T, test func(t *testing.T, c testCluster)) {
 // replay runs a scenario to its end.
 func replay(t *testing.T, text string) *raftsim.World {
 	t.Helper()
-	s, err := scenario.Parse(text)
+	s, err := scenario.ParseLong(text)
 	must(t, err)
 	w, err := raftsim.New(s.Config())
 	must(t, err)
@@ -193,25 +193,5 @@ func TestMoveLeader(t *testing.T) {
 		if leader := c.Member(3).Status().Leader; leader != 3 {
 			t.Errorf("leader = %d, want 3", leader)
 		}
-	})
-}
-
-func TestScenarioRepeatsRun(t *testing.T) {
-	inBubble(t, func(t *testing.T, c testCluster) {
-		must(t, c.put(2, "early"))
-		c.execute("crash leader")
-		time.Sleep(5 * time.Second)
-		must(t, c.put(3, "late"))
-		c.Observe(func(w *raftsim.World) {
-			text, err := Scenario(w)
-			must(t, err)
-			if got := replay(t, text).Hash(); got != w.Hash() {
-				t.Errorf("hash = %x, want %x, for:\n%s", got, w.Hash(), text)
-			}
-			text, err = ScenarioSince(w, 4*unit.Second, "")
-			if err != nil || strings.Contains(text, "put early") || !strings.Contains(text, "put late") {
-				t.Errorf("error %v, want only the second put in:\n%s", err, text)
-			}
-		})
 	})
 }

@@ -7,8 +7,11 @@ package cow
 //
 // The zero Packed is empty and ready for use.
 type Packed[T any, C Codec[T]] struct {
-	codec  C
-	blocks List[Block]
+	codec C
+	// addresses locates the oldest blocks, which PageOut has moved to store. blocks holds those after them.
+	addresses List[int64]
+	store     Store
+	blocks    List[Block]
 	// recent holds the newest values unencoded, because they change most often. When both buffers are full, the
 	// older one is encoded into a block.
 	recent [2]cowBuffer[T]
@@ -54,13 +57,16 @@ const blockSize = 32
 
 // Len returns the number of values.
 func (p *Packed[T, C]) Len() int {
-	return p.blocks.Len()*blockSize + len(p.recent[0].values) + len(p.recent[1].values)
+	return p.numBlocks()*blockSize + len(p.recent[0].values) + len(p.recent[1].values)
 }
+
+// numBlocks returns the number of blocks, in memory and in the store.
+func (p *Packed[T, C]) numBlocks() int { return p.addresses.Len() + p.blocks.Len() }
 
 // At returns value i, 0 ≤ i < Len.
 func (p *Packed[T, C]) At(i int) T {
 	k := i / blockSize
-	if n := p.blocks.Len(); k >= n {
+	if n := p.numBlocks(); k >= n {
 		return p.recent[k-n].values[i%blockSize]
 	}
 	return p.block(k)[i%blockSize]
@@ -72,9 +78,17 @@ func (p *Packed[T, C]) block(k int) []T {
 		p.cache[0], p.cache[1] = p.cache[1], p.cache[0]
 	}
 	if p.cache[0].number != k+1 {
-		p.cache[0] = cachedBlock[T]{k + 1, p.codec.Unpack(p.blocks.At(k))}
+		p.cache[0] = cachedBlock[T]{k + 1, p.codec.Unpack(p.load(k))}
 	}
 	return p.cache[0].values
+}
+
+// load returns block k from memory or from the store.
+func (p *Packed[T, C]) load(k int) Block {
+	if k < p.addresses.Len() {
+		return p.store.Get(p.addresses.At(k))
+	}
+	return p.blocks.At(k - p.addresses.Len())
 }
 
 // Append adds a value at the end.
@@ -103,7 +117,7 @@ func (p *Packed[T, C]) pack() {
 // Set replaces value i, 0 ≤ i < Len.
 func (p *Packed[T, C]) Set(i int, x T) {
 	k := i / blockSize
-	if n := p.blocks.Len(); k >= n {
+	if n := p.numBlocks(); k >= n {
 		h := &p.recent[k-n]
 		h.own()
 		h.values[i%blockSize] = x
@@ -111,14 +125,51 @@ func (p *Packed[T, C]) Set(i int, x T) {
 	}
 	values := p.block(k)
 	values[i%blockSize] = x
-	p.blocks.Set(k, p.codec.Pack(values))
+	if b := p.codec.Pack(values); k < p.addresses.Len() {
+		p.addresses.Set(k, p.store.Put(b))
+	} else {
+		p.blocks.Set(k-p.addresses.Len(), b)
+	}
+}
+
+// PageOut moves the blocks before value i to store. Only their addresses remain in memory, a quarter of a byte per
+// value. Every call must pass the same store.
+func (p *Packed[T, C]) PageOut(store Store, i int) {
+	n := min(i/blockSize-p.addresses.Len(), p.blocks.Len())
+	if n <= 0 {
+		return
+	}
+	var rest List[Block]
+	for k := range p.blocks.Len() {
+		if k < n {
+			p.addresses.Append(store.Put(p.blocks.At(k)))
+		} else {
+			rest.Append(p.blocks.At(k))
+		}
+	}
+	p.store, p.blocks = store, rest
+}
+
+// truncate keeps the first n values, n ≤ Len.
+func (p *Packed[T, C]) truncate(n int) {
+	k := min(n/blockSize, p.numBlocks())
+	var tail []T
+	for i := k * blockSize; i < n; i++ {
+		tail = append(tail, p.At(i))
+	}
+	p.blocks.Truncate(max(0, k-p.addresses.Len()))
+	p.addresses.Truncate(k)
+	p.recent, p.cache = [2]cowBuffer[T]{}, [2]cachedBlock[T]{}
+	for _, x := range tail {
+		p.Append(x)
+	}
 }
 
 // Clone returns an independent copy of the list.
 func (p *Packed[T, C]) Clone() Packed[T, C] {
 	p.recent[0].shared, p.recent[1].shared = true, true
 	c := *p
-	c.blocks = p.blocks.Clone()
+	c.addresses, c.blocks = p.addresses.Clone(), p.blocks.Clone()
 	c.cache = [2]cachedBlock[T]{}
 	return c
 }

@@ -25,10 +25,12 @@
 //	A gets 1                     position 3: valid, because A was called before the put returned
 //	B gets 1                     position 3 is below 4: a stale read
 //
-// To visit an earlier position, the checker undoes the latest entries and then reapplies them. It keeps only a
-// window of entries, and rebuilds older revisions from the log on demand. Its memory therefore depends on the
-// number of keys and of unfinished or timed-out operations, rather than on the length of the run.
+// The response that a write must get is computed when its entry is applied. A read is compared with the past versions
+// of its keys, and for a read of leases the checker undoes the latest entries and then reapplies them. It keeps only a
+// window of entries, which reaches back to the oldest operation in flight. For older revisions it replays the log on
+// demand, and then keeps them until they are compacted, as a member does. Its memory therefore depends on the size of
+// the store and the number of unfinished or timed-out operations, rather than on the length of the run.
 //
-// A mismatch is only a suspected violation. An order other than the log's might explain the responses, or the data
-// that was needed may have left the window. The caller then runs kvcheck.Check and [Check] on the whole history.
+// A mismatch shows that the responses contradict the log. It is only a suspected violation, because another order
+// might explain them. If the history fits into memory, kvcheck.Check and [Check] can decide that.
 package guarantee

@@ -3,9 +3,10 @@ package guarantee
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"sort"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -29,14 +30,22 @@ type Incremental struct {
 	recent []recentEntry
 	// baseRevision is the store's revision before the oldest log entry that can still be undone.
 	baseRevision kv.Revision
-	// oldStore is rebuilt from the log on demand, to check reads of revisions that were dropped from memory.
-	oldStore *spec.Store
-	// oldStoreEntries is the number of log entries that have been applied to oldStore.
-	oldStoreEntries int
+	// forgottenAt is the number of entries at which old versions of keys were last dropped.
+	forgottenAt int
+	// compactions lists the latest compactions in the log, oldest first.
+	compactions []compaction
+	// archive has the revisions before baseRevision, and staleArchives those that were compacted long ago, by member.
+	archive       *archive
+	staleArchives map[uint64]*archive
+	// servedBy is the member whose response is being checked, or 0 while a log entry is applied.
+	servedBy uint64
 
-	inFlight []inFlightOp
-	// unknownWrites holds the requests with an unknown outcome that may still take effect, by operation index.
-	unknownWrites map[int]kv.Request
+	// inFlight holds the operations in flight by their index. calls holds them in the order of their calls, and
+	// also those that have returned before an earlier one.
+	inFlight map[int]*inFlightOp
+	calls    []*inFlightOp
+	// unknownWrites holds a hash of each request with an unknown outcome that may still take effect, by operation index.
+	unknownWrites map[int]uint64
 	// maxPosition is the latest linearization point of any operation that has returned.
 	maxPosition position
 	// maxRevision is the highest revision in any linearizable response so far.
@@ -58,21 +67,39 @@ type recentEntry struct {
 	revision kv.Revision
 }
 
+// compaction is a successful compaction up to revision. It is log entry number entry, and was applied while the store
+// was at storeRevision.
+type compaction struct {
+	entry                   int
+	storeRevision, revision kv.Revision
+}
+
 // position is a linearization point: 2k is log entry k, and 2k+1 is a read between entries k and k+1.
 type position int
 
 // inFlightOp is an operation that has been called but has not returned.
 type inFlightOp struct {
-	op   int
 	call int64
+	// entriesAtCall is the number of log entries that had been applied when the operation was called.
+	entriesAtCall int
 	// minPosition is a lower bound on this operation's linearization point: the latest point of any operation that
 	// returned before this one was called.
 	minPosition position
 	// minRevision is the highest revision that a linearizable operation had returned when this one was called.
 	minRevision kv.Revision
-	// entries holds the 1-based numbers of the log entries that the operation caused: several only if it was retried.
-	entries []int
-	changed bool
+	// entries holds the log entries that the operation caused: several only if it was retried.
+	entries  []causedEntry
+	changed  bool
+	returned bool
+}
+
+// causedEntry is a log entry that an operation in flight has caused.
+type causedEntry struct {
+	// number counts the entries from 1.
+	number  int
+	request kv.Request
+	// expected is the response that the entry calls for, or nil if it failed.
+	expected *spec.Expectation
 }
 
 // serializableRead holds the return time and header revision of a serializable read, to check that reads are
@@ -86,12 +113,18 @@ type serializableRead struct {
 // store to check a response against an earlier state.
 const minRecentEntries = 1024
 
+// maxCompactions bounds Incremental.compactions. A member that has missed more may serve any revision unnoticed.
+const maxCompactions = 1 << 14
+
 // NewIncremental returns a checker for a run that starts with an empty store. Set Log before using it.
 func NewIncremental() *Incremental {
 	return &Incremental{
 		store:             spec.New(spec.Options{KeepPast: true, Journal: true}),
 		baseRevision:      1,
-		unknownWrites:     map[int]kv.Request{},
+		archive:           newArchive(),
+		staleArchives:     map[uint64]*archive{},
+		inFlight:          map[int]*inFlightOp{},
+		unknownWrites:     map[int]uint64{},
 		serializableReads: map[Process][]serializableRead{},
 		watchLog:          replayedLog{firstRevision: 2},
 		watches:           map[int]*watchChecker{},
@@ -110,14 +143,16 @@ func (inc *Incremental) suspectf(message string, args ...any) {
 
 // Call records that the operation at opIndex in the history was called at callTime, a logical time.
 func (inc *Incremental) Call(opIndex int, callTime int64) {
-	inc.inFlight = append(inc.inFlight, inFlightOp{
-		op: opIndex, call: callTime, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
-	})
+	u := &inFlightOp{
+		call: callTime, entriesAtCall: inc.entries, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
+	}
+	inc.inFlight[opIndex], inc.calls = u, append(inc.calls, u)
 }
 
 // Apply records a, the next committed log entry. Call it once per entry, when a member first applies it.
 func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	mark, before := inc.store.Mark(), inc.store.Revision()
+	inc.servedBy = 0
 	err := inc.store.ApplyLogged(a.Request)
 	inc.entries++
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision()})
@@ -128,106 +163,144 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		inc.watchLog.compactions = []appliedCompaction{{inc.entries, c.Revision}}
+		older := inc.compactions[max(0, len(inc.compactions)-maxCompactions+1):]
+		inc.compactions = append(older, compaction{inc.entries, before, c.Revision}) //nolint:gocritic // drops the oldest
 	}
 	if changed {
-		inc.retainEvents(mark)
+		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
 	}
-	inc.attributeEntry(a, changed || err == nil && spec.IsLeaseRequest(a.Request))
-	if len(inc.recent) >= 2*minRecentEntries {
-		inc.dropOldEntries()
-	}
+	inc.attributeEntry(a, err == nil, changed || err == nil && spec.IsLeaseRequest(a.Request))
+	inc.dropOldEntries()
 }
 
-// attributeEntry links entry to the client operation that caused it. hadEffect says whether entry changed keys or
-// leases. An effect without a pending or timed-out operation is a suspected violation, unless it is a lease expiry.
-func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, hadEffect bool) {
+// attributeEntry links entry to the client operation that caused it. hadEffect says whether entry, which the store
+// has just applied, changed keys or leases. An effect without a pending or timed-out operation is a suspected
+// violation, unless it is a lease expiry.
+func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, succeeded, hadEffect bool) {
 	if entry.Op < 0 {
 		if _, ends := entry.Request.(kv.LeaseRevokeRequest); hadEffect && !ends {
 			inc.suspectf("no client requested log entry %d", entry.Index)
 		}
 		return
 	}
-	if i := inc.findInFlight(entry.Op); i >= 0 {
-		u := &inc.inFlight[i]
+	if u := inc.inFlight[entry.Op]; u != nil {
 		if hadEffect && u.changed {
 			inc.suspectf("operation %d takes effect twice", entry.Op)
 		}
-		u.entries, u.changed = append(u.entries, inc.entries), u.changed || hadEffect
+		caused := causedEntry{number: inc.entries, request: entry.Request}
+		if succeeded {
+			caused.expected = inc.store.Expect(entry.Request)
+		}
+		u.entries, u.changed = append(u.entries, caused), u.changed || hadEffect
 		return
 	}
 	if !hadEffect {
 		return
 	}
-	if r, ok := inc.unknownWrites[entry.Op]; !ok || !spec.SameRequest(r, entry.Request) {
+	if sent, ok := inc.unknownWrites[entry.Op]; !ok || !isLoggedAs(sent, entry.Request) {
 		inc.suspectf("operation %d takes effect after it returned, at index %d", entry.Op, entry.Index)
 	}
 	delete(inc.unknownWrites, entry.Op)
 }
 
-// findInFlight returns the index in inc.inFlight of the operation with history index op, or −1 if it is not in flight.
-func (inc *Incremental) findInFlight(op int) int {
-	return slices.IndexFunc(inc.inFlight, func(u inFlightOp) bool { return u.op == op })
+// hashRequest returns a hash of all fields of r.
+func hashRequest(r kv.Request) uint64 {
+	var h mix.Hash
+	h.Bytes(kv.AppendRequest(make([]byte, 0, 128), r))
+	return h.Sum()
 }
 
-// dropOldEntries frees the undo records and key versions from before the last minRecentEntries log entries.
+// isLoggedAs reports whether the request with the hash sent can appear in the log as logged. They differ only if a
+// client has left the ID of a new lease to the member.
+func isLoggedAs(sent uint64, logged kv.Request) bool {
+	grant, grants := logged.(kv.LeaseGrantRequest)
+	return sent == hashRequest(logged) || grants && sent == hashRequest(kv.LeaseGrantRequest{TTL: grant.TTL})
+}
+
+// dropOldEntries frees the undo records, key versions and events from before the window: the last minRecentEntries log
+// entries, and those at which an operation in flight may take effect. It waits until that is half of them.
 func (inc *Incremental) dropOldEntries() {
-	n := len(inc.recent) - minRecentEntries
+	keep := minRecentEntries
+	if len(inc.calls) > 0 {
+		keep = max(keep, inc.entries-inc.calls[0].entriesAtCall)
+	}
+	n := len(inc.recent) - keep
+	if n < keep {
+		return
+	}
 	inc.baseRevision = inc.recent[n-1].revision
-	inc.store.ForgetBefore(inc.baseRevision)
 	from := inc.recent[n].mark
 	inc.store.TrimJournal(from)
 	inc.recent = slices.Delete(inc.recent, 0, n)
 	for i := range inc.recent {
 		inc.recent[i].mark -= from
 	}
-	inc.store.ForgetLeases()
+	inc.store.SetArchive(inc.baseRevision, func(r kv.Revision) *spec.Store { return inc.archiveAt(r, inc.servedBy).store })
+	if inc.entries-inc.forgottenAt >= inc.store.NumKeys()/8 { // forgetting visits all keys
+		inc.forgottenAt = inc.entries
+		inc.store.ForgetBefore(inc.baseRevision)
+		inc.store.ForgetLeases()
+	}
+	inc.dropOldEvents()
 }
 
 // Return records the end of operation o, whose history index is op, and checks the response, which came from
 // servedBy.
 func (inc *Incremental) Return(op int, o *linearize.Operation, servedBy Process) {
-	i := inc.findInFlight(op)
-	u := inc.inFlight[i]
-	inc.inFlight = slices.Delete(inc.inFlight, i, i+1)
+	u := inc.inFlight[op]
+	delete(inc.inFlight, op)
+	defer func() { u.entries = nil }()
+	for u.returned = true; len(inc.calls) > 0 && inc.calls[0].returned; {
+		inc.calls = inc.calls[1:]
+	}
 	if err := o.Validate(); err != nil {
 		inc.suspectf("operation %d: %v", op, err)
 		return
 	}
-	for _, k := range u.entries {
-		if !inc.entryHasRequest(k, o.Request) {
+	for _, e := range u.entries {
+		if !isLoggedAs(hashRequest(o.Request), e.request) {
 			inc.suspectf("operation %d has a different request in the log", op)
 			return
 		}
 	}
+	inc.servedBy = servedBy.Member
 	fits := true
 	switch {
 	case o.Outcome == linearize.Refused:
-		fits = !u.changed && inc.mayRefuse(&u, o)
+		fits = !u.changed && inc.mayRefuse(u, o)
 	case o.Outcome == linearize.Unknown:
-		if !u.changed && !kv.ReadOnly(o.Request) {
-			inc.unknownWrites[op] = o.Request
+		if !u.changed && !isUnlogged(o.Request) {
+			inc.unknownWrites[op] = hashRequest(o.Request)
 		}
 	case spec.IsSerializable(o.Request):
-		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(&u, o, servedBy)
+		fits = inc.matchesStaleRead(o) && inc.checkMonotonicRead(u, o, servedBy)
 	default:
-		at := inc.findPosition(&u, o)
+		at := inc.findPosition(u, o)
 		inc.maxPosition, inc.maxRevision = max(inc.maxPosition, at), max(inc.maxRevision, o.Response.At())
 		fits = at > 0
 	}
 	if !fits {
-		inc.suspectf("operation %d (%s) was %v in a way that contradicts the log",
-			op, format.Shorten(o.Request.String()), o.Outcome)
+		inc.suspectf("operation %d (%s) was %v in a way that contradicts the log: %s",
+			op, format.Shorten(o.Request.String()), o.Outcome, format.Shorten(formatResult(o)))
 	}
+}
+
+// formatResult returns the response or the error of o, which was completed or refused.
+func formatResult(o *linearize.Operation) string {
+	if o.Err != nil {
+		return o.Err.Error()
+	}
+	return fmt.Sprintf("revision %d, %v", o.Response.At(), o.Response)
+}
+
+// isUnlogged reports whether r is served without a log entry.
+func isUnlogged(r kv.Request) bool {
+	_, renews := r.(kv.LeaseKeepAliveRequest)
+	return renews || kv.ReadOnly(r)
 }
 
 // droppedEntries returns the number of applied log entries that are no longer kept in inc.recent.
 func (inc *Incremental) droppedEntries() int { return inc.entries - len(inc.recent) }
-
-// entryHasRequest reports whether log entry k is still in memory and contains request r.
-func (inc *Incremental) entryHasRequest(k int, r kv.Request) bool {
-	i := k - 1 - inc.droppedEntries()
-	return i >= 0 && spec.SameRequest(inc.recent[i].request, r)
-}
 
 // mayRefuse reports whether the store was entitled to fail o with its error. ErrCompacted requires that the requested
 // revision is compacted. For a linearizable read, ErrFutureRevision requires that no response had reached the revision
@@ -248,25 +321,56 @@ func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation
 // findPosition returns the earliest linearization point at which o's response matches the store, or 0 if there is
 // none. The point must follow all operations that had returned when o was called, according to callRecord.
 func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
-	for _, k := range callRecord.entries {
-		if at := position(2 * k); at > callRecord.minPosition && inc.matchesAfterEntry(k-1, o) {
+	for _, e := range callRecord.entries {
+		if at := position(2 * e.number); at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) {
 			return at
 		}
 	}
-	if len(callRecord.entries) > 0 {
+	if len(callRecord.entries) > 0 || !isUnlogged(o.Request) {
 		return 0
 	}
 	r := o.Response.At()
 	k := max(inc.droppedEntries()+inc.entriesToReach(r), int(callRecord.minPosition/2))
-	for ; k <= inc.entries && inc.revisionAfter(k) == r; k++ {
-		if inc.matchesAfterEntry(k, o) {
-			return position(2*k + 1)
-		}
-		if !spec.IsLeaseRequest(o.Request) {
-			break // only lease responses can differ within one revision
-		}
+	if k > inc.entries || inc.revisionAfter(k) != r {
+		return 0
+	}
+	if spec.IsLeaseRequest(o.Request) {
+		return inc.findLeasePosition(k, o)
+	}
+	if inc.store.MatchesAt(r, inc.compactedBefore(func(c compaction) bool { return c.entry > k }), o.Request, o.Response) {
+		return position(2*k + 1)
 	}
 	return 0
+}
+
+// findLeasePosition returns the earliest point from log entry k on at which the response to o, which reads or renews
+// leases, matches the store, or 0 if there is none. Leases can change within one revision, and have no past versions.
+// So it undoes the later entries, and tries after each as it applies them again.
+func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at position) {
+	s, n := inc.store, k-inc.droppedEntries()
+	if n < len(inc.recent) {
+		s.Undo(inc.recent[n].mark)
+	}
+	for ; ; n++ {
+		if mark := s.Mark(); at == 0 && s.Revision() == o.Response.At() {
+			if s.ApplyLease(o.Request, o.Response) {
+				at = position(2*(inc.droppedEntries()+n) + 1)
+			}
+			s.Undo(mark)
+		}
+		if n == len(inc.recent) {
+			return at
+		}
+		s.ApplyLogged(inc.recent[n].request) //nolint:errcheck // a replay has the same result as the first time
+	}
+}
+
+// compactedBefore returns the revision of the last compaction for which isLater is false, or −1 if there is none.
+func (inc *Incremental) compactedBefore(isLater func(compaction) bool) kv.Revision {
+	if n := sort.Search(len(inc.compactions), func(i int) bool { return isLater(inc.compactions[i]) }); n > 0 {
+		return inc.compactions[n-1].revision
+	}
+	return -1
 }
 
 // entriesToReach returns how many of the retained log entries, inc.recent, must be applied for the store to reach
@@ -289,75 +393,11 @@ func (inc *Incremental) revisionAfter(k int) kv.Revision {
 	return inc.baseRevision
 }
 
-// matchesAfterEntry reports whether o's response matches the store after log entry k. It undoes the later
-// entries for the comparison and then applies them again.
-func (inc *Incremental) matchesAfterEntry(k int, o *linearize.Operation) bool {
-	n := k - inc.droppedEntries()
-	if n < 0 {
-		return false
-	}
-	if n < len(inc.recent) {
-		inc.store.Undo(inc.recent[n].mark)
-	}
-	fits := inc.matchesStore(inc.store, inc.baseRevision, o)
-	for i := n; i < len(inc.recent); i++ {
-		inc.store.ApplyLogged(inc.recent[i].request) //nolint:errcheck // a replay has the same result as the first time
-	}
-	return fits
-}
-
-// matchesStore reports whether o's response is correct for s, which it leaves unchanged. s has no data below
-// oldestRevision, so older reads are checked against a store rebuilt from the log.
-func (inc *Incremental) matchesStore(s *spec.Store, oldestRevision kv.Revision, o *linearize.Operation) bool {
-	mark := s.Mark()
-	defer s.Undo(mark)
-	s.SetOldestKept(oldestRevision)
-	defer s.SetOldestKept(0) // log entries must apply even if they read old revisions
-	if spec.IsLeaseRequest(o.Request) {
-		return s.ApplyLease(o.Request, o.Response)
-	}
-	err := s.Apply(o.Request)
-	if errors.Is(err, spec.ErrForgotten) {
-		return inc.matchesForgottenRevision(o)
-	}
-	return err == nil && s.Matches(o.Request, o.Response)
-}
-
 // matchesStaleRead reports whether the serializable read o matches the store at the revision in its response header.
 func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 	r := o.Response.At()
-	switch {
-	case r > inc.store.Revision():
-		return false
-	case r >= inc.baseRevision:
-		return inc.matchesAfterEntry(inc.droppedEntries()+inc.entriesToReach(r), o)
-	}
-	return inc.matchesStore(inc.storeAt(r), math.MaxInt64, o)
-}
-
-// matchesForgottenRevision reports whether o, a read at an explicit revision that is no longer in memory, has the
-// correct response. It rebuilds that revision from the log.
-func (inc *Incremental) matchesForgottenRevision(o *linearize.Operation) bool {
-	get, ok := o.Request.(kv.RangeRequest)
-	if !ok {
-		return false
-	}
-	s := inc.storeAt(get.Revision)
-	get.Revision = 0
-	return s.MatchesRange(get, o.Response)
-}
-
-// storeAt returns the store as of revision r, rebuilt from the log. The caller must not change it.
-func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
-	if inc.oldStore == nil || inc.oldStore.Revision() > r {
-		inc.oldStore, inc.oldStoreEntries = spec.New(spec.Options{}), 0
-	}
-	for inc.oldStore.Revision() < r {
-		inc.oldStoreEntries++
-		entry := inc.Log(inc.oldStoreEntries)
-		inc.oldStore.ApplyLogged(entry.Request) //nolint:errcheck // a replay has the same result as the first time
-	}
-	return inc.oldStore
+	compacted := inc.compactedBefore(func(c compaction) bool { return c.storeRevision >= r })
+	return r >= 1 && r <= inc.store.Revision() && inc.store.MatchesAt(r, compacted, o.Request, o.Response)
 }
 
 // checkMonotonicRead records the serializable read o, and reports whether its revision did not go backward. It
@@ -375,8 +415,8 @@ func (inc *Incremental) checkMonotonicRead(callRecord *inFlightOp, o *linearize.
 		reads = append(reads, serializableRead{o.Return, r})
 	}
 	oldest := o.Return // earliest call of the operations in flight
-	for i := range inc.inFlight {
-		oldest = min(oldest, inc.inFlight[i].call)
+	if len(inc.calls) > 0 {
+		oldest = inc.calls[0].call
 	}
 	for len(reads) > 1 && reads[1].returned < oldest {
 		reads = reads[1:]

@@ -1,6 +1,8 @@
 package guarantee
 
 import (
+	"slices"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -8,21 +10,13 @@ import (
 
 // Watch records that a client opens watch x, which Receive and Unwatch refer to by id. x.From must be set.
 func (inc *Incremental) Watch(id int, x Watch) {
-	if len(inc.watches) == 0 {
-		inc.watchLog.firstRevision, inc.watchLog.events = inc.store.Revision()+1, nil
-	}
-	needed := x.From
-	if x.FirstUnseen > 0 {
-		needed = min(needed, x.FirstUnseen)
-	}
-	if needed < inc.watchLog.firstRevision {
-		inc.rebuildEvents(max(2, needed))
-	}
 	w := newWatchChecker(&x, &inc.watchLog, &inc.watchResult)
+	w.olderEvents = func(r kv.Revision) []kv.Event { return inc.archiveAt(r, x.Member).history.eventsOf(r) }
 	inc.watches[id] = w
 	if !w.checkStart() {
 		inc.suspectf("%s", inc.watchResult.Reason)
 	}
+	inc.skipAhead(w)
 }
 
 // Receive checks the response b that a client received on watch id against the events of the applied log.
@@ -31,8 +25,11 @@ func (inc *Incremental) Receive(id int, b *Batch) {
 	if w == nil {
 		return
 	}
-	if !w.checkBatch(b) {
+	switch {
+	case !w.checkBatch(b):
 		delete(inc.watches, id)
+	case w.next < inc.watchLog.firstRevision:
+		inc.skipAhead(w)
 	}
 	if inc.watchResult.Result == linearize.Violated {
 		inc.suspectf("%s", inc.watchResult.Reason)
@@ -42,39 +39,32 @@ func (inc *Incremental) Receive(id int, b *Batch) {
 // Unwatch records that a client closes watch id.
 func (inc *Incremental) Unwatch(id int) { delete(inc.watches, id) }
 
-// retainEvents saves the watch events of the log entry just applied, whose changes start at journalPos in the store's
-// undo journal. It periodically drops the events that no open watch needs.
-func (inc *Incremental) retainEvents(journalPos int) {
-	log := &inc.watchLog
-	if len(inc.watches) == 0 {
-		log.firstRevision, log.events = inc.store.Revision()+1, nil
-		return
+// skipAhead advances w to its next matching event while the revisions in between are cheap to get, so that an idle
+// watch never needs those that have been compacted since.
+func (inc *Incremental) skipAhead(w *watchChecker) {
+	if w.next >= min(inc.watchLog.firstRevision, inc.store.Compacted()) {
+		w.skipUnmatched(w.lastRevision())
 	}
-	log.events = append(log.events, inc.store.EventsSince(journalPos))
-	if len(log.events)%minRecentEntries != 0 {
-		return
-	}
-	needed := log.lastRevision() + 1
-	//castaway:unordered the loop computes a minimum, which does not depend on iteration order
-	for _, w := range inc.watches {
-		w.skipUnmatched()
-		needed = min(needed, w.next)
-	}
-	log.events = append([][]kv.Event(nil), log.events[needed-log.firstRevision:]...)
-	log.firstRevision = needed
 }
 
-// rebuildEvents replays the log to restore the watch events since startRevision, which were dropped from memory.
-func (inc *Incremental) rebuildEvents(startRevision kv.Revision) {
-	s := spec.New(spec.Options{Journal: true})
-	var events [][]kv.Event
-	for k := 1; s.Revision() < inc.watchLog.firstRevision-1; k++ {
-		s.ClearJournal()
-		before := s.Revision()
-		s.ApplyLogged(inc.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
-		if s.Revision() != before && s.Revision() >= startRevision {
-			events = append(events, s.EventsSince(0))
+// dropOldEvents frees the events that have left the window, after all watches have had the chance to skip them.
+func (inc *Incremental) dropOldEvents() {
+	log := &inc.watchLog
+	var keys []string
+	for i := 0; len(inc.watches) > 0 && i < len(log.events); i++ {
+		for k := range log.events[i] {
+			keys = append(keys, log.events[i][k].KV.Key)
 		}
 	}
-	inc.watchLog.firstRevision, inc.watchLog.events = startRevision, append(events, inc.watchLog.events...)
+	slices.Sort(keys)
+	//castaway:unordered each watch is handled independently of the others
+	for _, w := range inc.watches {
+		i, _ := slices.BinarySearch(keys, w.Span.Key)
+		if w.next < log.firstRevision || i < len(keys) && spec.SpanContains(w.Span, keys[i]) {
+			inc.skipAhead(w)
+		} else { // none of its keys has changed, which is the usual case among thousands of watches
+			w.next = max(w.next, log.lastRevision()+1)
+		}
+	}
+	log.dropEventsBefore(inc.baseRevision + 1)
 }

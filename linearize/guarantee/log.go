@@ -123,3 +123,11 @@ func (log *replayedLog) missingInput() string {
 func (log *replayedLog) lastRevision() kv.Revision {
 	return log.firstRevision + kv.Revision(len(log.events)) - 1
 }
+
+// eventsOf returns the watch events of revision r, or nil if the log does not hold that revision.
+func (log *replayedLog) eventsOf(r kv.Revision) []kv.Event {
+	if r < log.firstRevision || r > log.lastRevision() {
+		return nil
+	}
+	return log.events[r-log.firstRevision]
+}

@@ -15,7 +15,9 @@ import (
 type Watch struct {
 	// Name identifies the watch in messages.
 	Name string
-	Span kv.Span
+	// Member is the ID of the member that served the watch, or 0 if that is not known.
+	Member uint64
+	Span   kv.Span
 	// From is the first revision that was requested. For a watch that starts at the current
 	// state, it is the revision after the one in the response that created the watch.
 	From kv.Revision
@@ -69,9 +71,13 @@ type watchChecker struct {
 	*Watch
 	*replayedLog
 	property *result
+	// olderEvents, if set, returns the events of a revision that the log no longer holds.
+	olderEvents func(kv.Revision) []kv.Event
 	// next is the revision of the next expected event, and offset is that event's position within the revision.
 	next   kv.Revision
 	offset int
+	// wanted holds the matching events of revision next, while offset is not 0.
+	wanted []kv.Event
 	// progress is the revision of the last progress notification. deliveredThrough is the last revision that the
 	// client knows to be complete.
 	progress, deliveredThrough kv.Revision
@@ -94,7 +100,7 @@ func (w *watchChecker) run() {
 			return
 		}
 	}
-	w.skipUnmatched()
+	w.skipUnmatched(w.lastRevision())
 	if w.Drained && w.next <= w.lastRevision() {
 		w.violatef(w.next, "watch %s never got revision %d, although it had time to catch up", w.Name, w.next)
 	}
@@ -103,8 +109,8 @@ func (w *watchChecker) run() {
 // checkStart reports whether the watch starts early enough to deliver every matching event that its client has not
 // seen yet, for example after a reconnect. If not, it records a violation.
 func (w *watchChecker) checkStart() bool {
-	for r := max(w.FirstUnseen, w.firstRevision); w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
-		if len(w.matchingEvents(r)) > 0 {
+	for r := w.FirstUnseen; w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
+		if w.hasMatchingEvent(r) {
 			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d",
 				w.Name, w.From, r)
 			return false
@@ -136,29 +142,51 @@ func (w *watchChecker) violatef(r kv.Revision, message string, args ...any) {
 	w.property.violatef(nil, r, message, args...)
 }
 
-// matchingEvents returns the events of revision r that match the watch's key range and filters.
-func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
-	if r > w.lastRevision() || r < w.firstRevision {
-		return nil
+// allEvents returns the events of revision r, which the caller must not change.
+func (w *watchChecker) allEvents(r kv.Revision) []kv.Event {
+	if r >= 2 && r < w.firstRevision {
+		return w.olderEvents(r)
 	}
-	return slices.DeleteFunc(slices.Clone(w.events[r-w.firstRevision]), func(e kv.Event) bool {
-		return !spec.SpanContains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut ||
-			w.NoDelete && e.Kind == kv.EventDelete
-	})
+	return w.eventsOf(r)
 }
 
-// skipUnmatched advances w.next, the next expected revision, past revisions without events for this watch.
-func (w *watchChecker) skipUnmatched() {
-	for w.offset == 0 && w.next <= w.lastRevision() && len(w.matchingEvents(w.next)) == 0 {
+// matches reports whether e is in the watch's key range and passes its filters.
+func (w *watchChecker) matches(e *kv.Event) bool {
+	filtered := w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
+	return !filtered && spec.SpanContains(w.Span, e.KV.Key)
+}
+
+// matchingEvents returns the events of revision r that the watch must receive.
+func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
+	return slices.DeleteFunc(slices.Clone(w.allEvents(r)), func(e kv.Event) bool { return !w.matches(&e) })
+}
+
+// hasMatchingEvent reports whether the watch must receive any event of revision r.
+func (w *watchChecker) hasMatchingEvent(r kv.Revision) bool {
+	events := w.allEvents(r)
+	for i := range events {
+		if w.matches(&events[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// skipUnmatched advances w.next, the next expected revision, past those up to last that have no events for this watch.
+func (w *watchChecker) skipUnmatched(last kv.Revision) {
+	for w.offset == 0 && w.next <= last && !w.hasMatchingEvent(w.next) {
 		w.next++
 	}
 }
 
 // checkEvent reports whether e is the next event that the watch should receive, and records a violation if not.
 func (w *watchChecker) checkEvent(e *kv.Event) bool {
-	w.skipUnmatched()
+	w.skipUnmatched(w.lastRevision())
 	r := e.KV.ModRevision
-	wanted := w.matchingEvents(w.next)
+	if w.offset == 0 {
+		w.wanted = w.matchingEvents(w.next)
+	}
+	wanted := w.wanted
 	switch {
 	case r < w.next:
 		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d",
@@ -184,7 +212,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	}
 	w.offset++
 	if w.offset == len(wanted) {
-		w.next, w.offset, w.deliveredThrough = w.next+1, 0, r
+		w.next, w.offset, w.wanted, w.deliveredThrough = w.next+1, 0, nil, r
 	}
 	return true
 }
@@ -226,7 +254,7 @@ func (w *watchChecker) isCompacted(r kv.Revision) bool {
 // checkProgress reports whether all events up to revision r were delivered before a progress notification for r, and
 // records a violation if not.
 func (w *watchChecker) checkProgress(r kv.Revision) bool {
-	w.skipUnmatched()
+	w.skipUnmatched(min(r, w.lastRevision()))
 	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
 	if w.next <= min(r, w.lastRevision()) {
 		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d",

@@ -74,3 +74,25 @@ func (s *Scheduled) Validate(scope Scope) error {
 	}
 	return Validate(scope, s.Action)
 }
+
+// NewMembers returns the members that the membership changes in schedule add to the cluster.
+func NewMembers(schedule []Scheduled) (members []Target) {
+	for _, s := range schedule {
+		if change, ok := Innermost(s.Action).(Reconfigure); ok {
+			members = append(members, change.NewMembers()...)
+		}
+	}
+	return members
+}
+
+// ChangesClock reports whether a makes a member's monotonic clock jump or change its rate, now or after an event.
+func ChangesClock(a Action) bool {
+	switch a := Innermost(a).(type) {
+	case Each:
+		return ChangesClock(a.Action)
+	case ClockJump, ClockRate:
+		return true
+	default:
+		return false
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -201,3 +202,15 @@ func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client)
 
 // retarget implements Action. The action names no member, so it is returned unchanged.
 func (a Disconnect) retarget(func(Target) Target) Action { return a }
+
+// CheckClientName returns an error unless a scenario can have a client of that name: 1 to 32 letters, digits, -, _ and
+// /, not starting with -.
+func CheckClientName(name string) error {
+	const maxLength = 32
+	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
+	if name == "" || len(name) > maxLength || !plain || name[0] == '-' {
+		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /",
+			syntax.Quote(name), maxLength)
+	}
+	return nil
+}

@@ -33,7 +33,7 @@ type Bug struct {
 // Apply injects the bug into c. It also disables package raft's internal assertions, which would often end the run
 // before the bug's consequences show.
 func (b *Bug) Apply(c *raftsim.Config) {
-	c.SkipInvariants = true
+	c.Bug, c.SkipInvariants = b.Name, true
 	b.apply(c)
 }
 

@@ -14,17 +14,17 @@ import (
 // express.
 func WriteHistory(w *raftsim.World, out io.Writer) error {
 	file := history.NewWriter(out)
-	for i, operation := range w.History() {
+	for i := range w.NumOps() {
 		op := w.Op(i)
 		details := history.Details{
 			Command: kv.Command(op.Request), Member: raft.Name(op.Member), Called: int64(op.Called),
 			Returned: int64(op.Returned), Cause: op.Cause.Name(), Index: uint64(op.Effect.Index),
 		}
-		if err := file.Write(&history.Entry{Operation: operation, Name: op.Name, Details: &details}); err != nil {
+		if err := file.Write(&history.Entry{Operation: op.Operation, Name: op.Name, Details: &details}); err != nil {
 			return err
 		}
 	}
-	for _, a := range w.Record().AppliedLog() {
+	for a := range w.Record().SurvivingEntries() {
 		if err := file.WriteApplied(&a); err != nil {
 			return err
 		}

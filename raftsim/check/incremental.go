@@ -27,9 +27,25 @@ type Incremental struct {
 	// Each counter says how many of the run's records of one kind have been checked: client operations, applied
 	// entries, watch streams, watch responses and lock acquisitions.
 	ops, applied, streams, deliveries, lockHolds int
-	// pendingOps are the operations in flight, and openStreams the open watch streams.
+	// pendingOps and openStreams hold the operations and watch streams that the run had not ended when they were last
+	// looked at. returns and closes hold the others that are yet to end here, by the logical time of their end.
 	pendingOps, openStreams []int
+	returns, closes         map[int64]int
+	counts                  Counts
 }
+
+// Counts says how much an Incremental has checked.
+type Counts struct {
+	// Completed, Refused and Unknown count the finished operations on keys and leases, by outcome.
+	Completed, Refused, Unknown int
+	// Entries counts the applied log entries, including those of lease expirations.
+	Entries int
+	// Watches counts the watch streams, and Events the events that clients have received on them.
+	Watches, Events int
+}
+
+// Counts returns how much has been checked so far. Counting stops at a suspected violation.
+func (c *Incremental) Counts() Counts { return c.counts }
 
 // NewIncremental returns a checker that starts at the beginning of a run.
 func NewIncremental() *Incremental { return &Incremental{history: guarantee.NewIncremental()} }
@@ -57,6 +73,9 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if c.invariants == nil {
 		c.invariants = newInvariantChecker(w)
 	}
+	if c.logicalTime < logicalTime {
+		c.findEnds(w)
+	}
 	if c.history != nil {
 		c.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
@@ -66,6 +85,25 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	}
 }
 
+// findEnds looks up which of the operations in flight and open watch streams w has ended since the last call.
+func (c *Incremental) findEnds(w *raftsim.World) {
+	if c.returns == nil {
+		c.returns, c.closes = map[int64]int{}, map[int64]int{}
+	}
+	c.pendingOps = slices.DeleteFunc(c.pendingOps, func(i int) bool { return noteEnd(c.returns, w.Op(i).Return, i) })
+	c.openStreams = slices.DeleteFunc(c.openStreams, func(id int) bool {
+		return noteEnd(c.closes, w.Record().Stream(uint64(id)).Closed, id)
+	})
+}
+
+// noteEnd adds number to ends, unless logicalTime is 0 because the end is still to come. It reports whether it did.
+func noteEnd(ends map[int64]int, logicalTime int64, number int) bool {
+	if logicalTime != 0 {
+		ends[logicalTime] = number
+	}
+	return logicalTime != 0
+}
+
 // processApplied checks the log entries that w's cluster applied up to c.logicalTime and that c has not seen yet.
 func (c *Incremental) processApplied(w *raftsim.World) {
 	for ; c.applied < w.Record().NumApplied() && w.Record().AppliedTime(c.applied) <= c.logicalTime; c.applied++ {
@@ -73,6 +111,7 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 		c.invariants.processApplied(w, c.logicalTime, &a)
 		if c.history != nil {
 			c.history.Apply(&a)
+			c.counts.Entries++
 		}
 	}
 	if c.history != nil && c.history.SuspectedViolation() != "" {
@@ -85,20 +124,14 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 
 // processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
 func (c *Incremental) processClientEvent(w *raftsim.World) {
-	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
-		if c.history != nil && !isAlarm(w.Op(c.ops).Request) {
-			c.history.Call(c.ops, c.logicalTime)
-		}
-		c.pendingOps = append(c.pendingOps, c.ops)
-		c.ops++
+	if number, ok := c.returns[c.logicalTime]; ok {
+		delete(c.returns, c.logicalTime)
+		c.processReturn(w, number, new(w.Op(number)))
 		return
 	}
-	for i, number := range c.pendingOps {
-		if op := w.Op(number); op.Return == c.logicalTime {
-			c.pendingOps = slices.Delete(c.pendingOps, i, i+1)
-			c.processReturn(w, number, &op)
-			return
-		}
+	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
+		c.processCall(new(w.Op(c.ops)))
+		return
 	}
 	if c.lockHolds < w.Record().LockHolds().Len() && w.Record().LockHolds().At(c.lockHolds).From == c.logicalTime {
 		x := w.Record().LockHolds().At(c.lockHolds)
@@ -111,12 +144,32 @@ func (c *Incremental) processClientEvent(w *raftsim.World) {
 	}
 }
 
+// processCall records the call of op, the next operation of the history.
+func (c *Incremental) processCall(op *record.Op) {
+	if c.history != nil && isStoreRequest(op.Request) {
+		c.history.Call(c.ops, c.logicalTime)
+	}
+	c.invariants.processCall(op)
+	if !noteEnd(c.returns, op.Return, c.ops) {
+		c.pendingOps = append(c.pendingOps, c.ops)
+	}
+	c.ops++
+}
+
 // processReturn checks the outcome of op, the finished client operation at history index opIndex, and then calls
 // c.OnOpEnd.
 func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op) {
-	if c.history != nil && !isAlarm(op.Request) {
+	if c.history != nil && isStoreRequest(op.Request) {
 		process := guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation}
 		c.history.Return(opIndex, &op.Operation, process)
+		switch op.Outcome {
+		case linearize.Completed:
+			c.counts.Completed++
+		case linearize.Refused:
+			c.counts.Refused++
+		case linearize.Unknown:
+			c.counts.Unknown++
+		}
 	}
 	c.invariants.processReturn(w, c.logicalTime, opIndex, op)
 	if c.OnOpEnd != nil {
@@ -130,7 +183,10 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
 		s := w.Record().Streams().At(c.streams)
 		c.streams++
-		c.openStreams = append(c.openStreams, c.streams)
+		c.counts.Watches++
+		if !noteEnd(c.closes, s.Closed, c.streams) {
+			c.openStreams = append(c.openStreams, c.streams)
+		}
 		if s.Create.Start > 0 {
 			c.history.Watch(c.streams, record.WatchRecord(&s))
 		}
@@ -140,7 +196,8 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 	if c.deliveries < deliveries.Len() && deliveries.At(c.deliveries).LogicalTime == c.logicalTime {
 		d := deliveries.At(c.deliveries)
 		c.deliveries++
-		if s := w.Record().Streams().At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
+		c.counts.Events += len(d.Response.Events)
+		if s := w.Record().Stream(d.Stream); d.Response.Created && !d.Response.Canceled && s.Create.Start == 0 {
 			x := record.WatchRecord(&s)
 			x.From = d.Response.Revision + 1
 			c.history.Watch(int(d.Stream), x)
@@ -150,11 +207,8 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 		}
 		return
 	}
-	for i, number := range c.openStreams {
-		if w.Record().Streams().At(number-1).Closed == c.logicalTime {
-			c.history.Unwatch(number)
-			c.openStreams = slices.Delete(c.openStreams, i, i+1)
-			return
-		}
+	if number, ok := c.closes[c.logicalTime]; ok {
+		delete(c.closes, c.logicalTime)
+		c.history.Unwatch(number)
 	}
 }

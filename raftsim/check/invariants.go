@@ -46,12 +46,11 @@ type invariantChecker struct {
 	declared      []workloadInvariant
 	// owners maps each lock key and fencing token to the index of the first client that held it.
 	owners map[trace.Claim]int
-	// keepAlives contains, for each lease, the acknowledged keep-alive that extends it furthest.
-	keepAlives map[kv.LeaseID]keepAlive
-	// grantedAt maps each lease ID to the time of its latest grant, because an ID can be reused.
-	grantedAt map[kv.LeaseID]unit.Time
-	// expirations maps each lease ID to the log entries that revoked the lease because its TTL ran out.
-	expirations map[kv.LeaseID][]record.LeaseExpiry
+	// knownLeases holds the leases that exist, or have a keep-alive in flight.
+	knownLeases map[kv.LeaseID]*leaseState
+	// clocksChange is set if the first actionsSeen actions of the run's schedule include a fault of a clock.
+	clocksChange bool
+	actionsSeen  int
 	// numExpirations counts the lease expirations checked so far.
 	numExpirations int
 }
@@ -63,6 +62,35 @@ type workloadInvariant struct {
 	observers []func(kv.Request, kv.Response) string
 }
 
+// leaseState is what the check of LeaseIsKept remembers about a lease ID.
+type leaseState struct {
+	exists bool
+	// grantedAt is the time of the latest grant, because an ID can be reused.
+	grantedAt unit.Time
+	// longest is the acknowledged keep-alive that extends the lease furthest.
+	longest keepAlive
+	// renewing counts the keep-alives in flight, and expirations lists the expirations that they may have missed.
+	renewing    int
+	expirations []record.LeaseExpiry
+}
+
+// lease returns the state of lease id. Call releaseLease afterwards.
+func (v *invariantChecker) lease(id kv.LeaseID) *leaseState {
+	if v.knownLeases[id] == nil {
+		v.knownLeases[id] = &leaseState{}
+	}
+	return v.knownLeases[id]
+}
+
+// releaseLease forgets what no later check of lease id needs.
+func (v *invariantChecker) releaseLease(id kv.LeaseID) {
+	if l := v.knownLeases[id]; l.renewing == 0 {
+		if l.expirations = nil; !l.exists {
+			delete(v.knownLeases, id)
+		}
+	}
+}
+
 // keepAlive is an acknowledged lease keep-alive, with the period during which the lease must therefore not expire.
 type keepAlive struct {
 	op          int
@@ -71,12 +99,7 @@ type keepAlive struct {
 
 // newInvariantChecker returns a checker for w's locks and leases, and for the invariants that w's workloads declare.
 func newInvariantChecker(w *raftsim.World) *invariantChecker {
-	v := &invariantChecker{
-		owners:      map[trace.Claim]int{},
-		keepAlives:  map[kv.LeaseID]keepAlive{},
-		grantedAt:   map[kv.LeaseID]unit.Time{},
-		expirations: map[kv.LeaseID][]record.LeaseExpiry{},
-	}
+	v := &invariantChecker{owners: map[trace.Claim]int{}, knownLeases: map[kv.LeaseID]*leaseState{}}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	clients := w.Config().Clients
@@ -145,40 +168,56 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 		}
 		v.processExpiration(w, logicalTime, expiries.At(v.numExpirations))
 	}
+	if r, ok := a.Request.(kv.LeaseRevokeRequest); ok {
+		v.lease(r.ID).exists = false
+		v.releaseLease(r.ID)
+	}
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
 		return
 	}
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
-			v.grantedAt[grant.ID] = op.Effect.At
-			delete(v.keepAlives, grant.ID)
+			l := v.lease(grant.ID)
+			l.exists, l.grantedAt, l.longest = true, op.Effect.At, keepAlive{}
 		}
 		v.observe(logicalTime, a.Op, &op, op.Effect.Response)
+	}
+}
+
+// processCall notes op if it is a keep-alive.
+func (v *invariantChecker) processCall(op *record.Op) {
+	if r, ok := op.Request.(kv.LeaseKeepAliveRequest); ok {
+		v.lease(r.ID).renewing++
 	}
 }
 
 // processReturn checks the invariants against op, a finished read or keep-alive at history index opIndex. It skips
 // operations that went through the Raft log, because processApplied has checked those.
 func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, opIndex int, op *record.Op) {
-	if op.Outcome != linearize.Completed || op.Effect.Applied {
-		return
+	if op.Outcome == linearize.Completed && !op.Effect.Applied {
+		v.observe(logicalTime, opIndex, op, op.Response)
 	}
-	v.observe(logicalTime, opIndex, op, op.Response)
 	r, isKeepAlive := op.Request.(kv.LeaseKeepAliveRequest)
-	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
-	if !isKeepAlive || !ok || response.TTL <= 0 {
+	if !isKeepAlive {
 		return
 	}
-	if v.grantedAt[r.ID] > op.Called {
+	l := v.lease(r.ID)
+	l.renewing--
+	defer v.releaseLease(r.ID)
+	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
+	if !ok || response.TTL <= 0 {
+		return
+	}
+	if l.grantedAt > op.Called {
 		return // the keep-alive may have renewed an earlier lease with the same ID
 	}
 	k := keepAlive{opIndex, op.Called, op.Called + shortestTTL(w, response.TTL)}
-	for _, end := range v.expirations[r.ID] {
+	for _, end := range l.expirations {
 		v.checkExpiration(w, logicalTime, k, end)
 	}
-	if k.until > v.keepAlives[r.ID].until {
-		v.keepAlives[r.ID] = k
+	if k.until > l.longest.until {
+		l.longest = k
 	}
 }
 
@@ -198,11 +237,16 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 // processExpiration records a lease's expiry, and checks that it did not come too soon after a keep-alive
 // (LeaseIsKept).
 func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, expiry record.LeaseExpiry) {
-	if !clocksWithinDrift(w) || !v.leases.countCheck(logicalTime) {
+	if n := len(w.Config().Schedule); n != v.actionsSeen {
+		v.clocksChange, v.actionsSeen = !clocksWithinDrift(w), n
+	}
+	if v.clocksChange || !v.leases.countCheck(logicalTime) {
 		return
 	}
-	v.expirations[expiry.Lease] = append(v.expirations[expiry.Lease], expiry)
-	v.checkExpiration(w, logicalTime, v.keepAlives[expiry.Lease], expiry)
+	l := v.lease(expiry.Lease)
+	l.expirations = append(l.expirations, expiry)
+	v.checkExpiration(w, logicalTime, l.longest, expiry)
+	v.releaseLease(expiry.Lease)
 }
 
 // checkExpiration reports a violation of LeaseIsKept if expiry falls within the period that keep-alive k guaranteed.
@@ -223,15 +267,7 @@ func (v *invariantChecker) checkExpiration(
 // guaranteed to last for their TTL.
 func clocksWithinDrift(w *raftsim.World) bool {
 	return !slices.ContainsFunc(w.Config().Schedule, func(s action.Scheduled) bool {
-		a := action.Innermost(s.Action)
-		if each, ok := a.(action.Each); ok {
-			a = each.Action
-		}
-		switch a.(type) {
-		case action.ClockJump, action.ClockRate:
-			return true
-		}
-		return false
+		return action.ChangesClock(s.Action)
 	})
 }
 

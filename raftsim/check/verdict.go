@@ -104,17 +104,22 @@ func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []
 func storeHistory(fullHistory linearize.History) (h linearize.History, originalIndexes []int) {
 	h, originalIndexes = make(linearize.History, 0, len(fullHistory)), make([]int, 0, len(fullHistory))
 	for i := range fullHistory {
-		if _, ok := fullHistory[i].Request.(kv.CommandRequest); !ok && !isAlarm(fullHistory[i].Request) {
+		if isStoreRequest(fullHistory[i].Request) {
 			h, originalIndexes = append(h, fullHistory[i]), append(originalIndexes, i)
 		}
 	}
 	return h, originalIndexes
 }
 
-// isAlarm reports whether r lists, raises or disarms etcd alarms. The linearizability checker does not model those.
-func isAlarm(r kv.Request) bool {
-	_, ok := r.(kv.AlarmRequest)
-	return ok
+// isStoreRequest reports whether r is about keys or leases. The specification does not model alarms, or commands for
+// the user's state machine.
+func isStoreRequest(r kv.Request) bool {
+	switch r.(type) {
+	case kv.AlarmRequest, kv.CommandRequest:
+		return false
+	default:
+		return true
+	}
 }
 
 // Err returns nil if the run is linearizable and violates no property, and otherwise an error with the reason. It also

@@ -16,7 +16,7 @@ type Key struct {
 	// Kind is the type of the Raft message, if the choice is about a message.
 	Kind raft.MessageKind
 	// From and To are the sender and receiver of a message. For other choices, From is a member's ID or a client's
-	// index.
+	// index, and To holds the upper 16 bits of that index.
 	From, To uint16
 	// Term separates the random draws of different periods. It is a Raft term for a message (the highest so far for
 	// that sender, receiver and type) or an election timeout, and the member's start count for a disk operation.

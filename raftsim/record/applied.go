@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"slices"
 	"sort"
 
@@ -159,15 +160,25 @@ func (l *Log) AppliedLog() []linearize.AppliedEntry { return l.appliedBefore(l.l
 // appliedBefore returns the entries applied before logicalTime, except those that disaster recovery had discarded by
 // then.
 func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
-	n := l.numAppliedBefore(logicalTime)
-	log := make([]linearize.AppliedEntry, 0, n)
-	for i := range n {
-		discards := func(x lostRange) bool { return x.from <= i && i < x.to && x.logicalTime < logicalTime }
-		if !slices.ContainsFunc(l.losses, discards) {
-			log = append(log, l.Applied(i))
+	log := make([]linearize.AppliedEntry, 0, l.numAppliedBefore(logicalTime))
+	return slices.AppendSeq(log, l.entriesBefore(logicalTime))
+}
+
+// SurvivingEntries iterates over the entries of AppliedLog, without holding all of them in memory.
+func (l *Log) SurvivingEntries() iter.Seq[linearize.AppliedEntry] {
+	return l.entriesBefore(l.logicalTime + 1)
+}
+
+// entriesBefore iterates over the entries of appliedBefore.
+func (l *Log) entriesBefore(logicalTime int64) iter.Seq[linearize.AppliedEntry] {
+	return func(yield func(linearize.AppliedEntry) bool) {
+		for i := range l.numAppliedBefore(logicalTime) {
+			discards := func(x lostRange) bool { return x.from <= i && i < x.to && x.logicalTime < logicalTime }
+			if !slices.ContainsFunc(l.losses, discards) && !yield(l.Applied(i)) {
+				return
+			}
 		}
 	}
-	return log
 }
 
 // NumApplied returns how many requests the cluster has applied, excluding alarms and commands for a custom state

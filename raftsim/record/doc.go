@@ -10,4 +10,5 @@
 //
 // A timeline keeps many clones of a run that can have millions of operations. All lists are therefore copy-on-write,
 // and older operations and entries are compressed in blocks, as varint-encoded differences between neighbours.
+// A run with real clients can last for days, so [Log.PageOut] moves such blocks to a [Store], such as a file.
 package record

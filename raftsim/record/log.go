@@ -12,16 +12,18 @@ type Log struct {
 	// logicalTime counts the client observations (calls, returns, watch and lock events) so far, and so orders them.
 	logicalTime int64
 	ops         OpList
+	// firstInFlight is where PageOut continues its search for the oldest operation that has not ended.
+	firstInFlight int
 	// effects holds the history indexes of the client operations that the cluster applied, in Raft log order.
-	effects cow.List[int32]
+	effects cow.Paged[int32, effectCodec]
 	// applied lists the requests that the cluster has applied, in log order.
 	applied cow.Packed[appliedEntry, appliedCodec]
 	// losses lists the ranges of applied entries that disaster recovery has discarded, oldest first.
 	losses     []lostRange
-	expiries   cow.List[LeaseExpiry]
+	expiries   cow.Paged[LeaseExpiry, expiryCodec]
 	lockHolds  cow.List[LockHold]
-	streams    cow.List[WatchStream]
-	deliveries cow.List[Delivery]
+	streams    cow.Paged[WatchStream, streamCodec]
+	deliveries cow.Paged[Delivery, deliveryCodec]
 }
 
 // Clone returns an independent copy, in constant time.
@@ -49,7 +51,12 @@ func (l *Log) tick() int64 {
 }
 
 // List is a read-only, indexable sequence of records from a run, such as its watch streams or lease expirations.
-type List[T any] struct{ list *cow.List[T] }
+type List[T any] struct {
+	list interface {
+		Len() int
+		At(i int) T
+	}
+}
 
 // Len returns the number of elements.
 func (l List[T]) Len() int { return l.list.Len() }

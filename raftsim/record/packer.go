@@ -27,6 +27,18 @@ func (p *packer) writeBool(set bool) {
 	}
 }
 
+func (p *packer) writeVarints(list ...int64) {
+	for _, n := range list {
+		p.writeVarint(n)
+	}
+}
+
+func (p *packer) writeBools(list ...bool) {
+	for _, set := range list {
+		p.writeBool(set)
+	}
+}
+
 func (p *packer) writeString(s string) {
 	p.writeVarint(int64(len(s)))
 	p.bytes = append(p.bytes, s...)
@@ -51,9 +63,16 @@ const (
 	putResponse
 	deleteResponse
 	txnResponse
+	compactResponse
+	grantResponse
+	revokeResponse
+	keepAliveResponse
+	timeToLiveResponse
+	leaseListResponse
+	alarmResponse
 )
 
-// writeResponse appends a type tag and r's fields. Rare response types are stored unencoded.
+// writeResponse appends a type tag and r's fields.
 func (p *packer) writeResponse(r kv.Response) {
 	switch r := r.(type) {
 	case nil:
@@ -67,10 +86,7 @@ func (p *packer) writeResponse(r kv.Response) {
 	case kv.PutResponse:
 		p.writeVarint(putResponse)
 		p.writeVarint(int64(r.Revision))
-		p.writeBool(r.PrevKV != nil)
-		if r.PrevKV != nil {
-			p.writeKeyValue(r.PrevKV)
-		}
+		p.writePrevKV(r.PrevKV)
 	case kv.DeleteRangeResponse:
 		p.writeVarint(deleteResponse)
 		p.writeVarint(int64(r.Revision))
@@ -85,8 +101,49 @@ func (p *packer) writeResponse(r kv.Response) {
 			p.writeResponse(x)
 		}
 	default:
+		p.writeRareResponse(r)
+	}
+}
+
+// writeRareResponse is writeResponse for all but the responses about keys. Those of a custom state machine are stored
+// unencoded.
+func (p *packer) writeRareResponse(r kv.Response) {
+	switch r := r.(type) {
+	case kv.CompactResponse:
+		p.writeVarints(compactResponse, int64(r.Revision))
+	case kv.LeaseGrantResponse:
+		p.writeVarints(grantResponse, int64(r.Revision), int64(r.ID), int64(r.TTL))
+	case kv.LeaseRevokeResponse:
+		p.writeVarints(revokeResponse, int64(r.Revision))
+	case kv.LeaseKeepAliveResponse:
+		p.writeVarints(keepAliveResponse, int64(r.Revision), int64(r.ID), int64(r.TTL))
+	case kv.LeaseTimeToLiveResponse:
+		p.writeVarints(timeToLiveResponse, int64(r.Revision), int64(r.ID), int64(r.TTL), int64(r.Granted))
+		p.writeVarint(int64(len(r.Keys)))
+		for _, key := range r.Keys {
+			p.writeString(key)
+		}
+	case kv.LeaseListResponse:
+		p.writeVarints(leaseListResponse, int64(r.Revision), int64(len(r.Leases)))
+		for _, id := range r.Leases {
+			p.writeVarint(int64(id))
+		}
+	case kv.AlarmResponse:
+		p.writeVarints(alarmResponse, int64(r.Revision), int64(len(r.Alarms)))
+		for _, a := range r.Alarms {
+			p.writeVarints(int64(a.Member), int64(a.Alarm))
+		}
+	default:
 		p.writeVarint(otherResponse)
 		p.writeOpaque(r)
+	}
+}
+
+// writePrevKV appends a key-value pair that may be nil.
+func (p *packer) writePrevKV(x *kv.KeyValue) {
+	p.writeBool(x != nil)
+	if x != nil {
+		p.writeKeyValue(x)
 	}
 }
 
@@ -152,7 +209,7 @@ func (u *unpacker) readRequest() kv.Request {
 
 // readResponse decodes a type tag and the response that follows it, which may be nil.
 func (u *unpacker) readResponse() kv.Response {
-	switch u.readVarint() {
+	switch tag := u.readVarint(); tag {
 	case noResponse:
 		return nil
 	case rangeResponse:
@@ -160,12 +217,7 @@ func (u *unpacker) readResponse() kv.Response {
 			Header: u.readHeader(), KVs: u.readKeyValues(), More: u.readBool(), Count: u.readVarint(),
 		}
 	case putResponse:
-		r := kv.PutResponse{Header: u.readHeader()}
-		if u.readBool() {
-			x := u.readKeyValue()
-			r.PrevKV = &x
-		}
-		return r
+		return kv.PutResponse{Header: u.readHeader(), PrevKV: u.readPrevKV()}
 	case deleteResponse:
 		return kv.DeleteRangeResponse{Header: u.readHeader(), Deleted: u.readVarint(), PrevKVs: u.readKeyValues()}
 	case txnResponse:
@@ -175,8 +227,55 @@ func (u *unpacker) readResponse() kv.Response {
 		}
 		return r
 	default:
+		return u.readRareResponse(tag)
+	}
+}
+
+// readRareResponse decodes the fields that packer.writeRareResponse has written after tag.
+func (u *unpacker) readRareResponse(tag int64) kv.Response {
+	if tag == otherResponse {
 		return u.readOpaque().(kv.Response)
 	}
+	h := u.readHeader()
+	switch tag {
+	case compactResponse:
+		return kv.CompactResponse{Header: h}
+	case grantResponse:
+		return kv.LeaseGrantResponse{Header: h, ID: kv.LeaseID(u.readVarint()), TTL: kv.TTL(u.readVarint())}
+	case revokeResponse:
+		return kv.LeaseRevokeResponse{Header: h}
+	case keepAliveResponse:
+		return kv.LeaseKeepAliveResponse{Header: h, ID: kv.LeaseID(u.readVarint()), TTL: kv.TTL(u.readVarint())}
+	case timeToLiveResponse:
+		r := kv.LeaseTimeToLiveResponse{
+			Header: h, ID: kv.LeaseID(u.readVarint()), TTL: kv.TTL(u.readVarint()), Granted: kv.TTL(u.readVarint()),
+		}
+		for range u.readVarint() {
+			r.Keys = append(r.Keys, u.readString())
+		}
+		return r
+	case leaseListResponse:
+		r := kv.LeaseListResponse{Header: h}
+		for range u.readVarint() {
+			r.Leases = append(r.Leases, kv.LeaseID(u.readVarint()))
+		}
+		return r
+	default:
+		r := kv.AlarmResponse{Header: h}
+		for range u.readVarint() {
+			r.Alarms = append(r.Alarms, kv.MemberAlarm{Member: uint64(u.readVarint()), Alarm: kv.Alarm(u.readVarint())})
+		}
+		return r
+	}
+}
+
+// readPrevKV decodes a key-value pair that may be nil.
+func (u *unpacker) readPrevKV() *kv.KeyValue {
+	if !u.readBool() {
+		return nil
+	}
+	x := u.readKeyValue()
+	return &x
 }
 
 // readHeader decodes a response header, which consists of the store's revision.

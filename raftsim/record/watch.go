@@ -103,8 +103,8 @@ func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 // WatchRecord converts s to the form that the watch checker in package guarantee reads. It adds no responses.
 func WatchRecord(s *WatchStream) guarantee.Watch {
 	return guarantee.Watch{
-		Name: s.Name, Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
-		NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
+		Name: s.Name, Member: uint64(s.Member), Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start,
+		PrevKV: s.Create.PrevKV, NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
 	}
 }
 

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -200,7 +201,7 @@ type atStatement struct {
 
 // parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption, a bookmark or a quiz.
 func parseAtStatement(r *parser) (statement, error) {
-	at, err := parseWord(r, "a time", unit.ParseTime)
+	at, err := parseWord(r, "a time", r.sc.parseTime)
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +240,10 @@ func (s *atStatement) applyTo(sc *Scenario) error {
 type runStatement unit.Time
 
 func parseRunStatement(r *parser) (statement, error) {
-	length, err := parseWord(r, "how long to run, such as 20s", unit.ParsePositiveTime)
+	length, err := parseWord(r, "how long to run, such as 20s", r.sc.parseTime)
+	if err == nil && length == 0 {
+		err = errors.New("expected more than 0")
+	}
 	return runStatement(length), err
 }
 

@@ -2,12 +2,10 @@ package scenario
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -15,7 +13,7 @@ import (
 
 // parseClientName returns name unchanged, or an error if it is malformed or s has no such client.
 func (s *Scenario) parseClientName(name string) (string, error) {
-	if err := checkClientName(name); err != nil {
+	if err := action.CheckClientName(name); err != nil {
 		return "", err
 	}
 	if !s.anyClient && !s.hasClient(name) {
@@ -67,8 +65,7 @@ func parseInvoke(r *parser) (parsedAction, error) {
 // checkManual returns an error at byte offset pos if client runs a workload. Only manual clients, which just execute
 // scheduled commands, accept watch commands.
 func (s *Scenario) checkManual(client string, pos int) error {
-	i := slices.IndexFunc(s.config.Clients, func(x raftsim.Client) bool { return x.Name == client })
-	if i < 0 || s.config.Clients[i].Manual {
+	if i, ok := s.clients[client]; !ok || s.config.Clients[i].Manual {
 		return nil
 	}
 	return syntax.ErrorAt(pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands",

@@ -68,7 +68,7 @@ func (s *clientStatement) parseNames(r *parser) error {
 		if s.workload = findClientKind(text); s.workload != nil {
 			break
 		}
-		if err := checkClientName(text); err != nil {
+		if err := action.CheckClientName(text); err != nil {
 			return err
 		}
 		if seen[text] {
@@ -96,17 +96,6 @@ func (s *clientStatement) suggestWorkload(err error) error {
 	return err
 }
 
-// checkClientName returns an error unless name is 1 to 32 letters, digits, -, _ and /, and does not start with -.
-func checkClientName(name string) error {
-	const maxLength = 32
-	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
-	if name == "" || len(name) > maxLength || !plain || name[0] == '-' {
-		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /",
-			syntax.Quote(name), maxLength)
-	}
-	return nil
-}
-
 func (s *clientStatement) canonicalText() string {
 	return "client " + strings.Join(s.names, " ") + " " + s.formatWorkload() + formatSettings(s.settings)
 }
@@ -125,12 +114,10 @@ func (s *clientStatement) formatWorkload() string {
 }
 
 func (s *clientStatement) applyTo(sc *Scenario) error {
-	limit := raftsim.MaxClients
-	if !sc.hasClient(ConsoleClient) && !slices.Contains(s.names, ConsoleClient) {
-		limit--
-	}
-	if len(sc.config.Clients)+len(s.names) > limit {
-		return fmt.Errorf("too many clients: expected at most %d, including %q", raftsim.MaxClients, ConsoleClient)
+	if s.workload.keyword != "manual" {
+		if sc.activeClients += len(s.names); sc.activeClients > raftsim.MaxClients {
+			return fmt.Errorf("too many clients: expected at most %d that are not manual", raftsim.MaxClients)
+		}
 	}
 	for _, name := range s.names {
 		client := s.client(name)
@@ -139,7 +126,7 @@ func (s *clientStatement) applyTo(sc *Scenario) error {
 				return err
 			}
 		}
-		sc.config.Clients = append(sc.config.Clients, client)
+		sc.addClient(client)
 	}
 	return nil
 }

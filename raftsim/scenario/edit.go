@@ -20,7 +20,7 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	} else {
 		lines = s.insertLine(1, text)
 	}
-	return mustParse(lines)
+	return s.mustParse(lines)
 }
 
 // WithAction returns a copy of s in which actionText, such as `crash S2`, runs at actionTime, after the other actions
@@ -104,8 +104,8 @@ func withLineEnding(text, old string) string { return text + trailingNewline(old
 func trailingNewline(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
 
 // mustParse parses edited lines, and panics if they are not a valid scenario.
-func mustParse(lines []line) *Scenario {
-	s, err := Parse((&Scenario{lines: lines}).String())
+func (s *Scenario) mustParse(lines []line) *Scenario {
+	s, err := parse((&Scenario{lines: lines}).String(), s.long)
 	if err != nil {
 		panic("scenario: an edit produced an invalid scenario: " + strconv.Quote(err.Error()))
 	}
@@ -139,6 +139,7 @@ func (s bugStatement) applyTo(sc *Scenario) error {
 func (s *Scenario) injectBug() {
 	if b, ok := bugs.Find(s.bug); ok {
 		b.Apply(&s.config)
+		s.config.Bug = s.bug // keep an opaque alias
 	}
 }
 
@@ -176,5 +177,5 @@ func (s *Scenario) WithoutBug() *Scenario {
 		return s
 	}
 	lines := append(append([]line(nil), s.lines[:i]...), s.lines[i+1:]...)
-	return mustParse(lines)
+	return s.mustParse(lines)
 }

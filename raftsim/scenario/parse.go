@@ -138,8 +138,14 @@ func Read(r io.Reader) (*Scenario, error) {
 }
 
 // Parse reads a scenario and checks everything that can be known before it runs. The error is an *Error.
-func Parse(text string) (*Scenario, error) {
-	if len(text) > MaxBytes {
+func Parse(text string) (*Scenario, error) { return parse(text, false) }
+
+// ParseLong is like Parse, but limits neither the text nor the run's length, as a saved run of real clients requires.
+func ParseLong(text string) (*Scenario, error) { return parse(text, true) }
+
+// parse implements Parse and ParseLong.
+func parse(text string, long bool) (*Scenario, error) {
+	if len(text) > MaxBytes && !long {
 		return nil, &Error{
 			Line: strings.Count(text[:MaxBytes], "\n") + 1, Column: 1,
 			Text: fmt.Sprintf("the text is longer than %d bytes", MaxBytes),
@@ -148,10 +154,10 @@ func Parse(text string) (*Scenario, error) {
 	if text == "" {
 		return nil, &Error{Line: 1, Column: 1, Text: fmt.Sprintf("the file is empty: expected %q", versionLine)}
 	}
-	s := &Scenario{rules: rulesEtcd, config: raftsim.DefaultConfig(defaultMembers)}
-	s.config.Seed = defaultSeed
+	s := &Scenario{rules: rulesEtcd, config: raftsim.DefaultConfig(defaultMembers), clients: map[string]int{}}
+	s.config.Seed, s.long = defaultSeed, long
 	for text := range strings.Lines(text) {
-		if len(s.lines) == MaxLines {
+		if len(s.lines) == MaxLines && !long {
 			return nil, &Error{
 				Line: MaxLines + 1, Column: 1, Text: fmt.Sprintf("the text is longer than %d lines", MaxLines),
 			}
@@ -292,17 +298,12 @@ func (s *Scenario) endPhase(phase int) {
 	switch phase {
 	case phaseClients:
 		if !s.hasClient(ConsoleClient) {
-			s.config.Clients = append(s.config.Clients, newManualClient(ConsoleClient))
+			s.addClient(newManualClient(ConsoleClient))
 		}
 		s.injectBug()
 		s.findJoining()
 	case phaseSchedule:
-		s.joining = nil
-		for _, scheduled := range s.config.Schedule {
-			if a, ok := action.Innermost(scheduled.Action).(action.Reconfigure); ok {
-				s.joining = slices.Concat(s.joining, a.NewMembers())
-			}
-		}
+		s.joining = action.NewMembers(s.config.Schedule)
 	}
 }
 

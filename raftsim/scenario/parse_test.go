@@ -232,7 +232,7 @@ func TestParseErrors(t *testing.T) {
 		{"empty key", head + "client A cas-counter ''\nrun 3s\n", `line 2, column 22: client: expected the counter's key, found an empty word`},
 		{"no increments", head + "client A cas-counter x increments 0\nrun 3s\n", `line 2, column 35: client: increments: expected a number from 1 to 2147483647, found "0"`},
 		{"time-out", head + "client A manual timeout 0s\nrun 3s\n", `line 2, column 25: client: timeout: expected more than 0`},
-		{"too many clients", thousand + " manual\nrun 3s\n", `line 2, column 5008: client: too many clients: expected at most 1000, including "you"`},
+		{"too many clients", thousand + " d watch k\nrun 3s\n", `line 2, column 5016: client: too many clients: expected at most 1000 that are not manual`},
 		{"too many lines", head + strings.Repeat("\n", 200_000), `line 200001, column 1: the text is longer than 200000 lines`},
 		{"a hundred thousand clients", head + "client" + strings.Repeat(" c", 100_000) + " manual\nrun 3s\n", `line 2, column 10: client: client c is named twice`},
 		{"option", head + "rules etcd lease-raed\nrun 1s\n", `line 2, column 12: rules: unknown option "lease-raed": did you mean "lease-read"?`},

@@ -21,6 +21,11 @@ const (
 type Scenario struct {
 	lines  []line
 	config raftsim.Config
+	// clients maps the name of each client to its index in config.Clients. activeClients counts those not manual.
+	clients       map[string]int
+	activeClients int
+	// long is set by ParseLong.
+	long   bool
 	rules  string
 	bug    string
 	length unit.Time
@@ -113,7 +118,20 @@ func (s *Scenario) Length() unit.Time { return s.length }
 func (s *Scenario) Rules() string { return s.rules }
 
 func (s *Scenario) hasClient(name string) bool {
-	return slices.ContainsFunc(s.config.Clients, func(c raftsim.Client) bool { return c.Name == name })
+	_, ok := s.clients[name]
+	return ok
+}
+
+func (s *Scenario) addClient(c raftsim.Client) {
+	s.clients[c.Name], s.config.Clients = len(s.config.Clients), append(s.config.Clients, c)
+}
+
+// parseTime reads the time of an `at` or `run` statement.
+func (s *Scenario) parseTime(text string) (unit.Time, error) {
+	if s.long {
+		return unit.ParseLongTime(text)
+	}
+	return unit.ParseTime(text)
 }
 
 func (s *Scenario) clientNames() []string {

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -22,7 +23,7 @@ func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 		return "", fmt.Errorf("scenario: the language can't express %s", w.unsupported)
 	}
 	text := w.text.String()
-	if _, err := Parse(text); err != nil {
+	if _, err := ParseLong(text); err != nil {
 		return "", fmt.Errorf("scenario: the language can't express a part of the run: %w", err)
 	}
 	return text, nil
@@ -49,7 +50,7 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	schedule := slices.Clone(c.Schedule)
 	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, s := range schedule {
-		w.writeLine("at " + s.At.String() + " " + w.formatAction(&c.Network, s.Action))
+		w.writeLine(FormatScheduled(&c.Network, s))
 	}
 	w.writeLine(runStatement(length).canonicalText())
 	return w
@@ -118,8 +119,18 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	}
 }
 
+// FormatScheduled returns s as an `at` line, without a line break, for a scenario with the given network settings.
+func FormatScheduled(network *action.Link, s action.Scheduled) string {
+	return "at " + s.At.String() + " " + formatAction(network, s.Action)
+}
+
 // formatAction returns a in scenario syntax. For a `link` action, it omits settings equal to those in network.
-func (w *printer) formatAction(network *action.Link, a action.Action) string {
+func formatAction(network *action.Link, a action.Action) string {
+	if x, ok := a.(action.Invoke); ok && x.Request != nil && x.Then == nil {
+		if command, needed := etcdctl.Encoded(x.Request); needed {
+			return fmt.Sprintf("client %s@%v %s", x.Client, x.Member, command)
+		}
+	}
 	link, ok := a.(action.SetLink)
 	if !ok || link.Link == nil {
 		return a.String()
@@ -159,11 +170,11 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 	}
 	for i := 0; i < len(clients); {
 		words := w.formatClient(clients[i])
-		line := "client"
+		w.text.WriteString("client ")
 		for ; i < len(clients) && w.formatClient(clients[i]) == words; i++ {
-			line += " " + clients[i].Name
+			w.text.WriteString(clients[i].Name + " ")
 		}
-		w.writeLine(line + " " + words)
+		w.writeLine(words)
 	}
 }
 

@@ -23,7 +23,16 @@ var timeSuffixes = []struct {
 }
 
 // ParseTime reads a time such as 20ms or 1.5s, at most MaxDuration.
-func ParseTime(text string) (Time, error) {
+func ParseTime(text string) (Time, error) { return parseTime(text, MaxDuration, "an hour") }
+
+// ParseLongTime is like ParseTime, but accepts any time within a run with real clients.
+func ParseLongTime(text string) (Time, error) { return parseTime(text, maxRunLength, "100 years") }
+
+// maxRunLength leaves room for the fastest clock in the range of Time.
+const maxRunLength = 100 * 365 * 24 * 3600 * Second
+
+// parseTime reads a time up to limit, which errors call limitName.
+func parseTime(text string, limit Time, limitName string) (Time, error) {
 	digits := strings.TrimRight(text, "mnsuµ")
 	for _, u := range timeSuffixes {
 		if text[len(digits):] != u.name {
@@ -33,8 +42,8 @@ func ParseTime(text string) (Time, error) {
 		if err != nil {
 			return 0, fmt.Errorf("time %s: %w", syntax.Quote(text), err)
 		}
-		if n > int64(MaxDuration) {
-			return 0, fmt.Errorf("time %s is longer than an hour", syntax.Quote(text))
+		if n > int64(limit) {
+			return 0, fmt.Errorf("time %s is longer than %s", syntax.Quote(text), limitName)
 		}
 		return Time(n), nil
 	}

@@ -210,7 +210,7 @@ func (s *Store) checkReadInTxn(r kv.Revision) error {
 		return kv.ErrFutureRevision
 	case r < s.compacted:
 		return kv.ErrCompacted
-	case r > 0 && r < s.oldestKept:
+	case r > 0 && r < s.oldestKept && s.archive == nil:
 		return ErrForgotten
 	}
 	return nil
@@ -248,10 +248,10 @@ func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
 // against a zero kv.KeyValue, except that a comparison of values is false.
 func (s *Store) evalCompare(c kv.Compare) bool {
 	found, all := false, true
-	s.eachInSpan(c.Span(), func(k *KeyState) bool {
-		if k.live {
+	s.storeWith(s.revision).eachInSpan(c.Span(), func(k *KeyState) bool {
+		if p := k.pairAt(s.revision); p != nil {
 			found = true
-			all = all && operatorAccepts(compareTarget(&k.pair, &c), c.Operator)
+			all = all && operatorAccepts(compareTarget(p, &c), c.Operator)
 		}
 		return all
 	})

@@ -75,39 +75,30 @@ func (s *Store) ChangedKeys() []*KeyState { return s.touched }
 // EventsSince returns the watch events of the last request. mark is the result of Mark just before that request.
 func (s *Store) EventsSince(mark int) []kv.Event {
 	var events []kv.Event
+	latest := map[*KeyState]int{} // a transaction can change a key twice
 	for k := mark; k < len(s.journal); k++ {
-		c := s.journal[k].key
-		if c == nil {
+		u := &s.journal[k]
+		if u.key == nil {
 			continue
 		}
-		before, after := s.pairAtMark(c, mark), keyVersion{c.pair, c.live}
-		for j := k + 1; j < len(s.journal); j++ {
-			if s.journal[j].key == c {
-				after = s.journal[j].keyVersion
-				break
-			}
+		e := keyVersion{u.key.pair, u.key.live}.event()
+		if i, again := latest[u.key]; again {
+			e.Prev = events[i].Prev
+			events[i] = u.event()
+			events[i].Prev = e.Prev
+		} else if u.live {
+			e.Prev = new(u.pair)
 		}
-		e := kv.Event{Kind: kv.EventPut, KV: after.pair, Prev: before}
-		if !after.live {
-			e.Kind = kv.EventDelete
-			e.KV = kv.KeyValue{Key: c.pair.Key, ModRevision: after.pair.ModRevision}
-		}
+		latest[u.key] = len(events)
 		events = append(events, e)
 	}
 	return events
 }
 
-// pairAtMark returns the key-value pair that c had when the undo journal was at journalPos, or nil if the key was not
-// live. c must have changed since then.
-func (s *Store) pairAtMark(c *KeyState, journalPos int) *kv.KeyValue {
-	for k := journalPos; k < len(s.journal); k++ {
-		if s.journal[k].key == c {
-			if !s.journal[k].live {
-				return nil
-			}
-			p := s.journal[k].pair
-			return &p
-		}
+// event returns the put or deletion that has created v, without the previous pair.
+func (v keyVersion) event() kv.Event {
+	if v.live {
+		return kv.Event{Kind: kv.EventPut, KV: v.pair}
 	}
-	return nil
+	return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}}
 }

@@ -312,8 +312,9 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 			return false
 		}
 	}
+	listed := slices.Sorted(slices.Values(resp.Leases))
 	for _, id := range s.leaseIDs() {
-		if s.leases[id].state == leaseAlive && !slices.Contains(resp.Leases, id) && !s.observeGone(id) {
+		if _, ok := slices.BinarySearch(listed, id); s.leases[id].state == leaseAlive && !ok && !s.observeGone(id) {
 			return false
 		}
 	}

@@ -39,7 +39,7 @@ func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 			keep++
 		}
 	}
-	s.eachInSpan(r.Span, func(c *KeyState) bool {
+	s.storeWith(at).eachInSpan(r.Span, func(c *KeyState) bool {
 		p := c.pairAt(at)
 		if p == nil {
 			return true

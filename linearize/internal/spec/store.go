@@ -3,6 +3,7 @@ package spec
 import (
 	"iter"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -26,6 +27,8 @@ type Store struct {
 	changed bool
 	// oldestKept is the revision below which old versions of keys were dropped to save memory.
 	oldestKept kv.Revision
+	// archive, if set, returns a store that has a revision below oldestKept.
+	archive func(kv.Revision) *Store
 	// branchesTaken holds the outcome of the current transaction's comparisons, and those of nested ones, in
 	// depth-first order.
 	branchesTaken []bool
@@ -169,32 +172,35 @@ func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
 		}
 		return &c.pair
 	}
-	for i := len(c.past) - 1; i >= 0; i-- {
-		if v := &c.past[i]; v.pair.ModRevision <= r {
-			if !v.live {
-				return nil
-			}
-			return &v.pair
-		}
+	if n := c.versionsUpTo(r); n > 0 && c.past[n-1].live {
+		return &c.past[n-1].pair
 	}
 	return nil
 }
 
-// ForgetBefore drops the versions of keys that are not needed for reads at revision r or later.
+// versionsUpTo returns how many of the key's past versions are from revision r or earlier.
+func (c *KeyState) versionsUpTo(r kv.Revision) int {
+	return sort.Search(len(c.past), func(i int) bool { return c.past[i].pair.ModRevision > r })
+}
+
+// ForgetBefore drops the versions of keys, and the deleted keys, that are not needed for reads at revision r or later.
+// The undo journal must hold no change up to r.
 func (s *Store) ForgetBefore(r kv.Revision) {
-	//castaway:unordered each key is handled independently of the others
-	for _, c := range s.keys {
-		n := len(c.past)
-		for n > 0 && c.past[n-1].pair.ModRevision > r {
-			n--
+	forget := func(c *KeyState) (dropped bool) {
+		if c.pair.ModRevision <= r {
+			c.past, dropped = nil, !c.live
+		} else if n := c.versionsUpTo(r); n > 1 { // keep the newest version at or below r, which a read at r sees
+			c.past = slices.Clone(c.past[n-1:])
 		}
-		switch {
-		case c.pair.ModRevision <= r:
-			c.past = nil
-		case n > 1: // keep the newest version at or below r, which a read at r sees
-			c.past = append([]keyVersion(nil), c.past[n-1:]...)
+		if dropped {
+			delete(s.keys, c.pair.Key)
 		}
+		return dropped
 	}
+	for i, chunk := range s.sorted.chunks {
+		s.sorted.chunks[i] = slices.DeleteFunc(chunk, forget)
+	}
+	s.sorted.chunks = slices.DeleteFunc(s.sorted.chunks, func(chunk []*KeyState) bool { return len(chunk) == 0 })
 }
 
 // LimitPast drops the past versions of all keys if there are more than maxVersions. Reads of them then return
@@ -215,8 +221,8 @@ func (s *Store) LimitPast(maxVersions int) {
 	s.oldestKept = s.revision
 }
 
-// SetOldestKept declares r to be the oldest revision still in memory. Reads below r then return ErrForgotten.
-func (s *Store) SetOldestKept(r kv.Revision) { s.oldestKept = r }
+// NumKeys returns the number of keys that the store holds, including deleted ones.
+func (s *Store) NumKeys() int { return len(s.keys) }
 
 // toggleKeyDigest XORs the hash of key c, if it is live, into the store's digest. A second call removes it again.
 func (s *Store) toggleKeyDigest(c *KeyState) {

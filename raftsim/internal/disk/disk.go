@@ -173,6 +173,22 @@ func (d *Disk) Remove(name string) {
 	*f = file{name: name, durable: true, medium: f.medium, unreadable: f.unreadable}
 }
 
+// The most removed files, and bytes in them, that PersistOldRemovals leaves for a crash to bring back.
+const maxRemovedFiles, maxRemovedBytes = 64, 1 << 20
+
+// PersistOldRemovals makes the removal of files whose names begin with prefix durable without a sync, as a file system
+// does after a while, and so frees their memory. It spares the last few by name.
+func (d *Disk) PersistOldRemovals(prefix string) {
+	files, bytes := 0, int64(0)
+	for i := len(d.files) - 1; i >= 0; i-- {
+		if f := &d.files[i]; !f.present && !f.inSync && strings.HasPrefix(f.name, prefix) {
+			files, bytes = files+1, bytes+f.medium.size
+			f.durable = f.durable && files <= maxRemovedFiles && bytes <= maxRemovedBytes
+		}
+	}
+	d.dropDeletedFiles()
+}
+
 // List returns the names of the files that begin with prefix, in order.
 func (d *Disk) List(prefix string) []string {
 	var names []string

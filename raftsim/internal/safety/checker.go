@@ -20,14 +20,14 @@ type Checker struct {
 	leaders []termLeader
 	// seen holds, for each (index, term) pair, a hash of the first log prefix observed to end in such an entry.
 	// Raft's Log Matching property requires every other log with that entry to have the same prefix.
-	seen cow.List[[]termDigest]
+	seen cow.Paged[[]termDigest, termDigestsCodec]
 	// committed[i-1] is a hash of the committed log up to index i.
-	committed cow.List[uint64]
+	committed cow.Paged[uint64, digestCodec]
 	// commitTerm is the term in which the cluster's commit index last advanced.
 	commitTerm raft.Term
 	// applied holds, for each log index, a digest of the applied entry and its result. The digest is 0 if it is
 	// unknown, because disaster recovery started from a snapshot that covers the entry.
-	applied cow.List[uint64]
+	applied cow.Paged[uint64, digestCodec]
 	// snapshots lists the checksums of saved snapshots, ordered by index.
 	snapshots []snapshotChecksum
 	// storesMayDiffer is set once a fault has corrupted a store. Members' apply results and snapshots are then not
@@ -177,6 +177,7 @@ func (c *Checker) NewCluster(config raft.Configuration, lastKept, snapshotIndex 
 		c.applied.Append(0)
 	}
 	c.snapshots = slices.DeleteFunc(c.snapshots, func(s snapshotChecksum) bool { return s.index > lastKept })
-	c.leaders, c.seen, c.commitTerm = nil, cow.List[[]termDigest]{}, 0
+	c.seen.Truncate(0)
+	c.leaders, c.commitTerm = nil, 0
 	c.config, c.stableConfig = config, config
 }

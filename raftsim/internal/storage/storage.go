@@ -153,6 +153,7 @@ func (s *Storage) Trim(firstKept uint64, n replica.Core) {
 			s.Remove(name)
 		}
 	}
+	s.PersistOldRemovals(SnapshotDir)
 }
 
 // ReadChunk reads the snapshot bytes that message m should carry. It returns false if the file is damaged or missing.

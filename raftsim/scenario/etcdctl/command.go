@@ -30,7 +30,7 @@ type Command struct {
 	// JSON is set by -w json, which prints the full response.
 	JSON bool
 	// ShortForm is the normalized text of a transaction in abbreviated syntax, such as `txn --key=k
-	// --compare=value=5`. It is "" for all other commands.
+	// --compare=value=5`, or of an encoded request. It is "" for all other commands.
 	ShortForm string
 }
 
@@ -80,6 +80,9 @@ func Commands() []string { return slices.Clone(commands) }
 
 // parseCommand reads an etcdctl command and its arguments. depth is the number of transactions that enclose it.
 func parseCommand(r *syntax.Reader, depth int) (Command, error) {
+	if depth == 0 && r.Accept(encodedKeyword) {
+		return parseEncoded(r)
+	}
 	name, err := r.Choice("command", commands...)
 	if err != nil {
 		return Command{}, err

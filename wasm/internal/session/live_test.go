@@ -20,7 +20,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // testAddr is the net.Addr of a client's connection.
@@ -45,14 +44,14 @@ func (f *mirror) sync(seekToEnd bool) protocol.Frame {
 	if f.until < 0 {
 		c.Kind = protocol.CmdFollow
 	}
+	synctest.Wait() // the cluster stands still from here on
+	u, err := f.cluster.ScenarioSince(f.until)
+	if err != nil {
+		f.Fatal(err)
+	}
+	c.Text, f.until, c.Hash = u.Scenario, u.Until, fmt.Sprintf("%016x", u.Hash)
 	var count int64
-	f.cluster.Observe(func(w *raftsim.World) {
-		var err error
-		if c.Text, err = simserver.ScenarioSince(w, f.until, ""); err != nil {
-			f.Fatal(err)
-		}
-		f.until, c.Hash, count = w.Now(), view.Hash(w), w.Steps()
-	})
+	f.cluster.Observe(func(w *raftsim.World) { count = w.Steps() })
 	frame := mustDo(f, f.Session, c)
 	for frame.Seeking {
 		frame = mustDo(f, f.Session, protocol.Command{Kind: protocol.CmdExtend, SeekToEnd: seekToEnd})

@@ -15,6 +15,33 @@ import (
 // ReadScenario parses the scenario in fileName, or in stdin if fileName is "-". Syntax errors begin with
 // FILE:LINE:COLUMN.
 func ReadScenario(fileName string, stdin io.Reader) (*scenario.Scenario, error) {
+	return readScenario(fileName, stdin, scenario.Read)
+}
+
+// ReadLongScenario is like ReadScenario, but also accepts a saved run of real clients, whatever its size and length.
+func ReadLongScenario(fileName string, stdin io.Reader) (*scenario.Scenario, error) {
+	return readScenario(fileName, stdin, func(in io.Reader) (*scenario.Scenario, error) {
+		var text strings.Builder
+		if _, err := io.CopyN(&text, in, scenario.MaxBytes+1); errors.Is(err, io.EOF) {
+			return scenario.ParseLong(text.String())
+		} else if err != nil {
+			return nil, err
+		}
+		// Reject an endless input, such as /dev/zero, for its length. A saved run soon has its first action.
+		if !strings.HasPrefix(text.String(), "castaway ") || !strings.Contains(text.String(), "\nat ") {
+			return scenario.Parse(text.String())
+		}
+		if _, err := io.Copy(&text, in); err != nil {
+			return nil, err
+		}
+		return scenario.ParseLong(text.String())
+	})
+}
+
+// readScenario passes the file, or stdin if fileName is "-", to read.
+func readScenario(
+	fileName string, stdin io.Reader, read func(io.Reader) (*scenario.Scenario, error),
+) (*scenario.Scenario, error) {
 	in := stdin
 	if fileName != "-" {
 		file, err := os.Open(fileName)
@@ -24,7 +51,7 @@ func ReadScenario(fileName string, stdin io.Reader) (*scenario.Scenario, error) 
 		defer file.Close() //nolint:errcheck // read-only
 		in = file
 	}
-	s, err := scenario.Read(in)
+	s, err := read(in)
 	if err != nil {
 		return nil, FileError(fileName, err)
 	}

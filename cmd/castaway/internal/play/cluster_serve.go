@@ -2,11 +2,11 @@ package play
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -14,11 +14,9 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/web"
@@ -153,7 +151,7 @@ func (s *servedCluster) runConsole(console io.Reader, quit func()) {
 		case "status":
 			s.cluster.Observe(func(w *raftsim.World) { s.printf("%s", formatMembers(w)) })
 		default:
-			a, err := parseAction(s.cluster, line)
+			a, err := s.cluster.ParseAction(line)
 			if err == nil {
 				err = s.cluster.Do(a)
 			}
@@ -166,29 +164,6 @@ func (s *servedCluster) runConsole(console io.Reader, quit func()) {
 
 // hasStarted reports whether simulated time in w is past zero. Until then, the run can't be written as a scenario.
 func hasStarted(w *raftsim.World) bool { return w.Now() > 0 }
-
-// parseAction parses text, such as "crash S2", in the context of the current run of c, so that it can refer to members
-// and clients that were added since the start.
-func parseAction(c *simserver.Cluster, text string) (a action.Action, err error) {
-	var now string
-	c.Observe(func(w *raftsim.World) { now, err = simserver.ScenarioSince(w, w.Now(), "") })
-	if err != nil {
-		return nil, err
-	}
-	run, err := scenario.Parse(now)
-	if err != nil {
-		return nil, err
-	}
-	next, err := run.WithAction(run.Length(), text)
-	if problem, ok := errors.AsType[*scenario.Error](err); ok {
-		return nil, errors.New(problem.Text) // omit the line number, because the user typed a single line
-	}
-	if err != nil {
-		return nil, err
-	}
-	schedule := next.Config().Schedule
-	return schedule[len(schedule)-1].Action, nil
-}
 
 // clusterHelp lists the commands that the console of castaway cluster accepts.
 const clusterHelp = `  isolate leader, partition S1 | S2       partition the network; heal undoes it
@@ -232,47 +207,34 @@ func (s *servedCluster) stop() {
 }
 
 // finish checks the client history of s, prints the verdict, and writes the files for --save and --record.
-func (o *clusterOptions) finish(s *servedCluster) (err error) {
-	s.cluster.Observe(func(w *raftsim.World) {
-		v := check.Run(w)
-		switch {
-		case v.Operations() == 0:
-			s.printf("no client has sent a request: there is nothing to check\n")
-		case w.Excuse() != "" && v.Result == linearize.Violation:
-			s.printf("verdict: excused (%s)\n", w.Excuse())
-		default:
-			s.printf("verdict: %v\n", v)
-			if v.Result != linearize.Linearizable {
-				err = cli.ErrCheckFailed
-			}
-		}
-		if failed := errors.Join(o.saveRun(w), o.saveHistory(w)); failed != nil {
-			err = cli.Failure(failed)
-		}
-	})
+func (o *clusterOptions) finish(s *servedCluster) error {
+	err, checked := s.cluster.Check(), s.cluster.Checked()
+	switch {
+	case errors.Is(err, simserver.ErrNoRequests):
+		s.printf("no client has sent a request: there is nothing to check\n")
+		err = nil
+	case err != nil:
+		s.printf("verdict: violation: %v\n", err)
+		err = cli.ErrCheckFailed
+	case checked.Excuse != "":
+		s.printf("verdict: excused (%s)\n", checked.Excuse)
+	default:
+		s.printf("verdict: linearizable (%v)\n", checked)
+	}
+	if failed := errors.Join(save(o.save, s.cluster.WriteScenario), save(o.record, s.cluster.WriteHistory)); failed != nil {
+		return cli.Failure(failed)
+	}
 	return err
 }
 
-// saveRun writes a scenario that reproduces the simulation w to the --save file, if that flag is set.
-func (o *clusterOptions) saveRun(w *raftsim.World) error {
-	if o.save == "" {
+// save calls write with the named file, unless the name is "".
+func save(name string, write func(io.Writer) error) error {
+	if name == "" {
 		return nil
 	}
-	text, err := simserver.ScenarioSince(w, -1, o.bug)
+	file, err := os.Create(name)
 	if err != nil {
-		return fmt.Errorf("--save: %w", err)
-	}
-	return cli.WriteFile(o.save, []byte(text), 0o666)
-}
-
-// saveHistory writes the client requests and responses of w to the --record file, if that flag is set.
-func (o *clusterOptions) saveHistory(w *raftsim.World) error {
-	if o.record == "" {
-		return nil
-	}
-	var out bytes.Buffer
-	if err := check.WriteHistory(w, &out); err != nil {
 		return err
 	}
-	return cli.WriteFile(o.record, out.Bytes(), 0o666)
+	return errors.Join(write(file), file.Close())
 }

@@ -13,7 +13,6 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -101,20 +100,12 @@ func (l *liveAPI) handleUpdate(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return errors.New("after: expected a time in nanoseconds")
 	}
-	var p liveUpdate
-	l.cluster.Observe(func(world *raftsim.World) {
-		if world.Now() > unit.MaxDuration {
-			err = errors.New("the cluster is still running, but the playground can follow it only for an hour")
-			return
-		}
-		p.Run, err = simserver.ScenarioSince(world, unit.Time(after), l.bug)
-		p.Until, p.Hash = int64(world.Now()), fmt.Sprintf("%016x", world.Hash())
-	})
+	u, err := l.cluster.ScenarioSince(unit.Time(after))
 	if err != nil {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/json")
-	return json.NewEncoder(w).Encode(p)
+	return json.NewEncoder(w).Encode(liveUpdate{u.Scenario, int64(u.Until), fmt.Sprintf("%016x", u.Hash)})
 }
 
 // handleAction parses the request body as a scenario action, such as "crash S2", and applies it to the cluster.
@@ -123,7 +114,7 @@ func (l *liveAPI) handleAction(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	a, err := parseAction(l.cluster, string(text))
+	a, err := l.cluster.ParseAction(string(text))
 	if err != nil {
 		return err
 	}

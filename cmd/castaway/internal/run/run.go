@@ -49,7 +49,7 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 		Example: "  castaway run examples/cas-counter.scenario",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := cli.ReadScenario(args[0], cmd.InOrStdin())
+			s, err := cli.ReadLongScenario(args[0], cmd.InOrStdin())
 			if err != nil {
 				return err
 			}

@@ -3,6 +3,7 @@ package run
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -41,7 +42,7 @@ func (s *textPrinter) printCaptions(now unit.Time) {
 
 // end implements printer by flushing pending lines and printing the verdict.
 func (s *textPrinter) end(r *scenario.Result) error {
-	s.printCaptions(unit.MaxDuration)
+	s.printCaptions(math.MaxInt64)
 	s.lines.flush()
 	_, err := fmt.Fprint(s.out, r)
 	return err

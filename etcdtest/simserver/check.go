@@ -1,0 +1,142 @@
+package simserver
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// The errors of Cluster.Check. None of them blames the clients: whatever they send, the cluster must keep its guarantees.
+var (
+	// ErrBug means that the simulated cluster has violated a guarantee of Raft or of etcd's API.
+	ErrBug = errors.New("Castaway has a bug") //nolint:staticcheck // it begins with a name
+	// ErrUndecided means that the check could not be completed. That is not a pass.
+	ErrUndecided = errors.New("the check is undecided")
+	// ErrNoRequests means that no client has sent a request or opened a watch.
+	ErrNoRequests = errors.New("nothing was tested")
+)
+
+// Checked says what Cluster.Check has examined. Raft's safety properties are checked as well, after every step.
+type Checked struct {
+	check.Counts
+	// Excuse describes the first fault that Raft is not designed to survive, such as the restore of an old backup, if a
+	// guarantee was violated in that run. The counts end at the violation.
+	Excuse string
+}
+
+// String returns the counts in one line, such as "271 operations, 180 log entries, 2 watches with 60 events".
+func (c Checked) String() string {
+	text := fmt.Sprintf("%d operations, %d log entries", c.Completed+c.Refused+c.Unknown, c.Entries)
+	if c.Watches > 0 {
+		text += fmt.Sprintf(", %d watches with %d events", c.Watches, c.Events)
+	}
+	if c.Excuse != "" {
+		text += "; then a violation, which is excused: " + c.Excuse
+	}
+	return text
+}
+
+// upkeep bounds the memory of a long run. It checks what clients have observed, while that is still in memory, and then
+// moves it and the executed actions to the spools. The caller must hold c.mu.
+func (c *Cluster) upkeep() {
+	w := c.world
+	if c.actions.isDue(w) {
+		c.actions.save(w)
+	}
+	if now := w.Record().LogicalTime(); now >= c.nextCheck {
+		c.advanceChecker()
+		w.PageOut(&c.records)
+		c.nextCheck = now + 32 + int64(len(c.subscriptions)/4) // the checker visits everything that is in flight
+	}
+}
+
+// advanceChecker checks what has happened since the previous call.
+func (c *Cluster) advanceChecker() {
+	c.checker.Advance(c.world, c.world.Record().LogicalTime())
+	if suspectedAt, _ := c.checker.SuspectedViolation(); suspectedAt == 0 {
+		c.consistentUntil = c.world.Now()
+	}
+}
+
+// Check returns nil if the run so far was correct: the clients' history is linearizable, and all other guarantees of
+// Raft, watches and leases hold. Otherwise the error matches ErrBug, ErrUndecided or ErrNoRequests. A violation in a
+// run with a fault that Raft is not designed to survive is no error; see Checked.Excuse.
+//
+// Each response is compared with the applied log soon after it arrives, so Check takes little time and memory however
+// long the run is. It also works after Close.
+func (c *Cluster) Check() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	violation, err := c.findViolation()
+	switch w := c.world; {
+	case violation != "" && w.Excuse() == "":
+		return fmt.Errorf("%w: %s", ErrBug, violation)
+	case err != nil && w.Excuse() == "", c.failure != nil:
+		return fmt.Errorf("%w: %w", ErrUndecided, err)
+	case w.NumOps() == 0 && w.Record().Streams().Len() == 0:
+		return fmt.Errorf("%w: no client has sent a request", ErrNoRequests)
+	}
+	return nil
+}
+
+// Checked returns what Check examines.
+func (c *Cluster) Checked() Checked {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	violation, err := c.findViolation()
+	checked := Checked{Counts: c.checker.Counts()}
+	if violation != "" || err != nil {
+		checked.Excuse = c.world.Excuse()
+	}
+	return checked
+}
+
+// maxRecheckBytes is the size of the largest record on which the checkers for whole histories are run.
+const maxRecheckBytes = 4 << 20
+
+// findViolation describes a guarantee that the run has violated, or returns "". The error says why it can't tell.
+func (c *Cluster) findViolation() (violation string, err error) {
+	if c.failure != nil {
+		return "", c.failure
+	}
+	defer func() {
+		if c.failure != nil {
+			err = c.failure
+		}
+	}()
+	defer catchSpoolError(&c.failure)
+	w := c.world
+	c.advanceChecker()
+	if v := w.Violation(); v != nil {
+		return v.Error(), nil
+	}
+	for _, x := range c.checker.Invariants() {
+		if x.Result == linearize.Violated {
+			return x.String(), nil
+		}
+	}
+	_, suspicion := c.checker.SuspectedViolation()
+	if w.Config().Machine == nil && (suspicion == "" || c.records.spool.size() > maxRecheckBytes) {
+		return describeSuspicion(suspicion, c.consistentUntil), nil
+	}
+	switch v := check.Run(w); v.Result { // it explains more, and covers a custom state machine
+	case linearize.Linearizable:
+		return "", nil
+	case linearize.Violation:
+		return v.Reason(), nil
+	default:
+		return "", errors.New(v.Reason())
+	}
+}
+
+// describeSuspicion adds the time to the incremental checker's finding, unless that is "". The log is the order in which
+// the cluster has executed the requests, so a response that contradicts it is a bug, whether or not another order fits.
+func describeSuspicion(suspicion string, after unit.Time) string {
+	if suspicion == "" {
+		return ""
+	}
+	return fmt.Sprintf("soon after %v, %s", after, suspicion)
+}
