@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/membership"
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/tcpport"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -27,15 +29,9 @@ type Member struct {
 
 	// Cluster.mu guards the remaining fields.
 
-	clientURLs, peerURLs []string
+	entry *membership.Entry
 	// port is nil unless the cluster listens.
-	port *port
-	// published is set once the member has joined for the first time. Until then, it has no name in member lists.
-	published bool
-	// committed is set once the member's addition is committed, and removed once its removal is.
-	committed, removed bool
-	// addedAsLearner is set if a client has asked to add the member as a learner.
-	addedAsLearner bool
+	port *tcpport.Port
 	// lingering is set while the member still responds although it has stopped because of its removal.
 	lingering bool
 	process
@@ -70,9 +66,8 @@ type process struct {
 // roster holds the members that exist in the simulation.
 type roster struct {
 	// list is ordered by ID.
-	list []*Member
-	// lastAdded is the ID of the last member that a client has asked to add.
-	lastAdded raft.ID
+	list      []*Member
+	directory membership.Directory
 	// ports is nil unless the cluster listens.
 	ports *Ports
 }
@@ -88,11 +83,7 @@ func (c *Cluster) Member(id raft.ID) *Member {
 func (c *Cluster) member(id raft.ID) *Member {
 	m := c.members[id]
 	if m == nil {
-		host := "http://" + raft.Name(id)
-		m = &Member{
-			cluster: c, id: id, dialed: make(chan *serverConn),
-			clientURLs: []string{host + ":2379"}, peerURLs: []string{host + ":2380"},
-		}
+		m = &Member{cluster: c, id: id, dialed: make(chan *serverConn), entry: c.roster.directory.Entry(id)}
 		c.members[id] = m
 	}
 	return m
@@ -103,12 +94,13 @@ const longAgo = -unit.MaxDuration
 
 // initMembers enrolls the members with which the cluster starts.
 func (c *Cluster) initMembers() {
+	c.roster.directory = membership.Directory{}
 	c.enrollMembers()
 	for _, m := range c.roster.list {
 		m.update()
 		m.startedAt, m.electedAt = longAgo, longAgo
 		view := c.world.Member(m.id)
-		m.committed, m.published, m.removed = !view.Removed, !view.Removed, view.Removed && view.Dead
+		m.entry.Committed, m.entry.Published, m.entry.Removed = !view.Removed, !view.Removed, view.Removed && view.Dead
 	}
 }
 
@@ -138,10 +130,7 @@ func (c *Cluster) updateMembers(e *trace.Event) {
 		c.enrollMembers()
 		c.member(e.Member).restart(true)
 	case trace.MembersChanged:
-		for _, m := range c.roster.list {
-			m.removed = m.committed && !e.Members.IsMember(m.id)
-			m.committed = m.committed || e.Members.IsMember(m.id)
-		}
+		c.roster.directory.Commit(*e.Members)
 	case trace.PropertyViolated:
 		for _, m := range c.roster.list {
 			m.joined = true // so that its clients learn that the run has ended
@@ -194,13 +183,13 @@ func (m *Member) update() {
 		return
 	}
 	if m.port != nil {
-		m.port.setOpen(true)
+		m.port.SetOpen(true)
 	}
 	if leader := r.Node().Leader(); leader != m.leader {
 		m.setLeader(leader)
 	}
 	if !m.joined && m.hasCaughtUp(r) {
-		m.joined, m.published = true, true
+		m.joined, m.entry.Published = true, true
 		m.updateConns()
 	}
 }
@@ -208,7 +197,7 @@ func (m *Member) update() {
 // updateConns makes the member's port and connections follow its state.
 func (m *Member) updateConns() {
 	if m.port != nil {
-		m.port.setOpen(m.isListening())
+		m.port.SetOpen(m.isListening())
 	}
 	for x := range m.cluster.conns {
 		if x.member == m.id {
@@ -251,34 +240,11 @@ func (m *Member) setLeader(leader raft.ID) {
 	m.resumeRequests()
 }
 
-// isConnected reports whether m and the member id can exchange messages, and have both been running since the given
-// time.
-func (m *Member) isConnected(id raft.ID, since unit.Time) bool {
+// isConnected reports whether m and the member id can exchange messages, and have both been running for the given time.
+func (m *Member) isConnected(id raft.ID, duration unit.Time) bool {
 	w, other := m.cluster.world, m.cluster.member(id)
-	return id == m.id || other.up && w.IsResponsive(id) && max(m.startedAt, other.startedAt) <= since &&
+	return id == m.id || other.up && w.IsResponsive(id) && max(m.startedAt, other.startedAt)+duration <= w.Now() &&
 		!w.IsBlocked(m.id, id) && !w.IsBlocked(id, m.id)
-}
-
-// countConnected returns for how many of members isConnected is true.
-func (m *Member) countConnected(members []raft.ID, since unit.Time) int {
-	return count(members, func(id raft.ID) bool { return m.isConnected(id, since) })
-}
-
-// reachesQuorum reports whether isConnected is true for a majority of the voters that r knows.
-func (m *Member) reachesQuorum(r *replica.Replica, since unit.Time) bool {
-	voters := r.Node().Members().Voters
-	return m.countConnected(voters, since) >= quorum(len(voters))
-}
-
-func quorum(voters int) int { return voters/2 + 1 }
-
-func count(members []raft.ID, condition func(raft.ID) bool) (n int) {
-	for _, id := range members {
-		if condition(id) {
-			n++
-		}
-	}
-	return n
 }
 
 // State implements server.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the

@@ -2,16 +2,15 @@ package simserver
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"math"
 	"net"
 	"strconv"
 	"sync"
 	"sync/atomic"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/tcpport"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/api"
@@ -37,20 +36,9 @@ type Ports struct {
 	cluster *Cluster
 	config  ListenConfig
 	serving sync.WaitGroup
-	// list holds the ports in the order of their members, and errs the failures to open one. Cluster.mu guards both.
-	list []*port
-	errs []error
-}
-
-// port is the TCP endpoint of one member. Cluster.mu guards it.
-type port struct {
-	ports   *Ports
-	member  *Member
-	address *net.TCPAddr
-	server  *api.Server
-	// listener is nil while the member is down. Then release, unless it is nil, ends the reservation of the address.
-	listener net.Listener
-	release  func()
+	// servers holds the server of each member, and errs the failures to open a port. Cluster.mu guards both.
+	servers []*api.Server
+	errs    []error
 }
 
 // Listen serves all members, including those that are added later, on TCP ports. The port of a member that is down
@@ -79,12 +67,12 @@ func (p *Ports) openAll() error {
 	if c.roster.ports != nil {
 		return errors.New("simserver: the cluster is listening already")
 	}
+	c.roster.ports = p
 	for _, m := range c.roster.list {
 		if err := p.open(m, p.numberFor(m)); err != nil {
 			return err
 		}
 	}
-	c.roster.ports = p
 	return nil
 }
 
@@ -105,65 +93,28 @@ func (p *Ports) add(m *Member) {
 
 // open serves m on the port with the given number.
 func (p *Ports) open(m *Member, number int) error {
-	address := net.JoinHostPort(p.config.Host, strconv.Itoa(number))
-	if number > math.MaxUint16 {
-		return fmt.Errorf("can't listen on %s: the highest port is %d", address, math.MaxUint16)
-	}
-	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)
-	if err != nil {
-		return fmt.Errorf("can't listen on %s: %w", address, err)
-	}
-	x := &port{ports: p, member: m, address: l.Addr().(*net.TCPAddr)}
-	url := "http://"
-	if p.config.TLS != nil {
-		url = "https://"
-	}
-	url += net.JoinHostPort(cmp.Or(p.config.AdvertiseHost, p.config.Host), strconv.Itoa(x.address.Port))
-	x.server, err = api.New(m, api.Config{
+	server, err := api.New(m, api.Config{
 		Name: raft.Name(m.id), Quota: cmp.Or(p.cluster.config.Quota, machine.DefaultQuota), Unlimited: true,
 	})
 	if err != nil {
-		return errors.Join(err, l.Close())
+		return err
 	}
-	p.list, m.port, m.clientURLs = append(p.list, x), x, []string{url}
-	x.serve(l)
-	x.setOpen(m.isListening())
-	return nil
-}
-
-// serve accepts connections on l until it is closed.
-func (x *port) serve(l net.Listener) {
-	x.listener = l
-	config := &x.ports.config
-	x.ports.serving.Go(func() {
-		_ = x.server.Serve(&tcpListener{l, x.member, config.NextClientName}, config.TLS) // ends when l is closed
+	p.servers = append(p.servers, server)
+	m.port, err = tcpport.Listen(p.config.Host, number, func(l net.Listener) {
+		p.serving.Go(func() {
+			_ = server.Serve(&tcpListener{l, m, p.config.NextClientName}, p.config.TLS) // ends when l is closed
+		})
 	})
-}
-
-// setOpen makes the port accept or refuse connections. If another program has taken the address in the meantime, the
-// port stays closed, and the next call tries again.
-func (x *port) setOpen(open bool) {
-	switch {
-	case open && x.listener == nil:
-		x.close()
-		if l, err := net.ListenTCP("tcp", x.address); err == nil {
-			x.serve(l)
-		}
-	case !open && x.listener != nil:
-		x.close()
-		x.release = reserve(x.address)
+	if err != nil {
+		return err
 	}
-}
-
-// close gives up the port's address.
-func (x *port) close() {
-	if x.listener != nil {
-		_ = x.listener.Close() // a listener has nothing to flush
+	scheme, host := "http://", cmp.Or(p.config.AdvertiseHost, p.config.Host)
+	if p.config.TLS != nil {
+		scheme = "https://"
 	}
-	if x.release != nil {
-		x.release()
-	}
-	x.listener, x.release = nil, nil
+	m.entry.ClientURLs = []string{scheme + net.JoinHostPort(host, strconv.Itoa(m.port.Number()))}
+	m.port.SetOpen(m.isListening())
+	return nil
 }
 
 // URLs returns the URL of each member that has not been removed, in the order of their IDs.
@@ -171,8 +122,8 @@ func (p *Ports) URLs() (urls []string) {
 	p.cluster.mu.Lock()
 	defer p.cluster.mu.Unlock()
 	for _, m := range p.cluster.roster.list {
-		if m.port != nil && !m.removed {
-			urls = append(urls, m.clientURLs...)
+		if m.port != nil && !m.entry.Removed {
+			urls = append(urls, m.entry.ClientURLs...)
 		}
 	}
 	return urls
@@ -181,17 +132,19 @@ func (p *Ports) URLs() (urls []string) {
 // Close stops serving, and waits for the servers to exit. It returns an error if a member that was added got no port.
 func (p *Ports) Close() error {
 	p.cluster.mu.Lock()
-	list, err := p.list, errors.Join(p.errs...)
-	if p.list = nil; p.cluster.roster.ports == p {
-		p.cluster.roster.ports = nil
-	}
-	for _, x := range list {
-		x.close()
-		x.member.port = nil
+	servers, err := p.servers, errors.Join(p.errs...)
+	if roster := &p.cluster.roster; roster.ports == p {
+		roster.ports = nil
+		for _, m := range roster.list {
+			if m.port != nil {
+				m.port.Close()
+			}
+			m.port = nil
+		}
 	}
 	p.cluster.mu.Unlock()
-	for _, x := range list {
-		_ = x.server.Stop() // it can only report connections that the cluster has already severed
+	for _, server := range servers {
+		_ = server.Stop() // it can only report connections that the cluster has already severed
 	}
 	p.serving.Wait()
 	return err

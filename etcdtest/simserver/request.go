@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/keepalive"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -117,6 +118,13 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 	}
 }
 
+// KeepAlive implements server.ClusterBackend. It renews the leases of a stream concurrently.
+func (m *Member) KeepAlive(
+	ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
+) error {
+	return keepalive.Serve(ctx, m.Do, receive, send)
+}
+
 // readLocally serves a request that needs no quorum in etcd, but would in a replica. It stays out of the history.
 func (m *Member) readLocally(ctx context.Context, request kv.Request) (kv.Response, error) {
 	state, err := m.State(ctx)
@@ -214,11 +222,11 @@ func (c *pendingCall) timeOut() {
 		err = kv.ErrNoLeader
 	case c.route == logRoute:
 		m.failedProposals++
-		switch {
+		switch waited := m.cluster.world.Now() - c.began; {
 		case c.began < m.electedAt && m.electedAt < c.began+2*m.cluster.config.Timing.Election.Min:
 			err = rpctypes.ErrGRPCTimeoutDueToLeaderFail
-		case m.leader == m.id && !m.reachesQuorum(m.cluster.world.Replica(m.id), c.began),
-			m.leader != 0 && !m.isConnected(m.leader, c.began):
+		case m.leader == m.id && !m.view().HasQuorum(waited),
+			m.leader != 0 && !m.isConnected(m.leader, waited):
 			err = rpctypes.ErrGRPCTimeoutDueToConnectionLost
 		}
 	}
@@ -273,7 +281,7 @@ func (c *pendingCall) arrive() {
 func (c *pendingCall) respondAsIsolatedLeader() {
 	m, w, config := c.member, c.member.cluster.world, &c.member.cluster.config
 	r := w.Replica(m.id)
-	if m.leader != m.id || w.Leader() != m.id || !config.Options.CheckQuorum || m.reachesQuorum(r, w.Now()) {
+	if m.leader != m.id || w.Leader() != m.id || !config.Options.CheckQuorum || m.view().HasQuorum(0) {
 		return
 	}
 	now := time.Duration(w.Member(m.id).Clock)

@@ -1,444 +1,63 @@
 package simserver
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"maps"
-	"slices"
-	"sort"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/watchstream"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
 )
 
-// watchStream implements server.WatchStream. Each of its watchers is a separate simulated watch, so that the trace
-// shows which events each watcher received. Cluster.mu guards all fields.
-//
-// Separate watches have separate latencies, but a real stream keeps its order. So each response is delivered exactly the
-// longest latency after it was sent, and watchers are announced in the order in which the client asked for them.
-type watchStream struct {
-	member        *Member
-	client, label string
-
-	responses chan watch.Response
-	// queue holds the responses that are not yet due or don't fit into the channel, in the order of delivery. timer
-	// expires when the first is due.
-	queue []timedResponse
-	timer *time.Timer
-
-	watchers map[watch.ID]*watcher
-	nextID   watch.ID
-	// unannounced holds the oldest watcher that has had no response yet, and all watchers after it.
-	unannounced []*watcher
-	// lastAnnounced is the position of the last response to a request for a watcher.
-	lastAnnounced position
-	// progressWanted is set while the client waits for a progress notification for the whole stream.
-	progressWanted bool
-	// lastEvent is the highest revision of any event that has been queued.
-	lastEvent kv.Revision
-	ended     bool
-	err       error
-}
-
-// position orders the responses of a stream: by the time at which they are due, and then by their first revision.
-type position struct {
-	due      unit.Time
-	revision kv.Revision
-}
-
-func (p position) after(q position) bool {
-	return cmp.Or(cmp.Compare(p.due, q.due), cmp.Compare(p.revision, q.revision)) > 0
-}
-
-func later(p, q position) position {
-	if p.after(q) {
-		return p
-	}
-	return q
-}
-
-type timedResponse struct {
-	position
-	response watch.Response
-}
-
-// watcher is one watch of a watchStream. It forwards the simulator's events for that watch to the stream.
-type watcher struct {
-	stream *watchStream
-	id     watch.ID
-	create watch.CreateRequest
-	// slotName is the name of the simulated client, such as "c1/2", that runs this watch on behalf of the real
-	// client. It is "" before and after that.
-	slotName string
-	// backlog holds the watcher's responses until it is announced. last is the position of the last one after that.
-	backlog   []timedResponse
-	announced bool
-	last      position
-	// canceled is set once the client has canceled the watcher.
-	canceled bool
-	// progressPending is set while this watcher owes a response to the client's progress request, and progress is the
-	// revision of its last one.
-	progressPending bool
-	progress        kv.Revision
-	// idle is set if the watcher has received no events since the last Tick, so a periodic progress notification is
-	// due.
-	idle bool
-}
-
-// responseBuffer is the capacity of a stream's response channel.
-const responseBuffer = 16
-
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
-	s := &watchStream{member: m, responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{}}
-	s.client, s.label = identifyClient(ctx)
-	return s
+	client, label := identifyClient(ctx)
+	return watchstream.New(watchHost{m.cluster, m, client, label}, &m.cluster.mu, m.cluster.config.Network.Latency.Range)
 }
 
-// locked calls f with Cluster.mu held.
-func (s *watchStream) locked(f func()) {
-	s.member.cluster.mu.Lock()
-	defer s.member.cluster.mu.Unlock()
-	f()
+// watchHost implements watchstream.Host for one client and member.
+type watchHost struct {
+	cluster       *Cluster
+	member        *Member
+	client, label string
 }
 
-// submit queues fn to be called by the simulation's goroutine. sortKey orders simultaneous requests.
-func (s *watchStream) submit(sortKey string, fn func(at unit.Time)) {
-	s.member.cluster.submit(input{member: s.member.id, client: s.client, label: s.label, content: sortKey, schedule: fn})
+func (h watchHost) Submit(sortKey string, f func(at unit.Time)) {
+	h.cluster.submit(input{member: h.member.id, client: h.client, label: h.label, content: sortKey, schedule: f})
 }
 
-// Responses implements server.WatchStream.
-func (s *watchStream) Responses() <-chan watch.Response { return s.responses }
-
-// Err implements server.WatchStream.
-func (s *watchStream) Err() (err error) {
-	s.locked(func() { err = s.err })
-	return err
+func (h watchHost) CatchUp() unit.Time {
+	now := time.Since(h.cluster.epoch)
+	h.cluster.catchUp()
+	return unit.Time(now)
 }
 
-// Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
-func (s *watchStream) Next() { s.locked(s.flush) }
-
-// AwaitCapacity implements server.WatchStream. It never blocks, because the simulation must not depend on how fast the
-// client reads.
-func (*watchStream) AwaitCapacity(context.Context) error { return nil }
-
-// sentAt returns the position of a response that the member sends at the given time.
-func (s *watchStream) sentAt(t unit.Time) position {
-	return position{due: t + s.member.cluster.config.Network.Latency.Max + 1}
+func (h watchHost) Until(t unit.Time) time.Duration {
+	return time.Duration(t) - time.Since(h.cluster.epoch)
 }
 
-// afterRoundTrip returns the position of a response that is not simulated, to a request that the client sends at t. It
-// is not after that of any simulated response to a request of the same time.
-func (s *watchStream) afterRoundTrip(t unit.Time) position {
-	return s.sentAt(t + s.member.cluster.config.Network.Latency.Min - 1)
-}
-
-// send queues r for the Responses channel, behind all responses that are not after p.
-func (s *watchStream) send(p position, r watch.Response) {
-	if s.ended {
-		return
-	}
-	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].after(p) })
-	if s.queue = slices.Insert(s.queue, i, timedResponse{p, r}); i == 0 {
-		s.flush()
-	}
-}
-
-// flush moves the responses that are due into the Responses channel until it is full.
-func (s *watchStream) flush() {
-	c := s.member.cluster
-	for len(s.queue) > 0 && len(s.responses) < cap(s.responses) {
-		// In real time, the simulation may be late, and must first produce what comes before this response.
-		if wait := time.Duration(s.queue[0].due - c.world.Now()); wait > 0 {
-			wait = max(1, time.Duration(s.queue[0].due)-time.Since(c.epoch))
-			if s.timer == nil {
-				s.timer = time.AfterFunc(wait, func() { c.catchUp(); s.Next() })
-			} else {
-				s.timer.Reset(wait)
-			}
-			return
-		}
-		s.responses <- s.queue[0].response
-		s.queue[0], s.queue = timedResponse{}, s.queue[1:]
-	}
-}
-
-// finish closes the Responses channel and makes Err return err. Later calls have no effect.
-func (s *watchStream) finish(err error) {
-	if !s.ended {
-		s.ended, s.err, s.queue = true, err, nil
-		close(s.responses)
-	}
-}
-
-// Create implements server.WatchStream.
-func (s *watchStream) Create(r watch.CreateRequest) {
-	if r.Key == "" {
-		r.Key = "\x00" // as in etcd
-	}
-	x := &watcher{stream: s, id: r.ID, create: r}
-	var err error
-	s.locked(func() { err = s.add(x) })
-	s.submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
-		if err == nil && !s.ended {
-			x.slotName, err = s.member.cluster.startInSlot(s.client, at, x, func(name string) action.Action {
-				return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
-					Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true,
-				}}
-			})
-		}
-		if err != nil {
-			s.remove(x, at)
-			x.send(s.afterRoundTrip(at), watch.Response{
-				ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error(), Revision: s.revision(),
-			})
-		}
+func (h watchHost) Start(at unit.Time, w action.Watch, x watchstream.Subscriber) (string, error) {
+	return h.cluster.startInSlot(h.client, at, watchSubscriber{x}, func(name string) action.Action {
+		return action.StartWatch{Client: name, Member: action.Target(h.member.id), Watch: w}
 	})
 }
 
-// add validates a new watcher, and assigns it an ID if it has none. That happens in the order of the client's requests.
-func (s *watchStream) add(x *watcher) error {
-	s.unannounced = append(s.unannounced, x)
-	switch r := &x.create; {
-	case r.End != "" && r.End != "\x00" && r.End <= r.Key:
-		return watch.ErrEmptyRange
-	case r.ID != 0 && s.watchers[r.ID] != nil:
-		return watch.ErrDuplicateID
-	case r.ID == 0:
-		for s.watchers[s.nextID] != nil {
-			s.nextID++
-		}
-		x.id = s.nextID
-		s.nextID++
-	}
-	s.watchers[x.id], x.progressPending = x, s.progressWanted // the notification will apply to x too
-	return nil
+func (h watchHost) Schedule(at unit.Time, a action.Action) {
+	_ = h.cluster.world.Schedule(action.Scheduled{At: at, Action: a}) // fails only after the simulation has ended
 }
 
-// remove takes x out of the stream, which then no longer waits for its progress.
-func (s *watchStream) remove(x *watcher, at unit.Time) {
-	if s.watchers[x.id] == x {
-		delete(s.watchers, x.id)
-	}
-	s.mergeProgress(s.sentAt(at), at)
-}
-
-// Cancel implements server.WatchStream.
-func (s *watchStream) Cancel(id watch.ID) {
-	var x *watcher
-	s.locked(func() {
-		if x = s.watchers[id]; x != nil {
-			delete(s.watchers, id) // the client may use the ID again at once
-		}
-	})
-	s.submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
-		if x != nil {
-			if x.canceled = true; x.isCreated() {
-				x.cancel(at)
-			}
-		}
-	})
-}
-
-// isCreated reports whether the watcher has had its first response.
-func (x *watcher) isCreated() bool { return x.announced || len(x.backlog) > 0 }
-
-// cancel stops the watcher, and confirms that to the client.
-func (x *watcher) cancel(at unit.Time) {
-	s := x.stream
-	x.stop(at)
-	x.send(s.afterRoundTrip(at), watch.Response{ID: x.id, Canceled: true, Revision: s.revision()})
-	s.lastAnnounced = later(s.lastAnnounced, x.last) // for a new watcher with the same ID
-	s.remove(x, at)
-}
-
-// stop ends the simulated watch, if it runs.
-func (x *watcher) stop(at unit.Time) {
-	if x.slotName != "" {
-		x.stream.schedule(at, action.StopWatch{Client: x.slotName})
-	}
-	x.slotName = ""
-}
-
-// revision returns the current revision of the member's store, or 0 if the member is down.
-func (s *watchStream) revision() kv.Revision {
-	if r := s.member.cluster.world.Replica(s.member.id); r != nil {
+func (h watchHost) Revision() kv.Revision {
+	if r := h.cluster.world.Replica(h.member.id); r != nil {
 		return r.Store().Revision()
 	}
 	return 0
 }
 
-// RequestProgress implements server.WatchStream.
-func (s *watchStream) RequestProgress() { s.submit("progress", s.requestProgress) }
+// watchSubscriber makes a watchstream.Subscriber a subscriber.
+type watchSubscriber struct{ watchstream.Subscriber }
 
-// requestProgress asks all watchers for their progress. Those that are not yet created are asked when they are.
-func (s *watchStream) requestProgress(at unit.Time) {
-	s.progressWanted = len(s.watchers) > 0 // as in etcd, there is no response without one
-	for _, x := range s.sortedWatchers() {
-		if x.progressPending = true; x.isCreated() {
-			x.requestProgress(at)
-		}
-	}
-}
-
-// mergeProgress sends the progress notification that the client waits for, once all watchers have reported theirs. It
-// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested anew.
-func (s *watchStream) mergeProgress(p position, at unit.Time) {
-	if !s.progressWanted {
-		return
-	}
-	var lowest kv.Revision
-	for _, x := range s.watchers {
-		if x.progressPending || !x.announced {
-			return
-		}
-		lowest, p = min(cmp.Or(lowest, x.progress), x.progress), later(p, x.last)
-	}
-	switch s.progressWanted = false; {
-	case lowest == 0:
-	case lowest < s.lastEvent:
-		s.requestProgress(at)
-	default:
-		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
-	}
-}
-
-// Tick implements server.WatchStream. It requests a progress notification for each ProgressNotify watcher that has had
-// no events since the last Tick.
-func (s *watchStream) Tick() {
-	s.submit("tick", func(at unit.Time) {
-		for _, x := range s.sortedWatchers() {
-			if x.create.ProgressNotify && x.idle {
-				x.requestProgress(at)
-			}
-			x.idle = true
-		}
-	})
-}
-
-// sortedWatchers returns the stream's watchers in the order of their IDs.
-func (s *watchStream) sortedWatchers() []*watcher {
-	return slices.SortedFunc(maps.Values(s.watchers), func(a, b *watcher) int { return cmp.Compare(a.id, b.id) })
-}
-
-// requestProgress schedules a request for a progress notification on x's simulated watch.
-func (x *watcher) requestProgress(at unit.Time) {
-	if x.slotName != "" {
-		x.stream.schedule(at, action.RequestProgress{Client: x.slotName})
-	}
-}
-
-// schedule makes the simulation execute act at virtual time t. It ignores errors, because they occur only after the
-// simulation has ended.
-func (s *watchStream) schedule(t unit.Time, act action.Action) {
-	_ = s.member.cluster.world.Schedule(action.Scheduled{At: t, Action: act})
-}
-
-// Close implements server.WatchStream.
-func (s *watchStream) Close() {
-	s.submit("close", func(at unit.Time) {
-		for _, x := range append(s.sortedWatchers(), s.unannounced...) {
-			x.stop(at)
-		}
-		s.finish(nil)
-	})
-}
-
-// handleEvent forwards the watch response in e, if any, to the stream. It reports whether the watch is still open.
-func (x *watcher) handleEvent(e *trace.Event) bool {
-	switch e.Kind {
-	case trace.WatchDelivered:
-		if x.slotName != "" {
-			x.forward(x.stream.sentAt(e.Sent), *e.WatchResponse, e.Time+1)
-		}
-	case trace.WatchClosed:
-		if e.Cause == trace.CauseConnection || e.Cause == trace.CauseDown {
-			x.fail(errConnectionLost)
-		}
-		x.slotName = ""
-		x.stream.remove(x, e.Time+1)
-		return false
-	case trace.ActionDone: // the watch was stopped before it began
-		_, stopped := e.Action.(action.StopWatch)
-		return !stopped
-	default:
-	}
-	return true
-}
-
-// fail ends the watcher's whole stream with err.
-func (x *watcher) fail(err error) { x.stream.finish(err) }
-
-// forward sends a response of the simulated watch to the stream, under the client's watch ID. next is the earliest
-// time for further actions.
-func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
-	if r.ID != watch.NoID || !r.Canceled {
-		r.ID = x.id
-	}
-	switch {
-	case r.Canceled:
-		x.send(p, r)
-	case r.Created:
-		if x.send(p, r); x.canceled {
-			x.cancel(next)
-		} else if x.progressPending {
-			x.requestProgress(next)
-		}
-	case len(r.Events) > 0:
-		x.forwardEvents(p, r)
-	case x.progressPending:
-		x.progressPending, x.progress = false, r.Revision
-	default:
-		x.send(p, r)
-	}
-	if len(r.Events) == 0 {
-		x.stream.mergeProgress(p, next)
-	}
-}
-
-// forwardEvents sends the events that the watcher's filters let pass, in fragments if it allows them.
-func (x *watcher) forwardEvents(p position, r watch.Response) {
-	if x.create.NoPut || x.create.NoDelete {
-		r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool {
-			return x.create.NoPut && e.Kind == kv.EventPut || x.create.NoDelete && e.Kind == kv.EventDelete
-		})
-	}
-	if len(r.Events) == 0 {
-		return
-	}
-	x.idle, p.revision = false, r.Events[0].KV.ModRevision
-	x.stream.lastEvent = max(x.stream.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
-	if !x.create.Fragment {
-		x.send(p, r)
-		return
-	}
-	for _, part := range r.Fragments() {
-		x.send(p, part)
-	}
-}
-
-// send passes r to the stream, behind the watcher's earlier responses and the first one of each earlier watcher.
-func (x *watcher) send(p position, r watch.Response) {
-	s := x.stream
-	if x.announced {
-		x.last = later(p, x.last)
-		s.send(x.last, r)
-		return
-	}
-	x.backlog = append(x.backlog, timedResponse{p, r})
-	for len(s.unannounced) > 0 && len(s.unannounced[0].backlog) > 0 {
-		next, backlog := s.unannounced[0], s.unannounced[0].backlog
-		s.unannounced, s.lastAnnounced = s.unannounced[1:], later(backlog[0].position, s.lastAnnounced)
-		next.backlog, next.announced, next.last = nil, true, s.lastAnnounced
-		for _, r := range backlog {
-			next.send(r.position, r.response)
-		}
-	}
-}
+func (x watchSubscriber) handleEvent(e *trace.Event) bool { return x.HandleEvent(e) }
+func (x watchSubscriber) fail(err error)                  { x.Fail(err) }

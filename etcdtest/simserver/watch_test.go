@@ -89,7 +89,7 @@ func TestSlowReaderMissesNothing(t *testing.T) {
 		stream := c.Member(2).Watch(c.clientContext())
 		stream.Create(watch.CreateRequest{Span: watchedKey})
 		expectResponses(t, stream, "0 created")
-		const last = 3 * responseBuffer
+		const last = 48 // more than the channel holds
 		for range last - 1 {
 			must(t, c.put(1, "k"))
 			time.Sleep(time.Second)

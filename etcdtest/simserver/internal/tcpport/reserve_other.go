@@ -1,6 +1,6 @@
 //go:build !linux
 
-package simserver
+package tcpport
 
 import "net"
 

@@ -1,4 +1,9 @@
-package simserver
+// Package keepalive serves a stream of lease renewals from a simulated member.
+//
+// A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
+// once. It responds when the last is done, in the order of the requests. That also makes the time of each response
+// independent of that order, which is random in clientv3.
+package keepalive
 
 import (
 	"context"
@@ -27,13 +32,12 @@ type renewalQueue struct {
 	err error
 }
 
-// KeepAlive implements server.ClusterBackend.
-//
-// A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
-// once. It responds when the last is done, in the order of the requests. That also makes the time of each response
-// independent of that order, which is random in clientv3.
-func (m *Member) KeepAlive(
-	ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
+// Renew renews one lease. It is server.Backend.Do.
+type Renew func(context.Context, kv.Request) (kv.Response, error)
+
+// Serve implements server.ClusterBackend.KeepAlive with renew.
+func Serve(
+	ctx context.Context, renew Renew, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -47,7 +51,7 @@ func (m *Member) KeepAlive(
 		}
 		time.Sleep(time.Nanosecond) // wait for the other requests of this instant
 		ids, end := q.take()
-		responses, err := m.renewAll(ctx, ids)
+		responses, err := renewAll(ctx, renew, ids)
 		for i := 0; i < len(ids) && err == nil; i++ {
 			err = send(responses[ids[i]])
 		}
@@ -106,23 +110,23 @@ func signal(c chan struct{}) {
 }
 
 // renewAll renews the leases concurrently, each once. If that fails, it returns the error for the lowest ID.
-func (m *Member) renewAll(ctx context.Context, ids []kv.LeaseID) (map[kv.LeaseID]kv.LeaseKeepAliveResponse, error) {
+func renewAll(ctx context.Context, renew Renew, ids []kv.LeaseID) (map[kv.LeaseID]kv.LeaseKeepAliveResponse, error) {
 	responses := map[kv.LeaseID]kv.LeaseKeepAliveResponse{}
 	for _, id := range ids {
 		responses[id] = kv.LeaseKeepAliveResponse{}
 	}
 	ids = slices.Sorted(maps.Keys(responses))
-	outcomes := make([]outcome, len(ids))
+	results, errs := make([]kv.Response, len(ids)), make([]error, len(ids))
 	var renewals sync.WaitGroup
 	for i, id := range ids {
-		renewals.Go(func() { outcomes[i].response, outcomes[i].err = m.Do(ctx, kv.LeaseKeepAliveRequest{ID: id}) })
+		renewals.Go(func() { results[i], errs[i] = renew(ctx, kv.LeaseKeepAliveRequest{ID: id}) })
 	}
 	renewals.Wait()
-	for i, o := range outcomes {
-		if o.err != nil {
-			return nil, o.err
+	for i, id := range ids {
+		if errs[i] != nil {
+			return nil, errs[i]
 		}
-		responses[ids[i]] = o.response.(kv.LeaseKeepAliveResponse)
+		responses[id] = results[i].(kv.LeaseKeepAliveResponse)
 	}
 	return responses, nil
 }

@@ -1,0 +1,465 @@
+// Package watchstream serves the watch stream of a real client from simulated watches.
+//
+// Each watcher is a separate simulated watch, so that the trace shows which events each watcher received. Separate
+// watches have separate latencies, but a real stream keeps its order. So each response is delivered exactly the longest
+// latency after it was sent, and watchers are announced in the order in which the client asked for them.
+package watchstream
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Host connects a Stream to the simulation.
+type Host interface {
+	// Submit makes the simulation call f soon, with the lock held. sortKey orders the calls of one instant.
+	Submit(sortKey string, f func(at unit.Time))
+	// CatchUp runs the simulation up to the present, and returns that time.
+	CatchUp() unit.Time
+	// Until returns how long it takes until a time of the simulation.
+	Until(unit.Time) time.Duration
+
+	// The other methods need the lock.
+
+	// Start begins a watch at the member, and returns the name of the simulated client that runs it.
+	Start(at unit.Time, w action.Watch, x Subscriber) (string, error)
+	// Schedule makes the simulation execute an action.
+	Schedule(at unit.Time, a action.Action)
+	// Revision returns the current revision of the member's store, or 0 if the member is down.
+	Revision() kv.Revision
+}
+
+// Subscriber receives the events of a simulated watch.
+type Subscriber interface {
+	// HandleEvent reports whether the watch is still open after an event.
+	HandleEvent(*trace.Event) bool
+	// Fail ends the watch if the simulation ends.
+	Fail(error)
+}
+
+// Stream implements server.WatchStream.
+type Stream struct {
+	host Host
+	// latency is that of a message between the client and the member.
+	latency unit.Range
+	// lock is that of the simulation. It guards the fields below, and the watchers.
+	lock sync.Locker
+
+	responses chan watch.Response
+	// queue holds the responses that are not yet due or don't fit into the channel, in the order of delivery. timer
+	// expires when the first is due.
+	queue []timedResponse
+	timer *time.Timer
+	// complete is the time up to which the simulation had run when the timer last expired.
+	complete unit.Time
+
+	watchers map[watch.ID]*watcher
+	nextID   watch.ID
+	// unannounced holds the oldest watcher that has had no response yet, and all watchers after it.
+	unannounced []*watcher
+	// lastAnnounced is the position of the last response to a request for a watcher.
+	lastAnnounced position
+	// progressWanted is set while the client waits for a progress notification for the whole stream.
+	progressWanted bool
+	// lastEvent is the highest revision of any event that has been queued.
+	lastEvent kv.Revision
+	ended     bool
+	err       error
+}
+
+// position orders the responses of a stream: by the time at which they are due, and then by their first revision.
+type position struct {
+	due      unit.Time
+	revision kv.Revision
+}
+
+func (p position) after(q position) bool {
+	return cmp.Or(cmp.Compare(p.due, q.due), cmp.Compare(p.revision, q.revision)) > 0
+}
+
+func later(p, q position) position {
+	if p.after(q) {
+		return p
+	}
+	return q
+}
+
+type timedResponse struct {
+	position
+	response watch.Response
+}
+
+// watcher is one watch of a Stream. It forwards the simulator's events for that watch to the stream.
+type watcher struct {
+	stream *Stream
+	id     watch.ID
+	create watch.CreateRequest
+	// slotName is the name of the simulated client, such as "c1/2", that runs this watch on behalf of the real
+	// client. It is "" before and after that.
+	slotName string
+	// backlog holds the watcher's responses until it is announced. last is the position of the last one after that.
+	backlog   []timedResponse
+	announced bool
+	last      position
+	// canceled is set once the client has canceled the watcher.
+	canceled bool
+	// progressPending is set while this watcher owes a response to the client's progress request, and progress is the
+	// revision of its last one.
+	progressPending bool
+	progress        kv.Revision
+	// idle is set if the watcher has received no events since the last Tick, so a periodic progress notification is
+	// due.
+	idle bool
+}
+
+// responseBuffer is the capacity of a stream's response channel.
+const responseBuffer = 16
+
+// New returns a stream without watchers.
+func New(host Host, lock sync.Locker, latency unit.Range) *Stream {
+	return &Stream{
+		host: host, lock: lock, latency: latency,
+		responses: make(chan watch.Response, responseBuffer), watchers: map[watch.ID]*watcher{},
+	}
+}
+
+// locked calls f with the lock held.
+func (s *Stream) locked(f func()) {
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	f()
+}
+
+// Responses implements server.WatchStream.
+func (s *Stream) Responses() <-chan watch.Response { return s.responses }
+
+// Err implements server.WatchStream.
+func (s *Stream) Err() (err error) {
+	s.locked(func() { err = s.err })
+	return err
+}
+
+// Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
+func (s *Stream) Next() { s.locked(s.flush) }
+
+// AwaitCapacity implements server.WatchStream. It never blocks, because the simulation must not depend on how fast the
+// client reads.
+func (*Stream) AwaitCapacity(context.Context) error { return nil }
+
+// sentAt returns the position of a response that the member sends at the given time.
+func (s *Stream) sentAt(t unit.Time) position {
+	return position{due: t + s.latency.Max + 1}
+}
+
+// afterRoundTrip returns the position of a response that is not simulated, to a request that the client sends at t. It
+// is not after that of any simulated response to a request of the same time.
+func (s *Stream) afterRoundTrip(t unit.Time) position {
+	return s.sentAt(t + s.latency.Min - 1)
+}
+
+// send queues r for the Responses channel, behind all responses that are not after p.
+func (s *Stream) send(p position, r watch.Response) {
+	if s.ended {
+		return
+	}
+	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].after(p) })
+	if s.queue = slices.Insert(s.queue, i, timedResponse{p, r}); i == 0 {
+		s.flush()
+	}
+}
+
+// flush moves the responses that are due into the Responses channel until it is full.
+func (s *Stream) flush() {
+	for len(s.queue) > 0 && len(s.responses) < cap(s.responses) {
+		if due := s.queue[0].due; due > s.complete {
+			if s.timer == nil {
+				s.timer = time.AfterFunc(s.host.Until(due), s.wake)
+			} else {
+				s.timer.Reset(s.host.Until(due))
+			}
+			return
+		}
+		s.responses <- s.queue[0].response
+		s.queue[0], s.queue = timedResponse{}, s.queue[1:]
+	}
+}
+
+// wake delivers the responses that are due. In real time the simulation may be late, and must first produce those that
+// come before them.
+func (s *Stream) wake() {
+	now := s.host.CatchUp()
+	s.locked(func() {
+		s.complete = max(s.complete, now)
+		s.flush()
+	})
+}
+
+// finish closes the Responses channel and makes Err return err. Later calls have no effect.
+func (s *Stream) finish(err error) {
+	if !s.ended {
+		s.ended, s.err, s.queue = true, err, nil
+		close(s.responses)
+	}
+}
+
+// Create implements server.WatchStream.
+func (s *Stream) Create(r watch.CreateRequest) {
+	if r.Key == "" {
+		r.Key = "\x00" // as in etcd
+	}
+	x := &watcher{stream: s, id: r.ID, create: r}
+	var err error
+	s.locked(func() { err = s.add(x) })
+	s.host.Submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
+		if err == nil && !s.ended {
+			x.slotName, err = s.host.Start(at, action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}, x)
+		}
+		if err != nil {
+			s.remove(x, at)
+			x.send(s.afterRoundTrip(at), watch.Response{
+				ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error(), Revision: s.host.Revision(),
+			})
+		}
+	})
+}
+
+// add validates a new watcher, and assigns it an ID if it has none. That happens in the order of the client's requests.
+func (s *Stream) add(x *watcher) error {
+	s.unannounced = append(s.unannounced, x)
+	switch r := &x.create; {
+	case r.End != "" && r.End != "\x00" && r.End <= r.Key:
+		return watch.ErrEmptyRange
+	case r.ID != 0 && s.watchers[r.ID] != nil:
+		return watch.ErrDuplicateID
+	case r.ID == 0:
+		for s.watchers[s.nextID] != nil {
+			s.nextID++
+		}
+		x.id = s.nextID
+		s.nextID++
+	}
+	s.watchers[x.id], x.progressPending = x, s.progressWanted // the notification will apply to x too
+	return nil
+}
+
+// remove takes x out of the stream, which then no longer waits for its progress.
+func (s *Stream) remove(x *watcher, at unit.Time) {
+	if s.watchers[x.id] == x {
+		delete(s.watchers, x.id)
+	}
+	s.mergeProgress(s.sentAt(at), at)
+}
+
+// Cancel implements server.WatchStream.
+func (s *Stream) Cancel(id watch.ID) {
+	var x *watcher
+	s.locked(func() {
+		if x = s.watchers[id]; x != nil {
+			delete(s.watchers, id) // the client may use the ID again at once
+		}
+	})
+	s.host.Submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
+		if x != nil {
+			if x.canceled = true; x.isCreated() {
+				x.cancel(at)
+			}
+		}
+	})
+}
+
+// isCreated reports whether the watcher has had its first response.
+func (x *watcher) isCreated() bool { return x.announced || len(x.backlog) > 0 }
+
+// cancel stops the watcher, and confirms that to the client.
+func (x *watcher) cancel(at unit.Time) {
+	s := x.stream
+	x.stop(at)
+	x.send(s.afterRoundTrip(at), watch.Response{ID: x.id, Canceled: true, Revision: s.host.Revision()})
+	s.lastAnnounced = later(s.lastAnnounced, x.last) // for a new watcher with the same ID
+	s.remove(x, at)
+}
+
+// stop ends the simulated watch, if it runs.
+func (x *watcher) stop(at unit.Time) {
+	if x.slotName != "" {
+		x.stream.host.Schedule(at, action.StopWatch{Client: x.slotName})
+	}
+	x.slotName = ""
+}
+
+// RequestProgress implements server.WatchStream.
+func (s *Stream) RequestProgress() { s.host.Submit("progress", s.requestProgress) }
+
+// requestProgress asks all watchers for their progress. Those that are not yet created are asked when they are.
+func (s *Stream) requestProgress(at unit.Time) {
+	s.progressWanted = len(s.watchers) > 0 // as in etcd, there is no response without one
+	for _, x := range s.sortedWatchers() {
+		if x.progressPending = true; x.isCreated() {
+			x.requestProgress(at)
+		}
+	}
+}
+
+// mergeProgress sends the progress notification that the client waits for, once all watchers have reported theirs. It
+// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested anew.
+func (s *Stream) mergeProgress(p position, at unit.Time) {
+	if !s.progressWanted {
+		return
+	}
+	var lowest kv.Revision
+	for _, x := range s.watchers {
+		if x.progressPending || !x.announced {
+			return
+		}
+		lowest, p = min(cmp.Or(lowest, x.progress), x.progress), later(p, x.last)
+	}
+	switch s.progressWanted = false; {
+	case lowest == 0:
+	case lowest < s.lastEvent:
+		s.requestProgress(at)
+	default:
+		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
+	}
+}
+
+// Tick implements server.WatchStream. It requests a progress notification for each ProgressNotify watcher that has had
+// no events since the last Tick.
+func (s *Stream) Tick() {
+	s.host.Submit("tick", func(at unit.Time) {
+		for _, x := range s.sortedWatchers() {
+			if x.create.ProgressNotify && x.idle {
+				x.requestProgress(at)
+			}
+			x.idle = true
+		}
+	})
+}
+
+// sortedWatchers returns the stream's watchers in the order of their IDs.
+func (s *Stream) sortedWatchers() []*watcher {
+	return slices.SortedFunc(maps.Values(s.watchers), func(a, b *watcher) int { return cmp.Compare(a.id, b.id) })
+}
+
+// requestProgress schedules a request for a progress notification on x's simulated watch.
+func (x *watcher) requestProgress(at unit.Time) {
+	if x.slotName != "" {
+		x.stream.host.Schedule(at, action.RequestProgress{Client: x.slotName})
+	}
+}
+
+// Close implements server.WatchStream.
+func (s *Stream) Close() {
+	s.host.Submit("close", func(at unit.Time) {
+		for _, x := range append(s.sortedWatchers(), s.unannounced...) {
+			x.stop(at)
+		}
+		s.finish(nil)
+	})
+}
+
+// HandleEvent forwards the watch response in e, if any, to the stream. It reports whether the watch is still open.
+func (x *watcher) HandleEvent(e *trace.Event) bool {
+	switch e.Kind {
+	case trace.WatchDelivered:
+		if x.slotName != "" {
+			x.forward(x.stream.sentAt(e.Sent), *e.WatchResponse, e.Time+1)
+		}
+	case trace.WatchClosed:
+		if e.Cause == trace.CauseConnection || e.Cause == trace.CauseDown {
+			x.Fail(status.Error(codes.Unavailable, "connection error: "+e.Cause.Describe("the member")))
+		}
+		x.slotName = ""
+		x.stream.remove(x, e.Time+1)
+		return false
+	case trace.ActionDone: // the watch was stopped before it began
+		_, stopped := e.Action.(action.StopWatch)
+		return !stopped
+	default:
+	}
+	return true
+}
+
+// Fail ends the watcher's whole stream with err.
+func (x *watcher) Fail(err error) { x.stream.finish(err) }
+
+// forward sends a response of the simulated watch to the stream, under the client's watch ID. next is the earliest
+// time for further actions.
+func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
+	if r.ID != watch.NoID || !r.Canceled {
+		r.ID = x.id
+	}
+	switch {
+	case r.Canceled:
+		x.send(p, r)
+	case r.Created:
+		if x.send(p, r); x.canceled {
+			x.cancel(next)
+		} else if x.progressPending {
+			x.requestProgress(next)
+		}
+	case len(r.Events) > 0:
+		x.forwardEvents(p, r)
+	case x.progressPending:
+		x.progressPending, x.progress = false, r.Revision
+	default:
+		x.send(p, r)
+	}
+	if len(r.Events) == 0 {
+		x.stream.mergeProgress(p, next)
+	}
+}
+
+// forwardEvents sends the events that the watcher's filters let pass, in fragments if it allows them.
+func (x *watcher) forwardEvents(p position, r watch.Response) {
+	if x.create.NoPut || x.create.NoDelete {
+		r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool {
+			return x.create.NoPut && e.Kind == kv.EventPut || x.create.NoDelete && e.Kind == kv.EventDelete
+		})
+	}
+	if len(r.Events) == 0 {
+		return
+	}
+	x.idle, p.revision = false, r.Events[0].KV.ModRevision
+	x.stream.lastEvent = max(x.stream.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
+	if !x.create.Fragment {
+		x.send(p, r)
+		return
+	}
+	for _, part := range r.Fragments() {
+		x.send(p, part)
+	}
+}
+
+// send passes r to the stream, behind the watcher's earlier responses and the first one of each earlier watcher.
+func (x *watcher) send(p position, r watch.Response) {
+	s := x.stream
+	if x.announced {
+		x.last = later(p, x.last)
+		s.send(x.last, r)
+		return
+	}
+	x.backlog = append(x.backlog, timedResponse{p, r})
+	for len(s.unannounced) > 0 && len(s.unannounced[0].backlog) > 0 {
+		next, backlog := s.unannounced[0], s.unannounced[0].backlog
+		s.unannounced, s.lastAnnounced = s.unannounced[1:], later(backlog[0].position, s.lastAnnounced)
+		next.backlog, next.announced, next.last = nil, true, s.lastAnnounced
+		for _, r := range backlog {
+			next.send(r.position, r.response)
+		}
+	}
+}
