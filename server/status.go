@@ -16,7 +16,7 @@ type Status struct {
 	Learner bool
 	// LeaderChanges counts the leaders that the member has seen since it started.
 	LeaderChanges int
-	// PendingProposals counts the writes in progress, and FailedProposals those that have timed out for lack of a quorum.
+	// PendingProposals counts the writes in progress, and FailedProposals those that timed out without a quorum.
 	PendingProposals, FailedProposals int
 	// Index is the index of the last log entry (in a cluster, of the last committed one), and Applied that of the last
 	// applied one.

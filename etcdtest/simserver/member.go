@@ -43,7 +43,7 @@ var _ server.ClusterBackend = (*Member)(nil)
 type process struct {
 	up        bool
 	startedAt unit.Time
-	// joined is set once the member has applied joinIndex, which is 0 until it is known. Only then does it serve clients.
+	// joined is set once the member has applied joinIndex, which is 0 until it is known. Only then does it serve.
 	joined    bool
 	joinIndex raft.Index
 	// leader is the leader that the member knows, and leaderChanges how often it has learned of one.
@@ -56,8 +56,8 @@ type process struct {
 	// firstRead is the oldest linearizable read that has arrived and is not complete, or nil.
 	firstRead       *pendingCall
 	failedProposals int
-	// leaderless is canceled when the member has had no leader for too long, by leaderlessTimer. It is nil until a stream
-	// needs it.
+	// leaderless is canceled when the member has had no leader for too long, by leaderlessTimer. It is nil until a
+	// stream needs it.
 	leaderless       context.Context //nolint:containedctx // a signal, not the context of a request
 	cancelLeaderless context.CancelFunc
 	leaderlessTimer  *time.Timer

@@ -22,7 +22,8 @@ import (
 // view returns what m knows about the members. It must be up.
 func (m *Member) view() membership.View {
 	c := m.cluster
-	return membership.View{Directory: c.roster.directory, Config: c.world.Replica(m.id).Members(), IsConnected: m.isConnected}
+	config := c.world.Replica(m.id).Members()
+	return membership.View{Directory: c.roster.directory, Config: config, IsConnected: m.isConnected}
 }
 
 // Members implements server.ClusterBackend. It lists the members as far as m has applied their changes.

@@ -273,8 +273,8 @@ func (c *pendingCall) arrive() {
 	}
 }
 
-// respondAsIsolatedLeader responds to a request about a lease if the member still leads, but has lost its quorum. etcd's
-// leader does that without asking anybody, whereas a replica waits for a quorum.
+// respondAsIsolatedLeader responds to a request about a lease if the member still leads, but has lost its quorum.
+// etcd's leader does that without asking anybody, whereas a replica waits for a quorum.
 //
 // The response is true as long as the lease outlasts the member's leadership. Either the quorum is back in time and
 // confirms the request, which stays in the simulation, or the next leader extends all leases.

@@ -15,7 +15,8 @@ import (
 // Watch implements server.Backend. It opens a watch stream, initially without watchers, for the client of ctx.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	client, label := identifyClient(ctx)
-	return watchstream.New(watchHost{m.cluster, m, client, label}, &m.cluster.mu, m.cluster.config.Network.Latency.Range)
+	c := m.cluster
+	return watchstream.New(watchHost{c, m, client, label}, &c.mu, c.config.Network.Latency.Range)
 }
 
 // watchHost implements watchstream.Host for one client and member.

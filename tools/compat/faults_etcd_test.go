@@ -73,10 +73,10 @@ func (c *etcdCluster) start(member int, state string) {
 	clientURL := "unix://" + c.path("client", member)
 	cmd := exec.CommandContext(c.ctx, c.program, "--name", memberName(member), "--data-dir", c.path("data", member),
 		"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
-		"--listen-peer-urls", "unix://"+c.path("peer", member), "--initial-advertise-peer-urls", c.peerURLs[member],
+		"--listen-peer-urls", fmt.Sprint("unix://peer:", member), "--initial-advertise-peer-urls", c.peerURLs[member],
 		"--initial-cluster", strings.Join(peers, ","), "--initial-cluster-state", state,
 		"--unsafe-no-fsync", "--log-level", "panic")
-	cmd.Stderr = c.t.Output()
+	cmd.Dir, cmd.Stderr = c.dir, c.t.Output() // the socket for peers must be relative
 	if err := cmd.Start(); err != nil {
 		c.t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func (c *etcdCluster) newPeerURL() string {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() { _ = l.Close() })
-	url, socket := "http://"+l.Addr().String(), c.path("peer", len(c.peerURLs))
+	url, socket := "http://"+l.Addr().String(), c.path("peer:", len(c.peerURLs))
 	c.peerURLs, c.processes = append(c.peerURLs, url), append(c.processes, nil)
 	go func() {
 		for {

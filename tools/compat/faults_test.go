@@ -55,9 +55,7 @@ func TestFaults(t *testing.T) {
 			virtual = probeAll(ctx, t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), false})
 		})
 	})
-	if runs.Wait(); t.Failed() {
-		return
-	}
+	runs.Wait()
 	equal := 0
 	for _, name := range slices.Sorted(maps.Keys(etcd)) {
 		want := etcd[name]
@@ -104,11 +102,10 @@ type simulatedCluster struct {
 }
 
 func (c simulatedCluster) inject(f fault, member int) {
-	if f == heal {
-		c.Do(string(f))
-	} else {
-		c.Do(string(f) + " " + memberName(member))
+	if f != heal {
+		f += fault(" " + memberName(member))
 	}
+	c.Do(string(f))
 }
 
 func (c simulatedCluster) clientConfig(members ...int) clientv3.Config {

@@ -227,7 +227,8 @@ func (s *Stream) Create(r watch.CreateRequest) {
 	s.locked(func() { err = s.add(x) })
 	s.host.Submit(fmt.Sprintf("watch %+v %d", r, x.id), func(at unit.Time) {
 		if err == nil && !s.ended {
-			x.slotName, err = s.host.Start(at, action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}, x)
+			w := action.Watch{Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, Once: true}
+			x.slotName, err = s.host.Start(at, w, x)
 		}
 		if err != nil {
 			s.remove(x, at)
@@ -316,7 +317,8 @@ func (s *Stream) requestProgress(at unit.Time) {
 }
 
 // mergeProgress sends the progress notification that the client waits for, once all watchers have reported theirs. It
-// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested anew.
+// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested
+// anew.
 func (s *Stream) mergeProgress(p position, at unit.Time) {
 	if !s.progressWanted {
 		return
