@@ -140,6 +140,7 @@ func (c *Cluster) Do(a action.Action) error {
 	}})
 	select {
 	case err := <-scheduled:
+		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until it has executed the action
 		return err
 	case <-c.closing:
 		return server.ErrStopped

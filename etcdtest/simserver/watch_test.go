@@ -3,6 +3,8 @@ package simserver
 import (
 	"fmt"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -100,5 +102,113 @@ func TestSlowReaderMissesNothing(t *testing.T) {
 			}
 			stream.Next()
 		}
+	})
+}
+
+// receive returns the stream's next response.
+func receive(stream server.WatchStream) watch.Response {
+	defer stream.Next()
+	return <-stream.Responses()
+}
+
+// Clients that choose no IDs can match responses to their requests only by the order.
+func TestWatchersAreAnnouncedInOrder(t *testing.T) {
+	withEtcdTiming(t, func(t *testing.T, c testCluster) {
+		stream := c.Member(2).Watch(c.clientContext())
+		const keys = "zyx-wvu-tsrqponm"
+		for _, key := range keys {
+			r := watch.CreateRequest{Span: kv.Span{Key: string(key)}}
+			if key == '-' {
+				r.End = "!" // invalid
+			}
+			stream.Create(r)
+		}
+		stream.Cancel(0)
+		stream.RequestProgress()
+		var others []string
+		for next, i := watch.ID(0), 0; i < len(keys) || len(others) < 2; {
+			switch r := receive(stream); {
+			case !r.Created:
+				others = append(others, fmt.Sprint(r.ID, r.Canceled, next > 0))
+			case r.Canceled != (keys[i] == '-') || !r.Canceled && r.ID != next:
+				t.Fatalf("response %d is %+v", i, r)
+			default:
+				if i++; !r.Canceled {
+					next++
+				}
+			}
+		}
+		if want := []string{"0 true true", "-1 false true"}; !slices.Equal(others, want) {
+			t.Errorf("other responses: %q, want %q", others, want)
+		}
+		must(t, c.put(1, "y"))
+		if r := receive(stream); r.ID != 1 || len(r.Events) != 1 {
+			t.Errorf("response = %+v, want an event for watcher 1", r)
+		}
+	})
+}
+
+// Revisions never decrease on a stream whose watchers are up to date. That includes progress notifications, from which
+// clients resume.
+func TestStreamKeepsOrderOfRevisions(t *testing.T) {
+	withEtcdTiming(t, func(t *testing.T, c testCluster) {
+		stream := c.Member(2).Watch(c.clientContext())
+		const keys, rounds = "abcde", 20
+		for _, key := range keys {
+			stream.Create(watch.CreateRequest{Span: kv.Span{Key: string(key)}})
+			receive(stream)
+		}
+		var writer sync.WaitGroup
+		defer writer.Wait()
+		writer.Go(func() {
+			for range rounds {
+				for _, key := range keys {
+					c.start(1, kv.PutRequest{Key: string(key)})
+					time.Sleep(2 * time.Millisecond)
+				}
+				stream.RequestProgress()
+				time.Sleep(3 * time.Millisecond)
+			}
+		})
+		for last, done := kv.Revision(1), false; !done; {
+			r := receive(stream)
+			for _, e := range r.Events {
+				if last++; e.KV.ModRevision != last {
+					t.Fatalf("revision %d follows %d", e.KV.ModRevision, last-1)
+				}
+			}
+			if len(r.Events) == 0 && r.Revision != last {
+				t.Fatalf("progress %d follows revision %d", r.Revision, last)
+			}
+			if last == kv.Revision(1+rounds*len(keys)) {
+				done = len(r.Events) == 0
+				stream.RequestProgress()
+			}
+		}
+	})
+}
+
+func TestWatchFragments(t *testing.T) {
+	inBubble(t, func(t *testing.T, c testCluster) {
+		all := kv.Span{Key: "a", End: "z"}
+		for _, key := range "abc" {
+			<-c.start(1, kv.PutRequest{Key: string(key), Value: strings.Repeat("x", 900_000)})
+		}
+		for fragment, want := range map[bool]string{false: "3 false ", true: "2 true 1 false "} {
+			stream := c.Member(1).Watch(c.clientContext())
+			stream.Create(watch.CreateRequest{Span: all, PrevKV: true, Fragment: fragment})
+			receive(stream)
+			defer func() {
+				got := ""
+				for more := true; more; {
+					r := receive(stream)
+					got, more = got+fmt.Sprint(len(r.Events), r.Fragment, " "), r.Fragment
+				}
+				if got != want {
+					t.Errorf("fragment %t: %q, want %q", fragment, got, want)
+				}
+			}()
+		}
+		<-c.start(1, kv.DeleteRangeRequest{Span: all})
 	})
 }

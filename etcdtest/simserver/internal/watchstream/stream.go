@@ -76,10 +76,12 @@ type Stream struct {
 	lastAnnounced position
 	// progressWanted is set while the client waits for a progress notification for the whole stream.
 	progressWanted bool
-	// lastEvent is the highest revision of any event that has been queued.
-	lastEvent kv.Revision
-	ended     bool
-	err       error
+	// lastEvent is the highest revision of any event that has been delivered. progressOvertaken is set when a progress
+	// notification for an earlier revision has been dropped, because a client would resume from it and get events twice.
+	lastEvent         kv.Revision
+	progressOvertaken bool
+	ended             bool
+	err               error
 }
 
 // position orders the responses of a stream: by the time at which they are due, and then by their first revision.
@@ -155,7 +157,16 @@ func (s *Stream) Err() (err error) {
 }
 
 // Next implements server.WatchStream. It refills the Responses channel after the reader has taken a response.
-func (s *Stream) Next() { s.locked(s.flush) }
+func (s *Stream) Next() {
+	again := false
+	s.locked(func() {
+		s.flush()
+		again, s.progressOvertaken = s.progressOvertaken, false
+	})
+	if again {
+		s.RequestProgress()
+	}
+}
 
 // AwaitCapacity implements server.WatchStream. It never blocks, because the simulation must not depend on how fast the
 // client reads.
@@ -194,8 +205,16 @@ func (s *Stream) flush() {
 			}
 			return
 		}
-		s.responses <- s.queue[0].response
+		r := s.queue[0].response
 		s.queue[0], s.queue = timedResponse{}, s.queue[1:]
+		if len(r.Events) > 0 {
+			s.lastEvent = max(s.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
+		}
+		if r.ID == watch.NoID && !r.Canceled && r.Revision < s.lastEvent {
+			s.progressOvertaken = true
+		} else {
+			s.responses <- r
+		}
 	}
 }
 
@@ -203,10 +222,8 @@ func (s *Stream) flush() {
 // come before them.
 func (s *Stream) wake() {
 	now := s.host.CatchUp()
-	s.locked(func() {
-		s.complete = max(s.complete, now)
-		s.flush()
-	})
+	s.locked(func() { s.complete = max(s.complete, now) })
+	s.Next()
 }
 
 // finish closes the Responses channel and makes Err return err. Later calls have no effect.
@@ -263,7 +280,7 @@ func (s *Stream) remove(x *watcher, at unit.Time) {
 	if s.watchers[x.id] == x {
 		delete(s.watchers, x.id)
 	}
-	s.mergeProgress(s.sentAt(at), at)
+	s.mergeProgress(s.sentAt(at))
 }
 
 // Cancel implements server.WatchStream.
@@ -317,9 +334,8 @@ func (s *Stream) requestProgress(at unit.Time) {
 }
 
 // mergeProgress sends the progress notification that the client waits for, once all watchers have reported theirs. It
-// has their lowest revision. If a later event has overtaken it, a client would resume too early, so it is requested
-// anew.
-func (s *Stream) mergeProgress(p position, at unit.Time) {
+// has their lowest revision.
+func (s *Stream) mergeProgress(p position) {
 	if !s.progressWanted {
 		return
 	}
@@ -330,11 +346,7 @@ func (s *Stream) mergeProgress(p position, at unit.Time) {
 		}
 		lowest, p = min(cmp.Or(lowest, x.progress), x.progress), later(p, x.last)
 	}
-	switch s.progressWanted = false; {
-	case lowest == 0:
-	case lowest < s.lastEvent:
-		s.requestProgress(at)
-	default:
+	if s.progressWanted = false; lowest != 0 {
 		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
 	}
 }
@@ -422,7 +434,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 		x.send(p, r)
 	}
 	if len(r.Events) == 0 {
-		x.stream.mergeProgress(p, next)
+		x.stream.mergeProgress(p)
 	}
 }
 
@@ -437,7 +449,6 @@ func (x *watcher) forwardEvents(p position, r watch.Response) {
 		return
 	}
 	x.idle, p.revision = false, r.Events[0].KV.ModRevision
-	x.stream.lastEvent = max(x.stream.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
 	if !x.create.Fragment {
 		x.send(p, r)
 		return
