@@ -1,9 +1,12 @@
 package simserver
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -35,6 +38,7 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 	}
 	for statement := range s.Lines() {
 		if strings.HasPrefix(statement, "timing ") {
+			c.Timing.MinTTL = cmp.Or(c.Timing.MinTTL, lease.MinTTL(time.Duration(c.Timing.Election.Min))) // as in etcd
 			return c
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server/api"
 )
 
@@ -212,11 +213,12 @@ func TestIsolatedLeaderKeepsItsWord(t *testing.T) {
 
 func TestScenarioConfig(t *testing.T) {
 	for text, want := range map[string]raftsim.Timing{
-		"":                             DefaultConfig(3).Timing,
-		"timing heartbeat 50ms\n":      raftsim.DefaultConfig(3).Timing,
-		"bug vote-not-persisted\n":     raftsim.DefaultConfig(3).Timing,
-		"at 1ms timeout S2\n":          DefaultConfig(3).Timing,
-		"at 300ms transfer S2 # old\n": DefaultConfig(3).Timing,
+		"":                        DefaultConfig(3).Timing,
+		"timing heartbeat 50ms\n": {Election: raftsim.DefaultConfig(3).Timing.Election, Heartbeat: 50 * unit.Millisecond, MinTTL: 1},
+		"timing election 1s..2s heartbeat 100ms\n": DefaultConfig(3).Timing,
+		"bug vote-not-persisted\n":                 raftsim.DefaultConfig(3).Timing,
+		"at 1ms timeout S2\n":                      DefaultConfig(3).Timing,
+		"at 300ms transfer S2 # old\n":             DefaultConfig(3).Timing,
 	} {
 		s, err := scenario.Parse("castaway 1\n" + text + "run 1s\n")
 		must(t, err)

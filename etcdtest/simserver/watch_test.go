@@ -212,3 +212,27 @@ func TestWatchFragments(t *testing.T) {
 		<-c.start(1, kv.DeleteRangeRequest{Span: all})
 	})
 }
+
+// The goroutines that wait for one event must not wake in the same instant, because their order would be random.
+func TestWatchersOfOneEventWakeApart(t *testing.T) {
+	withEtcdTiming(t, func(t *testing.T, c testCluster) {
+		times := make(chan time.Time, 4)
+		for range 2 {
+			stream := c.Member(2).Watch(c.clientContext())
+			for range 2 {
+				stream.Create(watch.CreateRequest{Span: watchedKey})
+				receive(stream)
+			}
+			go func() {
+				for range 2 {
+					receive(stream)
+					times <- time.Now()
+				}
+			}()
+		}
+		must(t, c.put(1, "k"))
+		if seen := (map[time.Time]bool{<-times: true, <-times: true, <-times: true, <-times: true}); len(seen) != 4 {
+			t.Errorf("four responses arrived at %v", seen)
+		}
+	})
+}

@@ -1,8 +1,8 @@
 // Package watchstream serves the watch stream of a real client from simulated watches.
 //
 // Each watcher is a separate simulated watch, so that the trace shows which events each watcher received. Separate
-// watches have separate latencies, but a real stream keeps its order. So each response is delivered exactly the longest
-// latency after it was sent, and watchers are announced in the order in which the client asked for them.
+// watches have separate latencies, but a real stream keeps its order. So each response is delivered a constant time after
+// it was sent, about the longest latency, and watchers are announced in the order of the client's requests.
 package watchstream
 
 import (
@@ -67,6 +67,9 @@ type Stream struct {
 	timer *time.Timer
 	// complete is the time up to which the simulation had run when the timer last expired.
 	complete unit.Time
+	// Goroutines that wake in the same instant run in random order. So the next response waits at least until
+	// nextDelivery, and each stream is late by a skew of its own, which comes from its first latency.
+	nextDelivery, skew unit.Time
 
 	watchers map[watch.ID]*watcher
 	nextID   watch.ID
@@ -77,7 +80,8 @@ type Stream struct {
 	// progressWanted is set while the client waits for a progress notification for the whole stream.
 	progressWanted bool
 	// lastEvent is the highest revision of any event that has been delivered. progressOvertaken is set when a progress
-	// notification for an earlier revision has been dropped, because a client would resume from it and get events twice.
+	// notification for an earlier revision has been dropped, because a client that resumes from it gets
+	// events twice.
 	lastEvent         kv.Revision
 	progressOvertaken bool
 	ended             bool
@@ -128,6 +132,9 @@ type watcher struct {
 	// due.
 	idle bool
 }
+
+// spacing is the least time between two responses, and maxSkew bounds Stream.skew.
+const spacing, maxSkew = 10 * unit.Nanosecond, 100 * unit.Microsecond
 
 // responseBuffer is the capacity of a stream's response channel.
 const responseBuffer = 16
@@ -197,7 +204,8 @@ func (s *Stream) send(p position, r watch.Response) {
 // flush moves the responses that are due into the Responses channel until it is full.
 func (s *Stream) flush() {
 	for len(s.queue) > 0 && len(s.responses) < cap(s.responses) {
-		if due := s.queue[0].due; due > s.complete {
+		due := max(s.queue[0].due+s.skew, s.nextDelivery)
+		if due > s.complete {
 			if s.timer == nil {
 				s.timer = time.AfterFunc(s.host.Until(due), s.wake)
 			} else {
@@ -206,7 +214,7 @@ func (s *Stream) flush() {
 			return
 		}
 		r := s.queue[0].response
-		s.queue[0], s.queue = timedResponse{}, s.queue[1:]
+		s.queue[0], s.queue, s.nextDelivery = timedResponse{}, s.queue[1:], due+spacing
 		if len(r.Events) > 0 {
 			s.lastEvent = max(s.lastEvent, r.Events[len(r.Events)-1].KV.ModRevision)
 		}
@@ -390,6 +398,9 @@ func (s *Stream) Close() {
 func (x *watcher) HandleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.WatchDelivered:
+		if x.stream.skew == 0 {
+			x.stream.skew = 1 + (e.Time-e.Sent)%maxSkew
+		}
 		if x.slotName != "" {
 			x.forward(x.stream.sentAt(e.Sent), *e.WatchResponse, e.Time+1)
 		}
