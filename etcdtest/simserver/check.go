@@ -49,7 +49,7 @@ func (c *Cluster) upkeep() {
 	if now := w.Record().LogicalTime(); now >= c.nextCheck {
 		c.advanceChecker()
 		w.PageOut(&c.records)
-		c.nextCheck = now + 32 + int64(len(c.subscriptions)/4) // the checker visits everything that is in flight
+		c.nextCheck = now + 32 // the record keeps at least that many operations unpacked
 	}
 }
 

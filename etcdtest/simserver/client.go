@@ -6,12 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -19,19 +23,74 @@ import (
 // clientSlots maps a real client to simulated ones. A real client has many requests and watches in flight, but a
 // simulated one has only one. So each uses a slot: a simulated client named c1, c1/2, c1/3 and so on.
 type clientSlots struct {
-	count int
+	// names holds the name of each slot. Slots are numbered by their index.
+	names []string
+	// base is the first slot's name, unless that is taken. lastSuffix is the highest number tried after it.
+	base       string
+	lastSuffix int
 	// free lists the numbers of the idle simulated clients, in ascending order. A simulated client is idle if it has no
 	// request or watch in flight.
 	free []int
 }
 
-// slotName returns the name of one of the simulated clients that act for a real client. For client "c1", slotNumber 1
-// gives "c1", and slotNumber 2 gives "c1/2".
-func slotName(client string, slotNumber int) string {
-	if slotNumber == 1 {
-		return client
+// newClientSlots returns the slots of the real client with the given name, none at first. Anybody can choose a name in a
+// request's metadata, so one that a saved run can't have is replaced.
+func newClientSlots(name string) *clientSlots {
+	const maxLength = 20 // leaves room for a suffix
+	if len(name) > maxLength || strings.Contains(name, "/") || !isClientName(name) {
+		var h mix.Hash
+		h.String(name)
+		name = fmt.Sprintf("client-%08x", uint32(h.Sum()))
 	}
-	return fmt.Sprintf("%s/%d", client, slotNumber)
+	return &clientSlots{base: name}
+}
+
+// isClientName reports whether a scenario can have a client of that name, which must not be a keyword, for example.
+func isClientName(name string) bool {
+	if action.CheckClientName(name) != nil {
+		return false
+	}
+	_, err := scenario.Parse("castaway 1\nclient " + name + " manual\nrun 1s")
+	return err == nil
+}
+
+// addSlot adds a simulated client for x. It skips the names that the world already has, for example from a scenario.
+func (c *Cluster) addSlot(x *clientSlots) error {
+	name := x.base
+	for {
+		if x.lastSuffix++; x.lastSuffix > 1 {
+			name = fmt.Sprintf("%s/%d", x.base, x.lastSuffix)
+		}
+		if !c.simulatedNames[name] {
+			break
+		}
+	}
+	err := c.world.AddClient(raftsim.Client{Name: name, Manual: true, Timeout: c.requestTimeout})
+	if err == nil {
+		c.simulatedNames[name], x.names = true, append(x.names, name)
+	}
+	return err
+}
+
+// maxClosedNames is how many names of closed connections wait to be used again. Simulated clients can't be removed, so
+// without reuse, the world would grow with every connection.
+const maxClosedNames = 1000
+
+// nameConnection returns the name for the client of a new TCP connection: the result of next or, after many
+// connections, the name of one that was closed long ago.
+func (c *Cluster) nameConnection(member raft.ID, next func() string) string {
+	c.mu.Lock()
+	for tries := len(c.closedNames); tries > maxClosedNames; tries-- {
+		name := c.closedNames[0]
+		c.closedNames = c.closedNames[1:]
+		if !c.pausedClients[name] && !c.partitions[link{name, member}] {
+			c.mu.Unlock()
+			return name
+		}
+		c.closedNames = append(c.closedNames, name) // a fault that was aimed at its last owner has not ended yet
+	}
+	c.mu.Unlock()
+	return next()
 }
 
 // Join adds the named client to the simulation, so that faults can target it before its first request.
@@ -57,11 +116,11 @@ func (c *Cluster) Join(client string) error {
 }
 
 // acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client clientName. It adds
-// a slot if all are busy. It returns the slot's number, counted from 1.
+// a slot if all are busy. It returns the slot's number.
 func (c *Cluster) acquireSlot(clientName string) (int, error) {
 	x := c.clients[clientName]
 	if x == nil {
-		x = &clientSlots{}
+		x = newClientSlots(clientName)
 		c.clients[clientName] = x
 	}
 	if len(x.free) > 0 {
@@ -69,14 +128,8 @@ func (c *Cluster) acquireSlot(clientName string) (int, error) {
 		x.free = x.free[1:]
 		return number, nil
 	}
-	err := c.world.AddClient(raftsim.Client{
-		Name: slotName(clientName, x.count+1), Manual: true, Timeout: c.requestTimeout,
-	})
-	if err != nil {
-		return 0, err
-	}
-	x.count++
-	return x.count, nil
+	err := c.addSlot(x)
+	return len(x.names) - 1, err
 }
 
 // expandToSlots turns a pause or disconnect of a real client into one action for each simulated client (slot) that
@@ -99,13 +152,14 @@ func (c *Cluster) expandToSlots(a action.Action) (list []action.Action) {
 
 // slotNames returns the names of all simulated clients (slots) that act for the real client.
 func (c *Cluster) slotNames(client string) []string {
-	list := []string{client}
-	if x := c.clients[client]; x != nil {
-		for number := 2; number <= x.count; number++ {
-			list = append(list, slotName(client, number))
-		}
+	x := c.clients[client]
+	switch {
+	case x == nil:
+		return []string{client}
+	case len(x.names) > 0 && x.names[0] == client:
+		return x.names
 	}
-	return list
+	return append([]string{client}, x.names...) // the connections follow the events of that name
 }
 
 // startInSlot starts a request or watch of a real client on an idle simulated client (slot), and returns the slot's
@@ -117,7 +171,7 @@ func (c *Cluster) startInSlot(
 	if err != nil {
 		return "", err
 	}
-	name := slotName(client, number)
+	name := c.clients[client].names[number]
 	if err := c.world.Schedule(action.Scheduled{At: startTime, Action: command(name)}); err != nil {
 		c.releaseSlot(client, number)
 		return "", err

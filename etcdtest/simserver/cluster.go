@@ -36,6 +36,12 @@ type Cluster struct {
 	members map[raft.ID]*Member
 	roster  roster
 	clients map[string]*clientSlots
+	// simulatedNames is the set of the world's clients.
+	simulatedNames map[string]bool
+	// closedNames holds the names of the clients of closed TCP connections, oldest first.
+	closedNames []string
+	// responsive has a bit for each member that was responsive when the connections were last updated.
+	responsive uint64
 	// subscriptions holds the requests and watches in flight, by the name of the simulated client that executes each.
 	subscriptions map[string]*subscription
 	// opsByCallID maps a request's ID, from its CallKey metadata, to its operation number in the simulator's history.
@@ -105,6 +111,10 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		config:        w.Config(),
 	}
 	c.checker, c.records.indexes = check.NewIncremental(), map[string]int{}
+	c.simulatedNames = map[string]bool{}
+	for _, client := range c.config.Clients {
+		c.simulatedNames[client.Name] = true
+	}
 	c.requestTimeout = requestTimeout(&c.config)
 	c.initMembers()
 	go c.run()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +23,8 @@ type serverConn struct {
 	cluster *Cluster
 	member  raft.ID
 	client  string
+	// ownsName is set if no other connection has the same client, so that the name is free after Close.
+	ownsName bool
 	// resumed is nil unless the connection is paused. The channel is closed when the pause ends.
 	resumed atomic.Pointer[chan struct{}]
 	severed chan struct{}
@@ -81,6 +84,9 @@ func (x *serverConn) waitUntilResumed() {
 // Close ends the connection from the member's side.
 func (x *serverConn) Close() error {
 	x.cluster.mu.Lock()
+	if _, open := x.cluster.conns[x]; open && x.ownsName {
+		x.cluster.closedNames = append(x.cluster.closedNames, x.client)
+	}
 	delete(x.cluster.conns, x)
 	x.cluster.mu.Unlock()
 	return x.sever()
@@ -113,10 +119,17 @@ func (x *serverConn) setPaused(paused bool) {
 func (c *Cluster) updateConns(e *trace.Event) {
 	switch e.Kind {
 	case trace.ClientResumed:
-		delete(c.pausedClients, e.Client)
+		if delete(c.pausedClients, e.Client); isFurtherSlot(e.Client) {
+			return
+		}
 	case trace.ActionDone:
 		switch a := e.Action.(type) {
+		case action.StartWatch, action.StopWatch, action.RequestProgress:
+			return
 		case action.PauseClient:
+			if isFurtherSlot(a.Client) {
+				return
+			}
 			c.pausedClients[a.Client] = true
 		case action.Heal:
 			if len(a.A) == 0 {
@@ -125,19 +138,41 @@ func (c *Cluster) updateConns(e *trace.Event) {
 		case action.EndFaults, action.Settle:
 			clear(c.partitions)
 		case action.Disconnect:
+			if isFurtherSlot(a.Client) {
+				return
+			}
 			for x := range c.conns {
 				if x.client == a.Client {
 					_ = x.sever()
 				}
 			}
 		}
-	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed, trace.DiskStalled, trace.DiskSynced:
+	case trace.DiskSynced: // it happens for every write, and there may be thousands of connections
+		if c.responsiveMembers() == c.responsive {
+			return
+		}
+	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed, trace.DiskStalled:
 	default:
 		return
 	}
+	c.responsive = c.responsiveMembers()
 	for x := range c.conns {
 		c.updateConn(x)
 	}
+}
+
+// isFurtherSlot reports whether the named simulated client is not the first that acts for its real client. It then has
+// no connections of its own.
+func isFurtherSlot(name string) bool { return strings.Contains(name, "/") }
+
+// responsiveMembers returns a bit for each member that is responsive.
+func (c *Cluster) responsiveMembers() (set uint64) {
+	for _, m := range c.roster.list {
+		if c.world.IsResponsive(m.id) {
+			set |= 1 << m.id
+		}
+	}
+	return set
 }
 
 // updateConn severs, pauses or resumes a connection according to the state of its member and client.
@@ -149,6 +184,9 @@ func (c *Cluster) updateConn(x *serverConn) {
 	}
 	// As in etcd, a member that is starting accepts connections, but serves them only when it has joined the cluster.
 	serving := m.lingering || m.joined && c.world.IsResponsive(x.member)
+	if !serving {
+		c.responsive &^= 1 << x.member // a member can stall without an event, and a connection may be the first to notice
+	}
 	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
 }
 

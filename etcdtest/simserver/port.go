@@ -27,7 +27,8 @@ type ListenConfig struct {
 	FirstPort uint16
 	// TLS makes the members serve https instead of http, unless it is nil.
 	TLS *tls.Config
-	// NextClientName names the client of a new connection. The default gives c1, c2 and so on.
+	// NextClientName names the client of a new connection. The default gives c1, c2 and so on. Once more than
+	// 1,000 connections have been closed, new ones get their names instead.
 	NextClientName func() string
 }
 
@@ -164,7 +165,8 @@ func (l *tcpListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if x, err := l.member.accept(raw, l.nextClientName()); err == nil {
+		if x, err := l.member.accept(raw, l.member.cluster.nameConnection(l.member.id, l.nextClientName)); err == nil {
+			x.ownsName = true
 			return x, nil
 		}
 	}

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -25,13 +23,9 @@ type Incremental struct {
 	// logicalTime is the number of client events (calls, returns, watch and lock events) checked so far.
 	logicalTime int64
 	// Each counter says how many of the run's records of one kind have been checked: client operations, applied
-	// entries, watch streams, watch responses and lock acquisitions.
-	ops, applied, streams, deliveries, lockHolds int
-	// pendingOps and openStreams hold the operations and watch streams that the run had not ended when they were last
-	// looked at. returns and closes hold the others that are yet to end here, by the logical time of their end.
-	pendingOps, openStreams []int
-	returns, closes         map[int64]int
-	counts                  Counts
+	// entries, watch streams, watch responses, lock acquisitions, and ends of operations and streams.
+	ops, applied, streams, deliveries, lockHolds, ends int
+	counts                                             Counts
 }
 
 // Counts says how much an Incremental has checked.
@@ -73,9 +67,6 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if c.invariants == nil {
 		c.invariants = newInvariantChecker(w)
 	}
-	if c.logicalTime < logicalTime {
-		c.findEnds(w)
-	}
 	if c.history != nil {
 		c.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
@@ -83,25 +74,6 @@ func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 		c.logicalTime++
 		c.processClientEvent(w)
 	}
-}
-
-// findEnds looks up which of the operations in flight and open watch streams w has ended since the last call.
-func (c *Incremental) findEnds(w *raftsim.World) {
-	if c.returns == nil {
-		c.returns, c.closes = map[int64]int{}, map[int64]int{}
-	}
-	c.pendingOps = slices.DeleteFunc(c.pendingOps, func(i int) bool { return noteEnd(c.returns, w.Op(i).Return, i) })
-	c.openStreams = slices.DeleteFunc(c.openStreams, func(id int) bool {
-		return noteEnd(c.closes, w.Record().Stream(uint64(id)).Closed, id)
-	})
-}
-
-// noteEnd adds number to ends, unless logicalTime is 0 because the end is still to come. It reports whether it did.
-func noteEnd(ends map[int64]int, logicalTime int64, number int) bool {
-	if logicalTime != 0 {
-		ends[logicalTime] = number
-	}
-	return logicalTime != 0
 }
 
 // processApplied checks the log entries that w's cluster applied up to c.logicalTime and that c has not seen yet.
@@ -124,9 +96,13 @@ func (c *Incremental) processApplied(w *raftsim.World) {
 
 // processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
 func (c *Incremental) processClientEvent(w *raftsim.World) {
-	if number, ok := c.returns[c.logicalTime]; ok {
-		delete(c.returns, c.logicalTime)
-		c.processReturn(w, number, new(w.Op(number)))
+	if ends := w.Record().Ends(); c.ends < ends.Len() && ends.At(c.ends).LogicalTime == c.logicalTime {
+		if end := ends.At(c.ends); end.Op >= 0 {
+			c.processReturn(w, int(end.Op), new(w.Op(int(end.Op))))
+		} else if c.history != nil {
+			c.history.Unwatch(int(end.Stream))
+		}
+		c.ends++
 		return
 	}
 	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
@@ -150,9 +126,6 @@ func (c *Incremental) processCall(op *record.Op) {
 		c.history.Call(c.ops, c.logicalTime)
 	}
 	c.invariants.processCall(op)
-	if !noteEnd(c.returns, op.Return, c.ops) {
-		c.pendingOps = append(c.pendingOps, c.ops)
-	}
 	c.ops++
 }
 
@@ -177,16 +150,13 @@ func (c *Incremental) processReturn(w *raftsim.World, opIndex int, op *record.Op
 	}
 }
 
-// processWatchEvent checks the watch event that w recorded at c.logicalTime, if any: a stream opening, delivering a
-// response, or closing.
+// processWatchEvent checks the watch event that w recorded at c.logicalTime, if any: a stream opening, or
+// delivering a response.
 func (c *Incremental) processWatchEvent(w *raftsim.World) {
 	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
 		s := w.Record().Streams().At(c.streams)
 		c.streams++
 		c.counts.Watches++
-		if !noteEnd(c.closes, s.Closed, c.streams) {
-			c.openStreams = append(c.openStreams, c.streams)
-		}
 		if s.Create.Start > 0 {
 			c.history.Watch(c.streams, record.WatchRecord(&s))
 		}
@@ -205,10 +175,5 @@ func (c *Incremental) processWatchEvent(w *raftsim.World) {
 		if b, ok := record.WatchBatch(&d.Response); ok {
 			c.history.Receive(int(d.Stream), &b)
 		}
-		return
-	}
-	if number, ok := c.closes[c.logicalTime]; ok {
-		delete(c.closes, c.logicalTime)
-		c.history.Unwatch(number)
 	}
 }

@@ -29,7 +29,7 @@ func (opCodec) Pack(ops []Op) cow.Block {
 // Unpack decodes the operations that Pack compressed into b.
 func (opCodec) Unpack(b cow.Block) []Op {
 	u := unpacker{b.Bytes, b.Rest}
-	var ops []Op
+	ops := make([]Op, 0, 32) // the usual size of a block
 	var previous Op
 	for len(u.bytes) > 0 {
 		previous = u.readOp(&previous)

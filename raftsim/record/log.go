@@ -16,6 +16,8 @@ type Log struct {
 	firstInFlight int
 	// effects holds the history indexes of the client operations that the cluster applied, in Raft log order.
 	effects cow.Paged[int32, effectCodec]
+	// ends lists the operations that have returned and the watch streams that were closed, in that order.
+	ends cow.Paged[End, endCodec]
 	// applied lists the requests that the cluster has applied, in log order.
 	applied cow.Packed[appliedEntry, appliedCodec]
 	// losses lists the ranges of applied entries that disaster recovery has discarded, oldest first.
@@ -32,6 +34,7 @@ func (l *Log) Clone() Log {
 		logicalTime: l.logicalTime,
 		ops:         l.ops.Clone(),
 		effects:     l.effects.Clone(),
+		ends:        l.ends.Clone(),
 		applied:     l.applied.Clone(),
 		losses:      l.losses,
 		expiries:    l.expiries.Clone(),
@@ -72,6 +75,17 @@ func (l List[T]) Slice() []T {
 	}
 	return all
 }
+
+// End is the return of an operation, or the closing of a watch stream.
+type End struct {
+	LogicalTime int64
+	// Op is the operation's history index, or −1 for a watch stream. Stream is the stream's ID, or 0 for an operation.
+	Op     int32
+	Stream uint32
+}
+
+// Ends returns the returns of operations and the closings of watch streams, in the order in which they happened.
+func (l *Log) Ends() List[End] { return List[End]{&l.ends} }
 
 // LockHold is a period during which a client believed that it held a lock.
 type LockHold struct {

@@ -84,6 +84,7 @@ func (l *Log) SetOp(i int, op Op) { l.ops.Set(i, op) }
 func (l *Log) EndOp(i int, op *Op, now unit.Time) {
 	op.Return, op.Returned, op.Ended = l.tick(), now, true
 	l.ops.Set(i, *op)
+	l.ends.Append(End{LogicalTime: op.Return, Op: int32(i)})
 }
 
 // HistoryUntil returns the history as it was at a logical time. Operations that had not returned by then have an

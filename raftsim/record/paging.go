@@ -27,6 +27,7 @@ func (l *Log) PageOut(store Store, clients int) {
 	l.ops.PageOut(store, l.firstInFlight)
 	l.applied.PageOut(store, l.applied.Len())
 	l.effects.PageOut(store, recentRecords)
+	l.ends.PageOut(store, recentRecords)
 	l.expiries.PageOut(store, recentRecords)
 	l.streams.PageOut(store, recentRecords+4*clients)
 	l.deliveries.PageOut(store, recentRecords)
@@ -60,6 +61,19 @@ func (effectCodec) Pack(ops []int32) cow.Block {
 // Unpack implements cow.Codec.
 func (effectCodec) Unpack(b cow.Block) []int32 {
 	return unpackAll(b, func(u *unpacker) int32 { return int32(u.readVarint()) })
+}
+
+// endCodec packs the ends of operations and watch streams.
+type endCodec struct{}
+
+// Pack implements cow.Codec.
+func (endCodec) Pack(list []End) cow.Block {
+	return packAll(list, func(p *packer, x *End) { p.writeVarints(x.LogicalTime, int64(x.Op), int64(x.Stream)) })
+}
+
+// Unpack implements cow.Codec.
+func (endCodec) Unpack(b cow.Block) []End {
+	return unpackAll(b, func(u *unpacker) End { return End{u.readVarint(), int32(u.readVarint()), uint32(u.readVarint())} })
 }
 
 // expiryCodec packs lease expirations.

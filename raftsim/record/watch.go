@@ -55,6 +55,7 @@ func (l *Log) CloseStream(streamID uint64, cause trace.Cause) WatchStream {
 	s := l.Stream(streamID)
 	s.Closed, s.Cause = l.tick(), cause
 	l.streams.Set(int(streamID-1), s)
+	l.ends.Append(End{LogicalTime: s.Closed, Op: -1, Stream: uint32(streamID)})
 	return s
 }
 

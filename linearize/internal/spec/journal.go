@@ -75,30 +75,36 @@ func (s *Store) ChangedKeys() []*KeyState { return s.touched }
 // EventsSince returns the watch events of the last request. mark is the result of Mark just before that request.
 func (s *Store) EventsSince(mark int) []kv.Event {
 	var events []kv.Event
-	latest := map[*KeyState]int{} // a transaction can change a key twice
+	type change struct {
+		event  int
+		before *kv.KeyValue
+	}
+	latest := map[*KeyState]change{} // a transaction can change a key more than once
 	for k := mark; k < len(s.journal); k++ {
 		u := &s.journal[k]
 		if u.key == nil {
 			continue
 		}
-		e := keyVersion{u.key.pair, u.key.live}.event()
-		if i, again := latest[u.key]; again {
-			e.Prev = events[i].Prev
-			events[i] = u.event()
-			events[i].Prev = e.Prev
+		c, again := latest[u.key]
+		if again {
+			events[c.event] = u.event(c.before)
 		} else if u.live {
-			e.Prev = new(u.pair)
+			c.before = new(u.pair)
 		}
-		latest[u.key] = len(events)
-		events = append(events, e)
+		latest[u.key] = change{len(events), c.before}
+		events = append(events, keyVersion{u.key.pair, u.key.live}.event(c.before))
 	}
 	return events
 }
 
-// event returns the put or deletion that has created v, without the previous pair.
-func (v keyVersion) event() kv.Event {
-	if v.live {
-		return kv.Event{Kind: kv.EventPut, KV: v.pair}
+// event returns the put or deletion that has created v. before is the key's pair in the previous revision. As in etcd, a
+// put that creates the key omits it, even if the same transaction has just deleted the key.
+func (v keyVersion) event(before *kv.KeyValue) kv.Event {
+	if !v.live {
+		return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}, Prev: before}
 	}
-	return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}}
+	if v.pair.CreateRevision == v.pair.ModRevision {
+		before = nil
+	}
+	return kv.Event{Kind: kv.EventPut, KV: v.pair, Prev: before}
 }
