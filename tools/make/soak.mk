@@ -29,6 +29,12 @@ soak-server: bin/compat/castaway bin/compat/serverbench ## Run castaway serve fo
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
 	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)
 
+soak-long-runs: ## Serve real clients for hours and by the thousand within a memory limit, then check 50 long runs with faults.
+	for name in 30m 60m 24h watches burst connections; do \
+		(cd etcdtest/simserver && $(SOAK_TEST) -run '^TestScale$$' -scale $$name); \
+	done
+	$(SOAK_TEST) ./etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
+
 soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
 
