@@ -270,6 +270,9 @@ func quoteIfNeeded(s string) string {
 
 // needsQuotes reports whether a key or value that contains r must be quoted when printed.
 func needsQuotes(r rune) bool {
+	if r > '=' && r < unicode.MaxASCII || r >= '*' && r <= ':' { // letters and digits, which long values mostly are
+		return r == '\\'
+	}
 	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) ||
 		strings.ContainsRune(`"'\;()=`, r)
 }

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"bytes"
 	"errors"
+	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
@@ -61,7 +62,8 @@ const snapshotOrdinalBase = 1 << 40
 
 // saveSnapshot writes a snapshot of member h's own state machine to its disk, and starts syncing the file.
 func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
-	var file bytes.Buffer
+	var file strings.Builder
+	file.Grow(len(w.lastSnapshot) + len(w.lastSnapshot)/4)
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
 	w.copiedBytes += int64(file.Len())

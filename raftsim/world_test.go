@@ -132,7 +132,12 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 	}{
 		{"raftsim: members: 0 is not between 1 and 9", func(c *Config) { c.Members = 0 }},
 		{"raftsim: members: 10 is not between 1 and 9", func(c *Config) { c.Members = 10 }},
-		{"raftsim: clients: 1001 are more than 1000", func(c *Config) { c.Clients = make([]Client, 1001) }},
+		{"raftsim: clients: 1001 with a workload or a watch are more than 1000", func(c *Config) {
+			c.Clients = nil
+			for i := range MaxClients + 1 {
+				c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: 1, Watch: &action.Watch{Span: kv.Prefix("k")}})
+			}
+		}},
 		{"raftsim: network drop: 1000001 millionths are more than 100%", func(c *Config) { c.Network.Drop = unit.Always + 1 }},
 		{"raftsim: network latency: a message takes at least 1000 ns", func(c *Config) { c.Network.Latency.Min = 0 }},
 		{"raftsim: disk sync: 2 to 1 ns is not a range between 0 and 1 h", func(c *Config) { c.Disk.Sync = unit.Range{Min: 2, Max: 1} }},

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// The errors of Cluster.Check. None of them blames the clients: whatever they send, the cluster must keep its guarantees.
+// The errors of Cluster.Check. None blames the clients: whatever they send, the cluster must keep its guarantees.
 var (
 	// ErrBug means that the simulated cluster has violated a guarantee of Raft or of etcd's API.
 	ErrBug = errors.New("Castaway has a bug") //nolint:staticcheck // it begins with a name
@@ -27,11 +27,11 @@ type Checked struct {
 	Excuse string
 }
 
-// String returns the counts in one line, such as "271 operations, 180 log entries, 2 watches with 60 events".
+// String returns the counts in one line, such as "operations: 271, log entries: 180, watches: 2, events: 60".
 func (c Checked) String() string {
-	text := fmt.Sprintf("%d operations, %d log entries", c.Completed+c.Refused+c.Unknown, c.Entries)
+	text := fmt.Sprintf("operations: %d, log entries: %d", c.Completed+c.Refused+c.Unknown, c.Entries)
 	if c.Watches > 0 {
-		text += fmt.Sprintf(", %d watches with %d events", c.Watches, c.Events)
+		text += fmt.Sprintf(", watches: %d, events: %d", c.Watches, c.Events)
 	}
 	if c.Excuse != "" {
 		text += "; then a violation, which is excused: " + c.Excuse
@@ -132,8 +132,8 @@ func (c *Cluster) findViolation() (violation string, err error) {
 	}
 }
 
-// describeSuspicion adds the time to the incremental checker's finding, unless that is "". The log is the order in which
-// the cluster has executed the requests, so a response that contradicts it is a bug, whether or not another order fits.
+// describeSuspicion adds the time to the incremental checker's finding, unless that is "". The cluster has executed
+// the requests in the order of the log, so a response that contradicts it is a bug, whether or not another order fits.
 func describeSuspicion(suspicion string, after unit.Time) string {
 	if suspicion == "" {
 		return ""

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -144,7 +145,7 @@ func TestCheckSaysWhatWasChecked(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		must(t, c.Check())
-		if got, want := c.Checked().String(), "2 operations, 1 log entries, 1 watches with 1 events"; got != want {
+		if got, want := c.Checked().String(), "operations: 2, log entries: 1, watches: 1, events: 1"; got != want {
 			t.Errorf("checked %q, want %q", got, want)
 		}
 		if c.records.spool.file != nil || c.actions.lines.file != nil {
@@ -197,6 +198,47 @@ func TestThousandsAtOnce(t *testing.T) {
 		must(t, err)
 		if got, want := c.Checked().Counts, (check.Counts{Completed: 3 * n, Entries: 2 * n, Watches: n, Events: n}); got != want {
 			t.Errorf("checked %+v, want %+v", got, want)
+		}
+	})
+}
+
+// While a client's CORRUPT alarm forbids the revocation of an expired lease, its keep-alive rightly gets no response.
+func TestKeepAliveDuringAlarm(t *testing.T) {
+	runScenario(t, "", func(t *testing.T, c *Cluster) {
+		raise := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: 1, Alarm: kv.Corrupt}
+		for _, r := range []kv.Request{kv.LeaseGrantRequest{ID: 1, TTL: 1}, raise} {
+			_, err := c.Member(1).Do(t.Context(), r)
+			must(t, err)
+		}
+		time.Sleep(3 * time.Second)
+		if _, err := c.Member(1).Do(t.Context(), kv.LeaseKeepAliveRequest{ID: 1}); !errors.Is(err, kv.ErrTimeout) {
+			t.Errorf("error = %v, want a timeout", err)
+		}
+		_, err := verify(c)
+		must(t, err)
+	})
+}
+
+// Neither the requests of a run nor its snapshots stay in memory.
+func TestMemoryLevelsOff(t *testing.T) {
+	spoolEarly(t)
+	runScenario(t, "snapshots every 20 keep 5", func(t *testing.T, c *Cluster) {
+		liveBytesAfter := func(puts int) uint64 {
+			for i := range puts {
+				r, err := c.Member(1).Do(t.Context(), kv.PutRequest{Key: fmt.Sprint(i % 50), Value: strings.Repeat("v", 1000)})
+				if err == nil && i%50 == 0 {
+					_, err = c.Member(1).Do(t.Context(), kv.CompactRequest{Revision: r.At()})
+				}
+				must(t, err)
+			}
+			var stats runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&stats)
+			return stats.HeapAlloc
+		}
+		// The checker's window holds between 1,024 and 2,048 entries, so that 2 MB come and go.
+		if before, after := liveBytesAfter(2000), liveBytesAfter(5000); after > before+3<<20 {
+			t.Errorf("5 MB of puts have increased the heap from %d to %d bytes", before, after)
 		}
 	})
 }

@@ -33,8 +33,8 @@ type clientSlots struct {
 	free []int
 }
 
-// newClientSlots returns the slots of the real client with the given name, none at first. Anybody can choose a name in a
-// request's metadata, so one that a saved run can't have is replaced.
+// newClientSlots returns the slots of the real client with the given name, none at first. Anybody can choose a name in
+// a request's metadata, so one that a saved run can't have is replaced.
 func newClientSlots(name string) *clientSlots {
 	const maxLength = 20 // leaves room for a suffix
 	if len(name) > maxLength || strings.Contains(name, "/") || !isClientName(name) {

@@ -185,7 +185,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 	// As in etcd, a member that is starting accepts connections, but serves them only when it has joined the cluster.
 	serving := m.lingering || m.joined && c.world.IsResponsive(x.member)
 	if !serving {
-		c.responsive &^= 1 << x.member // a member can stall without an event, and a connection may be the first to notice
+		c.responsive &^= 1 << x.member // a member can stall without an event
 	}
 	x.setPaused(c.pausedClients[x.client] || c.isPartitioned(x) || !serving)
 }

@@ -168,7 +168,8 @@ func (c *Cluster) ScenarioSince(after unit.Time) (Update, error) {
 	if err := r.write(&whole); err != nil {
 		return Update{}, err
 	}
-	if u.Scenario = whole.String(); whole.Len() > scenario.MaxBytes || strings.Count(u.Scenario, "\n") > scenario.MaxLines {
+	u.Scenario = whole.String()
+	if whole.Len() > scenario.MaxBytes || strings.Count(u.Scenario, "\n") > scenario.MaxLines {
 		return Update{}, errTooLongToFollow
 	}
 	return u, nil

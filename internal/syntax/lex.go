@@ -127,3 +127,14 @@ func Texts(words []Word) []string {
 	}
 	return all
 }
+
+// LineEnding returns the line break at the end of line, or "" if it has none.
+func LineEnding(line string) string { return line[len(strings.TrimRight(line, "\r\n")):] }
+
+// ReplaceWords returns a line that consists of words and comment, which may be "", and ends like line.
+func ReplaceWords(line, words, comment string) string {
+	if comment != "" {
+		words += " " + comment
+	}
+	return words + LineEnding(line)
+}

@@ -22,7 +22,8 @@ type archive struct {
 }
 
 func newArchive() *archive {
-	return &archive{store: spec.New(spec.Options{KeepPast: true, Journal: true}), history: replayedLog{firstRevision: 2}}
+	store := spec.New(spec.Options{KeepPast: true, Journal: true})
+	return &archive{store: store, history: replayedLog{firstRevision: 2}}
 }
 
 // advance applies entries of log until the archive has revision r, which the log must contain.

@@ -44,7 +44,7 @@ type Incremental struct {
 	// also those that have returned before an earlier one.
 	inFlight map[int]*inFlightOp
 	calls    []*inFlightOp
-	// unknownWrites holds a hash of each request with an unknown outcome that may still take effect, by operation index.
+	// unknownWrites holds a hash of each request with an unknown outcome that may still take effect, by its index.
 	unknownWrites map[int]uint64
 	// maxPosition is the latest linearization point of any operation that has returned.
 	maxPosition position
@@ -163,8 +163,8 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		inc.watchLog.compactions = []appliedCompaction{{inc.entries, c.Revision}}
-		older := inc.compactions[max(0, len(inc.compactions)-maxCompactions+1):]
-		inc.compactions = append(older, compaction{inc.entries, before, c.Revision}) //nolint:gocritic // drops the oldest
+		inc.compactions = append(inc.compactions, compaction{inc.entries, before, c.Revision})
+		inc.compactions = inc.compactions[max(0, len(inc.compactions)-maxCompactions):]
 	}
 	if changed {
 		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
@@ -235,7 +235,9 @@ func (inc *Incremental) dropOldEntries() {
 	for i := range inc.recent {
 		inc.recent[i].mark -= from
 	}
-	inc.store.SetArchive(inc.baseRevision, func(r kv.Revision) *spec.Store { return inc.archiveAt(r, inc.servedBy).store })
+	inc.store.SetArchive(inc.baseRevision, func(r kv.Revision) *spec.Store {
+		return inc.archiveAt(r, inc.servedBy).store
+	})
 	if inc.entries-inc.forgottenAt >= inc.store.NumKeys()/8 { // forgetting visits all keys
 		inc.forgottenAt = inc.entries
 		inc.store.ForgetBefore(inc.baseRevision)
@@ -322,7 +324,8 @@ func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation
 // none. The point must follow all operations that had returned when o was called, according to callRecord.
 func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
 	for _, e := range callRecord.entries {
-		if at := position(2 * e.number); at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) {
+		at := position(2 * e.number)
+		if at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) {
 			return at
 		}
 	}
@@ -337,7 +340,8 @@ func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operat
 	if spec.IsLeaseRequest(o.Request) {
 		return inc.findLeasePosition(k, o)
 	}
-	if inc.store.MatchesAt(r, inc.compactedBefore(func(c compaction) bool { return c.entry > k }), o.Request, o.Response) {
+	compacted := inc.compactedBefore(func(c compaction) bool { return c.entry > k })
+	if inc.store.MatchesAt(r, compacted, o.Request, o.Response) {
 		return position(2*k + 1)
 	}
 	return 0

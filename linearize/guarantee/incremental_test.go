@@ -1,9 +1,11 @@
 package guarantee
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
@@ -27,5 +29,113 @@ func TestIncrementalSuspectsStaleRead(t *testing.T) {
 	inc.Return(2, &stale, Process{})
 	if got := inc.SuspectedViolation(); !strings.HasPrefix(got, "operation 2 ") {
 		t.Errorf("after the stale read: %q, want operation 2", got)
+	}
+}
+
+// counterRun is a run in which revision r puts the value r, and every thousandth is compacted when it is 500 old.
+type counterRun struct {
+	*Incremental
+	log []linearize.AppliedEntry
+	// ops counts the operations, and replayed the entries that the checker has read again.
+	ops, replayed int
+}
+
+func newCounterRun() *counterRun {
+	r := &counterRun{Incremental: NewIncremental()}
+	r.Log = func(n int) linearize.AppliedEntry {
+		r.replayed++
+		return r.log[n-1]
+	}
+	return r
+}
+
+// call calls an operation, and returns a function with which it returns from the given member.
+func (r *counterRun) call(request kv.Request) func(member uint64, response kv.Response) {
+	op := r.ops
+	r.ops++
+	r.Call(op, int64(2*op))
+	return func(member uint64, response kv.Response) {
+		r.Return(op, new(kvtest.Completed(op, int64(2*op), int64(2*r.ops-1), request, response)), Process{Member: member})
+	}
+}
+
+// write calls and applies a request, and returns the function of call.
+func (r *counterRun) write(request kv.Request, changes bool) func(uint64, kv.Response) {
+	done := r.call(request)
+	r.log = append(r.log, linearize.AppliedEntry{Op: r.ops - 1, Request: request, Changed: changes})
+	r.Apply(&r.log[len(r.log)-1])
+	return done
+}
+
+func (r *counterRun) runTo(last kv.Revision) {
+	for revision := r.store.Revision() + 1; revision <= last; revision++ {
+		r.write(kvtest.Put("x", fmt.Sprint(revision)), true)(1, kvtest.PutOK(revision))
+		if revision%1000 == 500 && revision > 500 {
+			r.write(kv.CompactRequest{Revision: revision - 500}, false)(1, kv.CompactResponse{Header: kvtest.Header(revision)})
+		}
+	}
+}
+
+// counterAt is the response of a member at revision header to a read of revision r.
+func counterAt(header, r kv.Revision) kv.Response {
+	response := kvtest.Found(r, "x", fmt.Sprint(r), 2, int64(r-1)).(kv.RangeResponse)
+	response.Revision = header
+	return response
+}
+
+// Responses are checked exactly, even if they arrive or look back thousands of entries and several compactions later.
+func TestIncrementalBeyondItsWindow(t *testing.T) {
+	stale := kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}
+	for name, test := range map[string]func(r *counterRun, mistake kv.Revision){
+		"late write": func(r *counterRun, mistake kv.Revision) {
+			done := r.write(kvtest.Put("x", "2"), true)
+			r.runTo(9000)
+			done(1, kvtest.PutOK(2+mistake))
+		},
+		"late read": func(r *counterRun, mistake kv.Revision) {
+			r.runTo(10)
+			done := r.call(kvtest.Get("x"))
+			r.runTo(9000)
+			done(1, counterAt(10-mistake, 10-mistake))
+		},
+		"stale transaction": func(r *counterRun, mistake kv.Revision) {
+			r.runTo(9000)
+			txn := kvtest.Txn(stale)
+			txn.Compare = []kv.Compare{{Key: "x", Target: kv.TargetMod, Number: int64(7 + mistake)}}
+			r.call(txn)(2, kv.TxnResponse{Header: kvtest.Header(7), Succeeded: true, Responses: []kv.Response{counterAt(7, 7)}})
+		},
+		"compacted revision": func(r *counterRun, mistake kv.Revision) {
+			r.runTo(9000)
+			get := stale
+			get.Revision = 1000 - mistake
+			r.call(get)(2, counterAt(1600, get.Revision))
+		},
+		"old watch": func(r *counterRun, mistake kv.Revision) {
+			r.runTo(9000)
+			r.Watch(1, Watch{Span: stale.Span, From: 5, Member: 2})
+			pair := counterAt(0, 5+mistake).(kv.RangeResponse).KVs[0]
+			r.Receive(1, &Batch{Events: []kv.Event{{KV: pair}}})
+		},
+	} {
+		for mistake := range kv.Revision(2) {
+			r := newCounterRun()
+			if test(r, mistake); (r.SuspectedViolation() != "") != (mistake > 0) {
+				t.Errorf("%s, off by %d: suspicion %q", name, mistake, r.SuspectedViolation())
+			}
+		}
+	}
+}
+
+// Two members that lag by different amounts neither make the checker replay the log again and again, nor keep it.
+func TestIncrementalReplaysLogOncePerMember(t *testing.T) {
+	const last = 20_000
+	r := newCounterRun()
+	for now := kv.Revision(10_000); now <= last; now += 100 {
+		r.runTo(now)
+		r.call(kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true})(2, counterAt(now-3000, now-3000))
+		r.call(kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true})(3, counterAt(now-9000, now-9000))
+	}
+	if r.SuspectedViolation() != "" || r.replayed > 2*last || len(r.archive.history.events) > 3000 {
+		t.Errorf("suspicion %q, %d entries replayed, %d kept", r.SuspectedViolation(), r.replayed, len(r.archive.history.events))
 	}
 }

@@ -73,7 +73,9 @@ func (endCodec) Pack(list []End) cow.Block {
 
 // Unpack implements cow.Codec.
 func (endCodec) Unpack(b cow.Block) []End {
-	return unpackAll(b, func(u *unpacker) End { return End{u.readVarint(), int32(u.readVarint()), uint32(u.readVarint())} })
+	return unpackAll(b, func(u *unpacker) End {
+		return End{u.readVarint(), int32(u.readVarint()), uint32(u.readVarint())}
+	})
 }
 
 // expiryCodec packs lease expirations.
@@ -81,7 +83,9 @@ type expiryCodec struct{}
 
 // Pack implements cow.Codec.
 func (expiryCodec) Pack(list []LeaseExpiry) cow.Block {
-	return packAll(list, func(p *packer, x *LeaseExpiry) { p.writeVarints(int64(x.Lease), int64(x.Index), int64(x.At)) })
+	return packAll(list, func(p *packer, x *LeaseExpiry) {
+		p.writeVarints(int64(x.Lease), int64(x.Index), int64(x.At))
+	})
 }
 
 // Unpack implements cow.Codec.

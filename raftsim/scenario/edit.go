@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -16,7 +15,7 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 	text := seedStatement(seed).canonicalText()
 	lines := slices.Clone(s.lines)
 	if i := s.findLine("seed"); i >= 0 {
-		lines[i].text = withLineEnding(text+prefixIfSet(" ", lines[i].comment), lines[i].text)
+		lines[i].text = syntax.ReplaceWords(lines[i].text, text, lines[i].comment)
 	} else {
 		lines = s.insertLine(1, text)
 	}
@@ -70,7 +69,7 @@ func (s *Scenario) insertionIndex(actionTime unit.Time) int {
 
 // insertLine returns a copy of s.lines with text inserted as a new line at index i.
 func (s *Scenario) insertLine(i int, text string) []line {
-	end := trailingNewline(s.lines[i-1].text)
+	end := syntax.LineEnding(s.lines[i-1].text)
 	lines := slices.Clone(s.lines)
 	if end == "" { // the last line has no line break
 		lines[i-1].text += "\n"
@@ -83,25 +82,11 @@ func (s *Scenario) insertLine(i int, text string) []line {
 func (s *Scenario) withLength(length unit.Time) []line {
 	lines := slices.Clone(s.lines)
 	i := s.findLine("run")
-	lines[i].text = withLineEnding(
-		runStatement(length).canonicalText()+prefixIfSet(" ", lines[i].comment), lines[i].text)
+	lines[i].text = syntax.ReplaceWords(lines[i].text, runStatement(length).canonicalText(), lines[i].comment)
 	return lines
 }
 
 func isCommentOnly(l line) bool { return l.statement == nil && l.comment != "" }
-
-// prefixIfSet returns lead + text, or "" if text is empty.
-func prefixIfSet(lead, text string) string {
-	if text == "" {
-		return ""
-	}
-	return lead + text
-}
-
-// withLineEnding returns text with the same line ending as old.
-func withLineEnding(text, old string) string { return text + trailingNewline(old) }
-
-func trailingNewline(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
 
 // mustParse parses edited lines, and panics if they are not a valid scenario.
 func (s *Scenario) mustParse(lines []line) *Scenario {

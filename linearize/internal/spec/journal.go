@@ -97,11 +97,12 @@ func (s *Store) EventsSince(mark int) []kv.Event {
 	return events
 }
 
-// event returns the put or deletion that has created v. before is the key's pair in the previous revision. As in etcd, a
-// put that creates the key omits it, even if the same transaction has just deleted the key.
+// event returns the put or deletion that has created v. before is the key's pair in the previous revision. As in etcd,
+// a put that creates the key omits it, even if the same transaction has just deleted the key.
 func (v keyVersion) event(before *kv.KeyValue) kv.Event {
 	if !v.live {
-		return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}, Prev: before}
+		tombstone := kv.KeyValue{Key: v.pair.Key, ModRevision: v.pair.ModRevision}
+		return kv.Event{Kind: kv.EventDelete, KV: tombstone, Prev: before}
 	}
 	if v.pair.CreateRevision == v.pair.ModRevision {
 		before = nil
