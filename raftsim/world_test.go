@@ -1,6 +1,7 @@
 package raftsim_test
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"

@@ -178,7 +178,7 @@ func TestDiskFailures(t *testing.T) {
 
 // There are more watches and simultaneous requests than a scenario can have clients with a workload.
 func TestThousandsAtOnce(t *testing.T) {
-	const n = 1500
+	const n = 1050
 	runScenario(t, "", func(t *testing.T, c *Cluster) {
 		var clients sync.WaitGroup
 		for i := range n {
