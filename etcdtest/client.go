@@ -1,32 +1,32 @@
 package etcdtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"net"
-	"strconv"
+	"net/url"
+	"runtime/pprof"
+	"slices"
 	"strings"
+	"sync"
 	"time"
-	_ "unsafe" // for valCtxCh
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/metadata"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// clientv3 has a global channel that is never closed. Because it is created outside the bubble, a watch that waits
-// for it would stall virtual time. A nil channel blocks in the same way, without that problem.
-//
-//go:linkname valCtxCh go.etcd.io/etcd/client/v3.valCtxCh
-var valCtxCh chan struct{}
-
-func init() { valCtxCh = nil }
-
-// Client returns a new client of the cluster. It is closed when the test ends.
+// Client returns a new client of the cluster. The test may close it, but need not.
 func (c *Cluster) Client() *clientv3.Client {
 	c.t.Helper()
 	client, err := clientv3.New(c.Config())
@@ -35,79 +35,234 @@ func (c *Cluster) Client() *clientv3.Client {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.closers = append(c.closers, client.Close)
+	c.ownClients = append(c.ownClients, client)
 	return client
 }
 
-// Config returns the configuration of a new client, for programs that make their client themselves. They must close it
-// before the test ends.
+// Config returns a configuration for programs that make their client themselves. It has clientv3's defaults, except
+// that it logs nothing and retries without jitter. Clients are named c1, c2 and so on, in the order of their creation.
 func (c *Cluster) Config() clientv3.Config {
-	c.t.Helper()
-	c.mu.Lock()
-	c.clients++
-	number := c.clients
-	c.mu.Unlock()
-	if err := c.sim.Join(clientName(number)); err != nil {
-		c.t.Fatalf("etcdtest: %v", err)
-	}
-	config := clientv3.Config{
+	return clientv3.Config{
+		Endpoints:             c.inProcessEndpoints(),
 		Logger:                zap.NewNop(),
-		DialTimeout:           2 * time.Second,
-		DialKeepAliveTime:     10 * time.Second,
-		DialKeepAliveTimeout:  3 * time.Second,
 		BackoffJitterFraction: 1e-300, // 0 would mean the default
-		DialOptions: []grpc.DialOption{
-			grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithChainUnaryInterceptor(c.recorder.intercept),
-			grpc.WithChainStreamInterceptor(delayStreamOpen),
-			grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-				return c.dial(ctx, address, number)
-			}),
-			// Disable clientv3's default load balancer, round_robin, which starts at a random member.
-			grpc.WithDisableServiceConfig(),
-			grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: backoff.Config{
-					BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, MaxDelay: 3 * time.Second,
-				},
-				MinConnectTimeout: time.Second,
-			}),
-		},
 	}
-	for i := range c.members { // clients begin at different members
-		config.Endpoints = append(config.Endpoints, fmt.Sprintf("http://S%d:2379", 1+(number-1+i)%c.members))
-	}
-	return config
 }
 
-// delayStreamOpen delays each new stream slightly. Otherwise clientv3's timers for renewing leases and for expiring
-// them would fire at the same instant, in nondeterministic order.
-func delayStreamOpen(
-	ctx context.Context,
-	d *grpc.StreamDesc,
-	cc *grpc.ClientConn,
-	method string,
-	open grpc.Streamer,
-	options ...grpc.CallOption,
-) (grpc.ClientStream, error) {
-	time.Sleep(10 * time.Microsecond)
-	return open(ctx, d, cc, method, options...)
+// Endpoint returns the first of Endpoints.
+func (c *Cluster) Endpoint() string {
+	c.t.Helper()
+	return c.Endpoints()[0]
 }
 
-// clientName returns the name of the client with the given number: c1, c2 and so on.
-func clientName(client int) string { return fmt.Sprint("c", client) }
-
-// dial connects a client to a member. After an outage, a client dials all members at once and picks the first to
-// respond. To make that deterministic, each dial takes a different time, in the order of the client's endpoints.
-func (c *Cluster) dial(ctx context.Context, address string, client int) (net.Conn, error) {
-	member, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSuffix(address, ":2379"), "S"))
-	if err != nil || member < 1 || member > c.members {
-		return nil, fmt.Errorf("etcdtest: there is no member at %s", address)
+// Endpoints returns the URL of each member.
+//
+// With Run, and in any other bubble of testing/synctest, they look like http://s1.n1.castaway.invalid:2379, and work
+// for every clientv3 in this process, with or without the scheme. Otherwise they are ports on the loopback interface,
+// where programs in other processes can use gRPC, and JSON over HTTP.
+func (c *Cluster) Endpoints() []string {
+	c.t.Helper()
+	if c.inProcess {
+		return c.inProcessEndpoints()
 	}
-	position := (member - client + c.members*client) % c.members
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ports == nil {
+		var err error
+		config := simserver.ListenConfig{NextClientName: func() string { return c.newClient().name }}
+		if c.ports, err = c.sim.Listen(config); err != nil {
+			c.t.Fatalf("etcdtest: Endpoints: %v", err)
+		}
+	}
+	return c.ports.URLs()
+}
+
+// clusters holds the running clusters by their domain.
+var clusters sync.Map
+
+// memberURL returns the address of a member within the process.
+func (c *Cluster) memberURL(id raft.ID) string { return fmt.Sprintf("http://s%d.%s", id, c.domain) }
+
+func (c *Cluster) inProcessEndpoints() (urls []string) {
+	c.sim.Observe(func(w *raftsim.World) {
+		for _, id := range w.MemberIDs() {
+			if !w.Member(id).Removed {
+				urls = append(urls, c.memberURL(id))
+			}
+		}
+	})
+	return urls
+}
+
+// dialOptionsFor returns the options for a new gRPC connection, or nil unless its target is a simulated member. The
+// target of clientv3 consists of the address of the Client in memory, and its first endpoint.
+func dialOptionsFor(target *url.URL) []grpc.DialOption {
+	_, domain, _ := strings.Cut(target.Path, ".")
+	cluster, ok := clusters.Load(domain)
+	if !ok {
+		return nil
+	}
+	x := cluster.(*Cluster).clientAt(target.Host)
+	reconnect := backoff.DefaultConfig // but with the same jitter for all attempts
+	reconnect.BaseDelay = time.Duration(float64(reconnect.BaseDelay) * (1 + reconnect.Jitter*x.jitter))
+	reconnect.Jitter = 0
+	return []grpc.DialOption{
+		grpc.WithContextDialer(x.dial),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 20 * time.Second}),
+		grpc.WithDisableServiceConfig(), grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"` + balancerName + `"}`),
+		grpc.WithChainUnaryInterceptor(x.interceptUnary), grpc.WithChainStreamInterceptor(x.interceptStream),
+	}
+}
+
+// client is what a cluster knows of a clientv3.Client. It replaces the client's random choices by ones that depend on
+// the seed.
+type client struct {
+	cluster *Cluster
+	number  int
+	name    string
+	// address identifies the clientv3.Client, which makes further connections for calls such as Status.
+	address string
+	// jitter, from -1 to 1, varies the delay before the client reconnects.
+	jitter float64
+
+	mu sync.Mutex
+	// conn is the connection of the first call. It keeps the clientv3.Client, and so its address, from being reused.
+	conn *grpc.ClientConn
+	// waiting holds the calls that have no turn yet.
+	waiting  []*call
+	nextTurn uint64
+}
+
+// newClient names a new client.
+func (c *Cluster) newClient() *client {
+	number := c.numClients.Add(1)
+	rng := rand.New(rand.NewPCG(c.seed, -uint64(number))) //nolint:gosec // must be reproducible
+	return &client{
+		cluster: c, number: int(number), name: fmt.Sprint("c", number),
+		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()),
+	}
+}
+
+// clientAt returns the client with the given address in memory.
+func (c *Cluster) clientAt(address string) *client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.clients, func(_ string, x *client) bool { return x.conn.GetState() == connectivity.Shutdown })
+	x := c.clients[address]
+	if x == nil {
+		x = c.newClient()
+		x.address = address
+	}
+	return x
+}
+
+// reconnectClients ends the backoff of all clients, which can be two minutes after a long outage.
+func (c *Cluster) reconnectClients() {
+	c.mu.Lock()
+	clients := slices.Collect(maps.Values(c.clients))
+	c.mu.Unlock()
+	for _, x := range clients {
+		x.conn.ResetConnectBackoff()
+	}
+}
+
+// dial connects x to a member. A client dials all members at once, and a call that is waiting takes the first to
+// respond. To make that deterministic, each dial takes a different time.
+func (x *client) dial(ctx context.Context, address string) (net.Conn, error) {
+	c := x.cluster
+	var id int
+	if _, err := fmt.Sscanf(address, "s%d."+c.domain, &id); err != nil {
+		if c.inProcess {
+			return nil, fmt.Errorf("etcdtest: there is no member at %s", address)
+		}
+		return new(net.Dialer).DialContext(ctx, "tcp", address) // from the member list, after a call of Endpoints
+	}
 	select {
-	case <-time.After(time.Duration(1+position) * time.Millisecond):
+	case <-time.After(time.Millisecond + time.Duration((id+x.number)%c.members*1000+id)*time.Microsecond):
 	case <-ctx.Done(): // a closed client does not wait for this goroutine, and the bubble can't end before it
 		return nil, ctx.Err()
 	}
-	return c.sim.Member(raft.ID(member)).Dial(ctx, clientName(client))
+	m, err := c.serve(raft.ID(id))
+	if err != nil {
+		return nil, err
+	}
+	return m.Dial(ctx, x.name)
+}
+
+// call is a call that waits for its turn in the round robin.
+type call struct {
+	at            time.Time
+	method, label string
+	request       any
+	turn          uint64
+}
+
+// takeTurn returns the number by which the balancer picks a member for a call on conn. Calls at the same instant of
+// virtual time get their turns in the order of their content, because that of their goroutines is random.
+func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
+	x.mu.Lock()
+	own.at, x.waiting = time.Now(), append(x.waiting, own)
+	isFirst := x.conn == nil
+	x.conn = cmp.Or(x.conn, conn)
+	x.mu.Unlock()
+	if isFirst {
+		x.cluster.mu.Lock()
+		x.cluster.clients[x.address] = x
+		x.cluster.mu.Unlock()
+	}
+	time.Sleep(time.Nanosecond)
+
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	n := 0
+	for n < len(x.waiting) && !x.waiting[n].at.After(own.at) {
+		n++
+	}
+	slices.SortFunc(x.waiting[:n], func(a, b *call) int {
+		if order := cmp.Or(strings.Compare(a.method, b.method), strings.Compare(a.label, b.label)); order != 0 {
+			return order
+		}
+		return strings.Compare(fmt.Sprint(a.request), fmt.Sprint(b.request))
+	})
+	for _, other := range x.waiting[:n] {
+		other.turn = x.nextTurn
+		x.nextTurn++
+	}
+	x.waiting = slices.Delete(x.waiting, 0, n)
+	return own.turn
+}
+
+// interceptUnary is the client's grpc.UnaryClientInterceptor.
+func (x *client) interceptUnary(
+	ctx context.Context, method string, request, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
+	label := pprofLabels(ctx)
+	if label != "" {
+		ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, label)
+	}
+	turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
+	return invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
+}
+
+// interceptStream is the client's grpc.StreamClientInterceptor.
+func (x *client) interceptStream(
+	ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
+	open grpc.Streamer, options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
+	// Without a delay, clientv3's timers for renewing leases and for expiring them would fire at the same instant.
+	time.Sleep(10 * time.Microsecond)
+	md, _ := metadata.FromOutgoingContext(ctx)
+	turn := x.takeTurn(conn, &call{method: method, label: pprofLabels(ctx), request: md})
+	return open(withTurn(ctx, turn), d, conn, method, options...)
+}
+
+// pprofLabels formats the runtime/pprof labels of ctx, in the characters that gRPC's metadata allows.
+func pprofLabels(ctx context.Context) string {
+	var text strings.Builder
+	pprof.ForLabels(ctx, func(key, value string) bool {
+		fmt.Fprintf(&text, "%+q=%+q,", key, value)
+		return true
+	})
+	return text.String()
 }

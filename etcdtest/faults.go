@@ -1,15 +1,12 @@
 package etcdtest
 
 import (
+	"context"
+	"fmt"
+
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // Do executes an action of the scenario language (docs/reference/scenario.md), now or when an event occurs:
@@ -19,6 +16,7 @@ import (
 //	crash S2, kill S2, restart          a crash loses unsynced data, a kill does not
 //	pause S1, resume                    suspend a member's process
 //	pause client c1 8s                  suspend a client; c1 is the first
+//	partition client c1 S2              let no data pass between them; without a member, to any
 //	disconnect c1                       close a client's connection and its watches
 //	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
 //	transfer S2                         transfer leadership
@@ -27,50 +25,44 @@ import (
 //	when op-arrived of put on k drop response    the next put of k takes effect, but its client gets an error
 //	when op-arrived by c2 delay response by 3s   the next response to c2 is delayed
 //	when entry-committed of put crash leader     the leader crashes right after it commits the next put
+//
+// An invalid action fails the test. One that is impossible at the moment is skipped.
 func (c *Cluster) Do(command string) {
 	c.t.Helper()
-	a, err := scenario.ParseAction(command, c.members)
-	if err == nil {
-		err = c.sim.Do(a)
+	for c.joined.Load() < c.numClients.Load() { // so that a client can be named before its first request
+		_ = c.sim.Join(fmt.Sprint("c", c.joined.Add(1))) // if it fails, so does Exec
 	}
-	if err != nil {
+	if err := c.sim.Exec(command); err != nil {
 		c.t.Fatalf("etcdtest: %s: %v", command, err)
 	}
 }
 
-// EndFaults ends all current faults, and stops the random ones. Do can still inject new faults.
+// WaitForFaults blocks until the random faults are over, which is a minute after the first request. An outage that
+// outlasts a long lease can take longer. It returns after a minute if there is no request.
+func (c *Cluster) WaitForFaults() {
+	ctx, cancel := context.WithTimeout(c.ctx, faultPhaseLength)
+	defer cancel()
+	if c.sim.AwaitActivity(ctx) == nil {
+		c.injecting.Wait()
+	}
+}
+
+// EndFaults ends all current faults, and stops the random ones. Clients reconnect at once, but the cluster may need
+// a few seconds to elect a leader. Do can still inject new faults.
 func (c *Cluster) EndFaults() {
 	c.t.Helper()
 	c.stopInjecting()
 	c.injecting.Wait()
-	c.Do(action.EndFaults{}.String())
+	c.Do("end-faults")
+	c.reconnectClients()
 }
 
 // Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
-// fail.
-func (c *Cluster) Compact() {
-	c.t.Helper()
-	c.sendAsOperator(kv.CompactRequest{Revision: c.sim.Member(c.leader()).Status().Revision})
-}
+// fail. If the cluster is unavailable, Compact waits for up to ten seconds, and then does nothing.
+func (c *Cluster) Compact() { c.sim.Compact() }
 
-// ExpireLease revokes a lease, as if it had not been kept alive.
+// ExpireLease revokes a lease, as if it had not been kept alive. It waits like Compact, and does nothing if the lease
+// does not exist.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
-	c.t.Helper()
-	c.sendAsOperator(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
-}
-
-// sendAsOperator sends r to the leader on behalf of the test itself. The request is omitted from the recorded history
-// of the program under test.
-func (c *Cluster) sendAsOperator(r kv.Request) {
-	c.t.Helper()
-	ctx := metadata.NewIncomingContext(c.ctx, metadata.Pairs(server.ClientKey, "operator"))
-	if _, err := c.sim.Member(c.leader()).Do(ctx, r); err != nil {
-		c.t.Fatalf("etcdtest: %v: %v", r, err)
-	}
-}
-
-// leader returns the leader, or the first member if there is none.
-func (c *Cluster) leader() (id raft.ID) {
-	c.sim.Observe(func(w *raftsim.World) { id = max(1, w.Leader()) })
-	return id
+	_ = c.sim.Operate(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)}) // a fault that can't be applied is no failure
 }

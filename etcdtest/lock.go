@@ -35,10 +35,10 @@ func (c *Cluster) Lock(name string) *Lock {
 // use the revision of Mutex.Header. If a later holder has already accessed the resource, Check fails.
 func (l *Lock) Touch(token int64) {
 	if newest, since, ok := l.touch(token); !ok {
-		l.cluster.recordLockViolation(fmt.Errorf(
+		l.cluster.lockViolation.CompareAndSwap(nil, new(fmt.Errorf(
 			"%s was touched with token %d, %v after the holder of token %d had touched it: "+
 				"the lock was lost, and its holder did not know it",
-			l.name, token, time.Since(since), newest))
+			l.name, token, time.Since(since), newest)))
 	}
 }
 
@@ -59,22 +59,4 @@ func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
 		l.maxToken, l.maxTokenSince = token, time.Now()
 	}
 	return l.maxToken, l.maxTokenSince, token == l.maxToken
-}
-
-// recordLockViolation stores err, an access with a stale fencing token, for Check to report. Only the first is kept.
-func (c *Cluster) recordLockViolation(err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.lockViolation == nil {
-		c.lockViolation = err
-		c.traceTail.freeze()
-	}
-}
-
-// firstLockViolation returns an error for the first use of a Lock with a stale fencing token, or nil if there was
-// none.
-func (c *Cluster) firstLockViolation() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.lockViolation
 }

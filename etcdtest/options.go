@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -22,6 +24,12 @@ type settings struct {
 	seed uint64
 	// faults enables the injection of random faults.
 	faults bool
+	// skip lists the kinds of faults that are not injected.
+	skip []faults.Kind
+	// timeout is the virtual time that a seed may take, or 0 for the default.
+	timeout time.Duration
+	// inProcess makes Endpoints return addresses within the process even in real time.
+	inProcess bool
 	// scenario, if set, provides the whole configuration of the cluster.
 	scenario *scenario.Scenario
 }
@@ -74,11 +82,35 @@ func Members(n int) Option {
 	}
 }
 
-// Faults injects the seed's random faults for a minute: crashes, pauses, partitions, slow disks, dropped requests and
-// responses, and client pauses that outlast leases. The default cluster size is then three. Run implies this option.
+// Faults makes New inject a seed's random faults for a minute from the first request; see package faults. The default
+// cluster size is then three. Run does that for each of its seeds.
 func Faults(seed uint64) Option {
 	return func(s *settings) error {
 		s.seed, s.faults = seed, true
+		return nil
+	}
+}
+
+// Without omits some kinds of random faults, such as faults.Compaction, which a program need not survive.
+func Without(kinds ...faults.Kind) Option {
+	return func(s *settings) error {
+		for _, k := range kinds {
+			if _, err := faults.ParseKind(string(k)); err != nil {
+				return err
+			}
+		}
+		s.skip = append(s.skip, kinds...)
+		return nil
+	}
+}
+
+// Timeout sets the virtual time after which Run reports that a seed hangs. The default is 25 hours, or one hour for a
+// seed with more than 50,000 requests.
+func Timeout(d time.Duration) Option {
+	return func(s *settings) error {
+		if s.timeout = d; d <= 0 {
+			return fmt.Errorf("Timeout(%v): expected a positive duration", d)
+		}
 		return nil
 	}
 }

@@ -53,16 +53,17 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	_ = mutex.Unlock(ctx) // otherwise the lease expires
 }
 
-// A watch misses no event, whatever the faults.
+// A watch misses no event, whatever the faults, unless it is told that they were compacted.
 func TestWatch(t *testing.T) {
 	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		writer, reader := cluster.Client(), cluster.Client()
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		puts, seen := 0, map[int64]bool{}
+		puts, seen, compacted := 0, map[int64]bool{}, false
 		var watching sync.WaitGroup
 		watching.Go(func() {
 			for r := range reader.Watch(ctx, "k", clientv3.WithPrefix(), clientv3.WithRev(1)) {
+				compacted = r.CompactRevision != 0
 				for _, e := range r.Events {
 					if seen[e.Kv.ModRevision] {
 						t.Errorf("revision %d came twice", e.Kv.ModRevision)
@@ -77,10 +78,11 @@ func TestWatch(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		time.Sleep(time.Minute) // outlast the faults
+		cluster.WaitForFaults()
+		time.Sleep(20 * time.Second)
 		cancel()
 		watching.Wait()
-		if len(seen) < puts {
+		if len(seen) < puts && !compacted {
 			t.Errorf("%d puts succeeded, and the watch has seen %d events", puts, len(seen))
 		}
 	})

@@ -1,84 +1,210 @@
 package etcdtest
 
 import (
-	"cmp"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
-	"sync"
+	"testing"
+	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// traceTail keeps the last few cluster events, such as elections, crashes and responses, for a failed test's log.
-type traceTail struct {
-	testFailed func() bool
-
-	mu     sync.Mutex
-	events []trace.Event
-	frozen bool
-}
-
-// maxTailEvents is how many of the cluster's last events are printed when a test fails.
-const maxTailEvents = 5
-
-// observe adds e to the recent events, unless the test has failed or e is routine, like a message or disk write.
-func (s *traceTail) observe(e *trace.Event) {
-	if _, significant := e.Sentence(); !significant || s.testFailed() {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.frozen {
-		return
-	}
-	if len(s.events) == maxTailEvents {
-		s.events = slices.Delete(s.events, 0, 1)
-	}
-	s.events = append(s.events, *e)
-}
-
-// freeze stops recording, so that s keeps the events that led up to a test failure.
-func (s *traceTail) freeze() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.frozen = true
-}
-
-// String formats the most recent cluster events, one per line.
-func (s *traceTail) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// reportFailure shrinks r.failure, and logs the shrunk run.
+func (r *runner) reportFailure() {
+	x, note := r.shrink(r.failure)
 	var text strings.Builder
-	for i := range s.events {
-		line, _ := scenario.FormatEvent(&s.events[i])
-		text.WriteString(line + "\n")
-	}
-	return text.String()
-}
-
-// Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground. It
-// returns an error if the scenario language can't express part of the run.
-func (c *Cluster) Scenario() (string, error) {
-	var text strings.Builder
-	err := c.sim.WriteScenario(&text)
-	return text.String(), err
-}
-
-// reportFailure logs the last events of a failed test, the command that reruns it, and a minimal set of faults that
-// reproduces it.
-func (c *Cluster) reportFailure() {
-	text := "The last events in the cluster:\n" + c.traceTail.String()
-	if saved, err := c.Scenario(); err != nil {
-		text += fmt.Sprintf("The run can't be saved: %v\n", err)
+	if x.outcome == castawayBug {
+		fmt.Fprintf(&text, "Seed %d says nothing about the program:\n", x.Seed)
 	} else {
-		text += "To see it: castaway play " + seedtest.SaveReport(c.t, ".scenario", []byte(saved)) + "\n"
+		fmt.Fprintf(&text, "The program fails with seed %d:\n", x.Seed)
 	}
-	text += "To repeat it: " + cmp.Or(c.repeatCommand, seedtest.Command(c.t.Name()))
-	if shrunk := c.shrink(); shrunk != "" {
-		text += "\n" + shrunk
+	details := x.output
+	if x.text != "" {
+		details += x.text + "\n"
 	}
-	c.t.Log(text)
+	text.WriteString(indentLines(details) + note + formatEvents(x.narrative))
+	if x.scenario != "" {
+		text.WriteString(saveScenario(r.t, x.scenario, nil))
+	}
+	flags := []string{seedtest.SeedFlag(x.Seed)}
+	if x != r.failure {
+		flags = append(flags, seedtest.FaultsFlag(numbers(x.faults)))
+	}
+	fmt.Fprintf(&text, "To repeat it: %s\n", seedtest.Command(r.t.Name(), flags...))
+	if x.RealTime > 0 {
+		text.WriteString("In real time, that repeats the faults, but not the order of the program's requests.\n")
+	}
+	fmt.Fprint(r.t.Output(), text.String()) //nolint:errcheck // a log
+}
+
+func indentLines(text string) string {
+	var indented strings.Builder
+	for line := range strings.Lines(text) {
+		indented.WriteString("    " + line)
+	}
+	return indented.String()
+}
+
+func formatEvents(narrative string) string {
+	if narrative == "" {
+		return ""
+	}
+	return "What happened:\n" + narrative
+}
+
+// saveScenario saves a run that was written with the given error, and says how to open it.
+func saveScenario(t testing.TB, scenario string, err error) string {
+	if err != nil {
+		return fmt.Sprintf("The run can't be saved: %v\n", err)
+	}
+	return "To see it: castaway play " + seedtest.SaveReport(t, ".scenario", []byte(scenario)) + "\n"
+}
+
+// numbers returns the numbers of some faults. The result is not nil.
+func numbers(list []faults.Fault) []int {
+	numbers := []int{}
+	for _, f := range list {
+		numbers = append(numbers, f.Number)
+	}
+	return numbers
+}
+
+// maxShrinkTime limits the real time for shrinking a failure in virtual time.
+const maxShrinkTime = time.Minute
+
+// shrink repeats a failed seed with fewer faults. It returns the run with the fewest that fails in the same way, and
+// some lines about them.
+func (r *runner) shrink(original *result) (best *result, note string) {
+	best, end, workers := original, time.Now().Add(maxShrinkTime), runtime.GOMAXPROCS(0)
+	if original.RealTime > 0 {
+		end, workers = r.realTimeEnd.Add(-original.elapsed), realTimeWorkers()
+	}
+	// try runs each list of faults, if there is time. It keeps the first run that fails in the same way.
+	try := func(lists ...[]faults.Fault) (found bool) {
+		for chunk := range slices.Chunk(lists, workers) {
+			if time.Now().After(end) {
+				break
+			}
+			for _, x := range r.rerun(original, chunk) {
+				if x.outcome == original.outcome && x.place == original.place {
+					best = x
+					return true
+				}
+			}
+		}
+		return false
+	}
+	// Usually no fault or one suffices, and those runs don't depend on each other.
+	candidates := slices.Insert(slices.Collect(slices.Chunk(original.faults, 1)), 0, nil)
+	if len(original.faults) > 0 && !try(candidates...) && original.RealTime == 0 {
+		if again := r.rerun(original, [][]faults.Fault{original.faults})[0]; again.outcome != original.outcome {
+			return original, "The failure does not repeat, so the program is not deterministic.\n" +
+				describeDivergence(original.scenario, again.scenario)
+		}
+		minimize.List(original.faults, func(list []faults.Fault) bool { return len(list) > 1 && try(list) })
+	}
+	switch {
+	case len(best.faults) == 0:
+		return best, "It fails without any fault.\n"
+	case len(best.faults) == len(original.faults):
+		note = "The faults:\n"
+	default:
+		note = fmt.Sprintf("Of %d faults, these suffice:\n", len(original.faults))
+	}
+	for _, f := range best.faults {
+		note += fmt.Sprintf("    %s: %v\n", f.Kind, f)
+	}
+	return best, note
+}
+
+// rerun repeats a seed once for each list of faults, in parallel.
+func (r *runner) rerun(original *result, lists [][]faults.Fault) []*result {
+	t := task{Seed: original.Seed, Save: true}
+	if original.RealTime > 0 {
+		t.RealTime = max(time.Until(r.realTimeEnd), time.Second)
+	}
+	results := make([]*result, len(lists))
+	var workers errgroup.Group
+	for i, list := range lists {
+		workers.Go(func() error {
+			results[i] = r.spawn(t, numbers(list))
+			return nil
+		})
+	}
+	_ = workers.Wait() // they return no errors
+	return results
+}
+
+// describeDivergence describes the first action in which two scenarios differ.
+func describeDivergence(first, second string) string {
+	a, b := actionLines(first), actionLines(second)
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] {
+			return fmt.Sprintf("The first difference:\n    %s\n    %s\n", a[i], b[i]) +
+				"Does it depend on math/rand/v2, on the order of a map, or on that in which goroutines run?\n"
+		}
+	}
+	return ""
+}
+
+// actionLines returns the lines of a scenario that schedule an action.
+func actionLines(text string) []string {
+	lines := strings.Split(text, "\n")
+	return slices.DeleteFunc(lines, func(line string) bool { return !strings.HasPrefix(line, "at ") })
+}
+
+// summarize logs what the seeds have tested, and fails the test if that is nothing.
+func (r *runner) summarize() {
+	r.t.Helper()
+	tested, stalls := r.withOutcome(passed), len(r.withOutcome(stalled))
+	switch {
+	case r.t.Failed(), len(r.results) == 0: // -run can exclude all seeds
+	case len(tested) == 0 && stalls > 0:
+		r.t.Error("etcdtest: nothing was tested: there is no time to run a seed in real time; " +
+			"raise -timeout or -castaway.realtime")
+	case len(tested) == 0:
+		r.t.Error("etcdtest: nothing was tested: each seed was skipped, or no client sent a request to its cluster")
+	default:
+		text := formatSummary(tested)
+		if n := len(r.withOutcome(untested)); n > 0 {
+			text += fmt.Sprintf("\nNot tested: %d seeds that were skipped or had no request.", n)
+		}
+		if stalls > 0 {
+			text += fmt.Sprintf("\nNot tested: %d seeds for which -castaway.realtime or -timeout is too short.", stalls)
+		}
+		r.t.Log(text)
+	}
+}
+
+// formatSummary says what the program has experienced in seeds that have passed.
+func formatSummary(results []*result) string {
+	requests, numFaults := 0, 0
+	for _, x := range results {
+		requests, numFaults = requests+x.summary.Requests, numFaults+len(x.faults)
+	}
+	text := fmt.Sprintf("etcdtest: %d seeds passed, with %d requests and %d faults.", len(results), requests, numFaults)
+	if numFaults == 0 {
+		return text + " To test faults, let the test take longer, or call WaitForFaults."
+	}
+	seeds := func(count func(*simserver.Summary) int) (n int) {
+		for _, x := range results {
+			n += min(1, count(&x.summary))
+		}
+		return n
+	}
+	return text + fmt.Sprintf("\nSeeds in which the outcome of a write was unknown: %d"+
+		"\nSeeds in which a session was lost: %d of %d with one"+
+		"\nSeeds in which a watch was compacted: %d of %d with one",
+		seeds(func(s *simserver.Summary) int { return s.UnknownOutcomes }),
+		seeds(func(s *simserver.Summary) int { return s.SessionsLost }),
+		seeds(func(s *simserver.Summary) int { return s.Leases }),
+		seeds(func(s *simserver.Summary) int { return s.WatchesCompacted }),
+		seeds(func(s *simserver.Summary) int { return s.Watches }))
 }

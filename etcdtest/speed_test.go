@@ -40,7 +40,7 @@ var measurements = []struct {
 	// From New to the first response, in real time. Targets: 3 ms and 80 ms.
 	{"FirstPut/members=1", 0, func(t *testing.T) { firstPut(t) }},
 	{"FirstPut/members=3", 0, func(t *testing.T) { firstPut(t, etcdtest.Members(3)) }},
-	// With faults, on all CPUs. Target: 60 s.
+	// With faults, on all CPUs. Target: 20 s on two cores.
 	{"Counter100Seeds", 0, runCounterSeeds},
 }
 

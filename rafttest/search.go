@@ -17,7 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/tail"
+	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 

@@ -106,10 +106,7 @@ func TestCache(t *testing.T) {
 		following.Go(func() { _ = follow(cache, ctx) }) // returns when ctx is canceled
 		writer := cluster.Client()
 		for i := range 40 {
-			r, err := writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i))
-			if err == nil && i%5 == 0 {
-				_, _ = writer.Compact(ctx, r.Header.Revision) // a later one will succeed
-			}
+			_, _ = writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i)) // either outcome will do
 			time.Sleep(time.Second)
 		}
 		cluster.EndFaults()
@@ -161,8 +158,7 @@ func TestRegistration(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var registered sync.WaitGroup
 		registered.Go(func() { _ = register(ctx, client, "service/web", "10.0.0.7:80") }) // returns when ctx is canceled
-		time.Sleep(time.Minute)
-		cluster.EndFaults()
+		cluster.WaitForFaults()
 		time.Sleep(20 * time.Second)
 		if r, err := client.Get(ctx, "service/web"); err != nil {
 			t.Error(err)

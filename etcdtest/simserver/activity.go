@@ -161,13 +161,19 @@ func (a *activity) endLease(id kv.LeaseID, now unit.Time) {
 	delete(a.leases, id)
 }
 
-// countUnknown counts a request of a real client that has ended with err, if that leaves a write's outcome unknown.
-func (c *Cluster) countUnknown(client string, request kv.Request, err error) {
-	if err != nil && client != operator && !replica.IsRead(request) && isAmbiguous(err) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
+// noteError adds a request that has failed to the summary and the narrative. The simulator's own event won't do, because
+// etcd's error can be another one, and come later.
+func (c *Cluster) noteError(client string, request kv.Request, err error) {
+	if client == operator {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isUnknown := !replica.IsRead(request) && isAmbiguous(err)
+	if isUnknown {
 		c.activity.summary.UnknownOutcomes++
 	}
+	c.narrative.addError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)
 }
 
 // Summary returns the counts for the run so far.

@@ -203,23 +203,8 @@ func (c *Cluster) releaseSlot(client string, number int) {
 	x.free = slices.Insert(x.free, i, number)
 }
 
-// Keys of gRPC metadata that a client can send with a request.
-const (
-	// LabelKey is the metadata key for a label that deterministically orders requests which one client sends at the
-	// same instant.
-	LabelKey = "castaway-label"
-	// CallKey is the metadata key for a request ID, by which Cluster.OpForCall finds the simulated operation.
-	CallKey = "castaway-call"
-)
-
-// OpForCall returns the simulator's operation number for the request that carried callID in its gRPC metadata (see
-// CallKey). It returns false if that request never reached the cluster.
-func (c *Cluster) OpForCall(callID string) (int, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	op, ok := c.opsByCallID[callID]
-	return op, ok
-}
+// LabelKey is the gRPC metadata key for a label that orders the requests which one client sends at the same instant.
+const LabelKey = "castaway-label"
 
 // identifyClient returns the name of the client that sent a gRPC request. label is a sort key that orders the client's
 // simultaneous requests deterministically.

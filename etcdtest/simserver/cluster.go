@@ -44,8 +44,6 @@ type Cluster struct {
 	responsive uint64
 	// subscriptions holds the requests and watches in flight, by the name of the simulated client that executes each.
 	subscriptions map[string]*subscription
-	// opsByCallID maps a request's ID, from its CallKey metadata, to its operation number in the simulator's history.
-	opsByCallID map[string]int
 	// requestTimeout is the time after which a request fails with an unknown outcome.
 	requestTimeout unit.Time
 	conns          map[*serverConn]struct{}
@@ -101,7 +99,6 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		members:       map[raft.ID]*Member{},
 		clients:       map[string]*clientSlots{},
 		subscriptions: map[string]*subscription{},
-		opsByCallID:   map[string]int{},
 		conns:         map[*serverConn]struct{}{},
 		pausedClients: map[string]bool{},
 		partitions:    map[link]bool{},

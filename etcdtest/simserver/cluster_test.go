@@ -108,18 +108,13 @@ func TestSimultaneousRequestsAreSorted(t *testing.T) {
 			var calls sync.WaitGroup
 			for _, key := range keys {
 				calls.Go(func() {
-					if err := c.put(1, string(key), CallKey, string(key)); err != nil {
+					if err := c.put(1, string(key)); err != nil {
 						t.Error(err)
 					}
 				})
 				synctest.Wait()
 			}
 			calls.Wait()
-			for want, id := range []string{"a", "b", "c"} {
-				if op, ok := c.OpForCall(id); !ok || op != want {
-					t.Errorf("order %s: OpForCall(%s) = %d, %t, want %d", keys, id, op, ok, want)
-				}
-			}
 			must(t, c.put(1, "d")) // reuses a slot
 			c.Observe(func(w *raftsim.World) {
 				hashes = append(hashes, w.Hash())

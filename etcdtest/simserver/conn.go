@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -132,7 +133,7 @@ func (c *Cluster) updateConns(e *trace.Event) {
 			}
 			c.pausedClients[a.Client] = true
 		case action.Heal:
-			if len(a.A) == 0 {
+			if slices.Equal(a.A, a.B) { // without arguments, both are all members
 				clear(c.partitions)
 			}
 		case action.EndFaults, action.Settle:

@@ -70,6 +70,18 @@ type roster struct {
 	directory membership.Directory
 	// ports is nil unless the cluster listens.
 	ports *Ports
+	// clientURL, unless it is nil, returns the client URL of a member that has no port.
+	clientURL func(raft.ID) string
+}
+
+// Advertise sets the client URLs in member lists, for present and future members, until Listen replaces them.
+func (c *Cluster) Advertise(clientURL func(raft.ID) string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.roster.clientURL = clientURL
+	for id, m := range c.members {
+		m.entry.ClientURLs = []string{clientURL(id)}
+	}
 }
 
 // Member returns the member with the given ID. IDs start at 1.
@@ -84,6 +96,9 @@ func (c *Cluster) member(id raft.ID) *Member {
 	m := c.members[id]
 	if m == nil {
 		m = &Member{cluster: c, id: id, dialed: make(chan *serverConn), entry: c.roster.directory.Entry(id)}
+		if c.roster.clientURL != nil {
+			m.entry.ClientURLs = []string{c.roster.clientURL(id)}
+		}
 		c.members[id] = m
 	}
 	return m
@@ -99,6 +114,7 @@ func (c *Cluster) initMembers() {
 	for _, m := range c.roster.list {
 		m.update()
 		m.startedAt, m.electedAt = longAgo, longAgo
+		m.joined = m.joined || c.world.Violation() != nil // so that its clients learn that the run has ended
 		view := c.world.Member(m.id)
 		m.entry.Committed, m.entry.Published, m.entry.Removed = !view.Removed, !view.Removed, view.Removed && view.Dead
 	}

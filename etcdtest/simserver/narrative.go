@@ -1,9 +1,13 @@
 package simserver
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -34,13 +38,16 @@ type narrated struct {
 	number int
 	event  trace.Event
 	text   string
+	// isError is set for a failed request. Those of one instant arrive in a random order.
+	isError bool
 }
 
 // observe considers e for the narrative. client is the real client that e concerns, or "".
 func (n *narrative) observe(e *trace.Event, client string) {
 	switch e.Kind {
 	case trace.TimerFired, trace.MessageSent, trace.MessageDelivered, trace.MessageDropped, trace.DiskWritten,
-		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.WatchOpened, trace.WatchClosed:
+		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.OpRefused, trace.OpUnknown, trace.WatchOpened,
+		trace.WatchClosed:
 	case trace.EntryApplied:
 		if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.First && e.N == 0 && e.Err == nil {
 			n.addText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
@@ -49,10 +56,6 @@ func (n *narrative) observe(e *trace.Event, client string) {
 		if client != operator {
 			n.add(narrated{event: *e}, n.surprised[client])
 			delete(n.surprised, client)
-		}
-	case trace.OpRefused, trace.OpUnknown:
-		if client != operator && n.add(narrated{event: *e}, true) {
-			n.surprised[client] = true
 		}
 	case trace.WatchDelivered:
 		if r := e.WatchResponse; r.CompactRevision != 0 {
@@ -70,6 +73,21 @@ func (n *narrative) observe(e *trace.Event, client string) {
 // addText adds a notable event that is not one of the simulator's.
 func (n *narrative) addText(at unit.Time, text string) {
 	n.add(narrated{event: trace.Event{Time: at}, text: text}, true)
+}
+
+// addError adds a request that has failed. isUnknown is set if it is a write that may have taken effect.
+func (n *narrative) addError(at unit.Time, client string, request kv.Request, err error, isUnknown bool) {
+	text := status.Convert(err).Message()
+	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		text = "the client stops waiting, or has lost its connection"
+	}
+	if isUnknown {
+		text += "; it may have taken effect"
+	}
+	text = fmt.Sprintf("%s: %v → %s", client, request, text)
+	if n.add(narrated{event: trace.Event{Time: at}, text: text, isError: true}, true) {
+		n.surprised[client] = true
+	}
 }
 
 // add appends x, and reports whether it was kept as a notable event.
@@ -113,11 +131,19 @@ func (c *Cluster) Narrative() string {
 
 func (n *narrative) String() string {
 	events := slices.Concat(n.notable, n.recent)
-	slices.SortFunc(events, func(a, b narrated) int { return a.number - b.number })
+	if len(n.notable) > 0 {
+		events = slices.DeleteFunc(events, func(x narrated) bool { return x.number < n.notable[0].number })
+	}
+	slices.SortFunc(events, func(a, b narrated) int {
+		if a.isError && b.isError && a.event.Time == b.event.Time {
+			return strings.Compare(a.text, b.text)
+		}
+		return a.number - b.number
+	})
 	var text strings.Builder
 	for i := range events {
 		x := &events[i]
-		if i > 0 && x.number > events[i-1].number+1 {
+		if i > 0 && x.number > events[i-1].number+1 && x.event.Time > events[i-1].event.Time {
 			fmt.Fprintf(&text, "%17s\n", "…")
 		}
 		if x.text == "" {

@@ -80,8 +80,10 @@ var errConnectionLost = status.Error(codes.Unavailable, "connection error: the m
 // may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	response, err := m.do(ctx, request)
-	client, _ := identifyClient(ctx)
-	m.cluster.countUnknown(client, request, err)
+	if err != nil {
+		client, _ := identifyClient(ctx)
+		m.cluster.noteError(client, request, err)
+	}
 	return response, err
 }
 
@@ -237,9 +239,6 @@ func (c *pendingCall) timeOut() {
 func (c *pendingCall) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.OpInvoked:
-		if id := metadataValue(c.ctx, CallKey); id != "" {
-			c.member.cluster.opsByCallID[id] = e.Op
-		}
 		return true
 	case trace.OpArrived:
 		c.arrive()

@@ -23,6 +23,7 @@ var impure = []string{
 	"fuzz/simtest",
 	"internal/certtest",
 	"internal/cputime",
+	"internal/stacks",
 	"internal/seedtest",
 	"linearize/internal/kvtest",
 	"raftsim/internal/simtestutil",

@@ -12,7 +12,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/tail"
+	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 // defaultTest is the source of the test file that is added to each submission unless -test is given. It tests the

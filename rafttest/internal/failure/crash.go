@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -13,8 +14,8 @@ import (
 // there is none of these, the program must have called log.Fatal or os.Exit.
 func Crash(output []byte) *trace.Finding {
 	text := string(output)
-	if message, stacks, ok := lastPanic(text); ok {
-		return explainPanic(message, stacks)
+	if message, dump, ok := stacks.LastPanic(text); ok {
+		return explainPanic(shorten(message), dump)
 	}
 	if f := explainDataRace(text); f != nil {
 		return f
@@ -31,30 +32,11 @@ func Crash(output []byte) *trace.Finding {
 	return f
 }
 
-// panicLine matches the start of the Go runtime's message for a panic or fatal error.
-var panicLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): `)
-
-// lastPanic finds the last panic in text, a process's output, and returns its message and the stack traces that
-// follow. ok is false if there is no panic.
-func lastPanic(text string) (message, stacks string, ok bool) {
-	places := panicLine.FindAllStringIndex(text, -1)
-	for i := len(places) - 1; i >= 0; i-- {
-		rest := text[places[i][1]:]
-		message, stacks, ok := strings.Cut(rest, "\ngoroutine ")
-		if ok {
-			message, _, _ = strings.Cut(message, "\n")
-			message, _, _ = strings.Cut(message, " [recovered")
-			return shorten(strings.TrimPrefix(message, "runtime error: ")), "goroutine " + stacks, true
-		}
-	}
-	return "", "", false
-}
-
 // explainPanic describes a panic by its message and the lines of the tested program that led to it.
-func explainPanic(message, stacks string) *trace.Finding {
-	all := parseStacks([]byte(stacks))
+func explainPanic(message, dump string) *trace.Finding {
+	all := parseStacks([]byte(dump))
 	if strings.HasPrefix(message, "all goroutines are asleep") {
-		if f, _ := Deadlock([]byte(stacks)); f != nil {
+		if f, _ := Deadlock([]byte(dump)); f != nil {
 			return f
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 )
 
@@ -78,7 +79,7 @@ func startBubble(t *testing.T, test func(*testing.T)) (took chan time.Duration) 
 // interval, the real time since the last check, exceeds two seconds.
 func checkProgress(t *testing.T, interval time.Duration) {
 	const explanation = "Virtual time stalls. %s\n        %s\n    %s\n"
-	text := allStacks()
+	text := stacks.All()
 	if f, certain := failure.Deadlock(text); certain {
 		_, _ = fmt.Fprintf(t.Output(), explanation, f.Summary, strings.Join(f.Locations, "\n        "), f.Consequence)
 		t.FailNow()

@@ -1,11 +1,11 @@
 package virtual
 
 import (
-	"runtime"
 	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/cputime"
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -35,23 +35,13 @@ func Watchdog(detectLoops bool, onStall func(*trace.Finding)) {
 			continue
 		}
 		// Goroutine stacks are enough to prove a deadlock. Only detecting a busy loop needs a time limit.
-		f, certain := failure.Deadlock(allStacks())
+		f, certain := failure.Deadlock(stacks.All())
 		if !certain && detectLoops && cputime.Used()-used > maxCPUPerEvent {
-			f = failure.BusyLoop(allStacks())
+			f = failure.BusyLoop(stacks.All())
 			certain = f != nil
 		}
 		if certain && eventCount.Load() == last {
 			onStall(f)
-		}
-	}
-}
-
-// allStacks returns the stacks of all goroutines.
-func allStacks() []byte {
-	for size := 1 << 20; ; size *= 2 {
-		text := make([]byte, size)
-		if n := runtime.Stack(text, true); n < size {
-			return text[:n]
 		}
 	}
 }

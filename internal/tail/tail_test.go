@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/tail"
+	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 func TestBuffer(t *testing.T) {

@@ -1,0 +1,277 @@
+package etcdtest
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// taskEnv is the environment variable with the task of a child process, in JSON.
+const taskEnv = "CASTAWAY_ETCDTEST_TASK"
+
+// task tells a child process what to run. Flags select the seed's faults.
+type task struct {
+	// Test is the name of the test, and Call says which of its calls of Run is meant, from 1.
+	Test string
+	Call int
+	Seed uint64
+	// RealTime, unless it is 0, is the time that the seed may take without a bubble.
+	RealTime time.Duration
+	// Dir is where the child writes recordsFile and, after a failure or with Save, scenarioFile.
+	Dir  string
+	Save bool
+}
+
+const recordsFile, scenarioFile = "records", "scenario"
+
+// ownTask is the task of this process, or nil if it is not a child. Processes that it starts don't inherit it.
+var ownTask = func() (t *task) {
+	_ = json.Unmarshal([]byte(os.Getenv(taskEnv)), &t) // fails if the variable is not set
+	_ = os.Unsetenv(taskEnv)
+	return t
+}()
+
+// outcome is how a seed has ended.
+type outcome string
+
+const (
+	// unreached means that the child has ended before the call of Run.
+	unreached outcome = ""
+	// crashed is a seed that has begun and not ended. The child's output says why.
+	crashed outcome = "crashed"
+	passed  outcome = "passed"
+	// untested is a seed that was skipped, or in which no client has sent a request.
+	untested outcome = "untested"
+	// stalled is a seed that needs real time.
+	stalled     outcome = "stalled"
+	failed      outcome = "failed"
+	hung        outcome = "hung"
+	busy        outcome = "busy"
+	castawayBug outcome = "bug"
+)
+
+// record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is set
+// replaces its earlier value, except that faults add up.
+type record struct {
+	Outcome   outcome            `json:",omitempty"`
+	Text      string             `json:",omitempty"`
+	Fault     *faults.Fault      `json:",omitempty"`
+	Narrative string             `json:",omitempty"`
+	Summary   *simserver.Summary `json:",omitempty"`
+}
+
+// The child prints these lines before and after the seed, and soon after the test has failed. They let the parent find
+// the seed's output, and the message of its first failure.
+const (
+	beginMarker  = "=== etcdtest: begin\n"
+	failedMarker = "=== etcdtest: failed\n"
+	endMarker    = "=== etcdtest: end\n"
+)
+
+// child runs the seed of a child process.
+type child struct {
+	*task
+	records *os.File
+	cluster atomic.Pointer[Cluster]
+	// virtualTime is the time of the simulation's last event.
+	virtualTime atomic.Int64
+	markFailed  func()
+	// ended is set once the outcome is recorded.
+	ended atomic.Bool
+}
+
+// runChild runs ownTask.
+func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
+	records, err := os.Create(filepath.Join(ownTask.Dir, recordsFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &child{task: ownTask, records: records, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
+	s.seed = c.Seed
+	seedRandomSources(t, c.Seed)
+	c.write(record{Outcome: crashed})
+	fmt.Print(beginMarker)
+	t.Run(subtestName(c.Seed), func(t *testing.T) {
+		if c.RealTime > 0 {
+			defer time.AfterFunc(c.RealTime, func() {
+				c.abort(hung, describeHang(fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))))
+			}).Stop()
+			t.Run("real-time", func(t *testing.T) { c.run(t, test, s) })
+		} else {
+			go c.watchClock()
+			runInBubble(t, func(t *testing.T) { c.run(t, test, s) })
+		}
+	})
+	fmt.Print(endMarker)
+}
+
+// seedRandomSources makes math/rand and crypto/rand depend on the seed. math/rand/v2 can't be seeded.
+func seedRandomSources(t *testing.T, seed uint64) {
+	rand.Seed(int64(seed))           //nolint:staticcheck,gosec // for libraries that use the global source
+	defer func() { _ = recover() }() // cryptotest refuses parallel tests
+	cryptotest.SetGlobalRandom(t, seed)
+}
+
+// runInBubble is like synctest.Test, but abandons the goroutines that are still blocked when test has ended.
+func runInBubble(t *testing.T, test func(*testing.T)) {
+	defer func() {
+		if p := recover(); p != nil && !strings.Contains(fmt.Sprint(p), "main bubble goroutine has exited") {
+			panic(p)
+		}
+	}()
+	synctest.Test(t, test)
+}
+
+// run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client
+// is closed under them.
+func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
+	cluster := startCluster(t, s, func(e *trace.Event) {
+		if c.virtualTime.Swap(int64(e.Time)) != int64(e.Time) && t.Failed() {
+			c.markFailed()
+		}
+		if e.Kind == trace.PropertyViolated { // in case the program crashes because of it
+			c.write(record{Outcome: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
+		}
+	})
+	c.cluster.Store(cluster)
+	cluster.sim.WatchNarrative(cluster.hasFailed, func(text string) { c.write(record{Narrative: text}) })
+	ctx, cancel := context.WithCancel(context.Background())
+	t.Cleanup(func() { // after those of the test
+		cancel()
+		c.end(t, cluster)
+	})
+	if c.RealTime == 0 {
+		go awaitHang(ctx, cluster, s.timeout, func(text string) { c.abort(hung, text) })
+	}
+	cluster.startInjecting(s, func(f faults.Fault) { c.write(record{Fault: &f}) })
+	callTest(t, test, cluster)
+}
+
+// callTest calls test. Its name identifies the test's goroutine in a stack trace.
+//
+//go:noinline
+func callTest(t *testing.T, test func(*testing.T, *Cluster), cluster *Cluster) { test(t, cluster) }
+
+// end checks the run, and records its outcome.
+func (c *child) end(t *testing.T, cluster *Cluster) {
+	err := cluster.check()
+	switch {
+	case errors.Is(err, simserver.ErrBug), errors.Is(err, simserver.ErrUndecided):
+		c.finish(castawayBug, err.Error())
+	case t.Failed():
+		c.markFailed()
+		c.finish(failed, "")
+	case errors.Is(err, simserver.ErrNoRequests), err == nil && t.Skipped():
+		c.finish(untested, "")
+	case err != nil:
+		c.finish(failed, err.Error())
+	default:
+		c.finish(passed, "")
+	}
+}
+
+// finish records the outcome, unless there already is one. It must not block on anything in the bubble.
+func (c *child) finish(o outcome, text string) {
+	if c.ended.Swap(true) {
+		return
+	}
+	r := record{Outcome: o, Text: text}
+	if cluster := c.cluster.Load(); cluster != nil && o != stalled {
+		r.Narrative, r.Summary = cluster.sim.Narrative(), new(cluster.sim.Summary())
+		if o != passed && o != untested || c.Save {
+			c.save(cluster)
+		}
+	}
+	c.write(r)
+}
+
+// save writes scenarioFile. A report can do without it, so errors only remove it.
+func (c *child) save(cluster *Cluster) {
+	name := filepath.Join(c.Dir, scenarioFile)
+	if file, err := os.Create(name); err == nil && errors.Join(cluster.sim.WriteScenario(file), file.Close()) != nil {
+		_ = os.Remove(name)
+	}
+}
+
+// abort ends the process because the test will never return. An earlier failure takes precedence over o. If the test
+// has returned after all, only goroutines that it has leaked are stuck, and its outcome stands.
+func (c *child) abort(o outcome, text string) {
+	if cluster := c.cluster.Load(); cluster != nil && !c.ended.Load() {
+		if err := cluster.sim.Check(); errors.Is(err, simserver.ErrBug) {
+			o, text = castawayBug, err.Error()
+		} else if cluster.t.Failed() {
+			c.markFailed()
+			o, text = failed, ""
+		}
+	}
+	c.finish(o, text)
+	fmt.Print(endMarker)
+	os.Exit(abortStatus)
+}
+
+// abortStatus is the exit status after abort.
+const abortStatus = 3
+
+func (c *child) write(r record) {
+	if err := json.NewEncoder(c.records).Encode(r); err != nil {
+		panic(fmt.Sprintf("etcdtest: %v", err))
+	}
+}
+
+// watchClock aborts the seed if virtual time stops.
+func (c *child) watchClock() {
+	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.Busy {
+		c.abort(busy, "the test does not end: "+s.Text)
+	} else {
+		c.abort(stalled, s.Text)
+	}
+}
+
+// Without the option Timeout, a test hangs if it takes more than maxIdleTime, or more than maxBusyTime and
+// maxBusyRequests. Either takes some seconds of real time.
+const (
+	maxIdleTime     = 25 * time.Hour
+	maxBusyTime     = time.Hour
+	maxBusyRequests = 50_000
+)
+
+// awaitHang calls onHang if the test takes too much virtual time, unless ctx ends first.
+func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onHang func(text string)) {
+	step := maxBusyTime
+	if timeout > 0 {
+		step = timeout
+	}
+	for elapsed := step; ; elapsed += step {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(step):
+		}
+		if timeout > 0 || elapsed >= maxIdleTime || cluster.sim.Summary().Requests > maxBusyRequests {
+			onHang(describeHang(fmt.Sprintf("%v of virtual time (etcdtest.Timeout)", elapsed)))
+			return
+		}
+	}
+}
+
+// describeHang says where the test waits after the given limit.
+func describeHang(limit string) string {
+	return "the test has not ended after " + limit + ". It waits at\n    " +
+		strings.Join(stall.Waiting("github.com/castaway-kv/castaway/etcdtest.callTest"), "\n    ")
+}

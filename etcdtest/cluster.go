@@ -1,0 +1,215 @@
+package etcdtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/server/api"
+)
+
+// Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.
+type Cluster struct {
+	t       testing.TB
+	sim     *simserver.Cluster
+	members int
+	// seed determines the random faults, and the random choices of clients.
+	seed uint64
+	// domain is the end of the members' addresses within the process. inProcess is set if Endpoints returns those.
+	domain    string
+	inProcess bool
+	// ctx is canceled when the cluster is closed.
+	ctx    context.Context //nolint:containedctx // bounds the cluster's lifetime
+	cancel context.CancelFunc
+	// injecting is done once the random faults have ended. stopInjecting ends them.
+	injecting     sync.WaitGroup
+	stopInjecting context.CancelFunc
+	serving       sync.WaitGroup
+	// numClients counts the clients, and joined those whose names the simulation knows.
+	numClients, joined atomic.Int64
+	// lockViolation describes the first use of a lock with a stale fencing token.
+	lockViolation atomic.Pointer[error]
+
+	mu sync.Mutex
+	// clients holds the open clients that have made a call, by their address in memory.
+	clients map[string]*client
+	// ownClients are those that Client has created.
+	ownClients []*clientv3.Client
+	servers    map[raft.ID]*grpc.Server
+	// ports are the endpoints for other processes, one for each member.
+	ports *simserver.Ports
+	locks map[string]*Lock
+}
+
+// New starts a cluster and returns when it has a leader. The cluster stops when the test ends. Without options, it has
+// a single member that responds without delay.
+func New(t testing.TB, options ...Option) *Cluster {
+	t.Helper()
+	s := applyOptions(t, settings{}, options)
+	c := startCluster(t, &s, nil)
+	t.Cleanup(func() { c.finish(seedtest.Command(t.Name())) })
+	c.startInjecting(&s, nil)
+	return c
+}
+
+// numClusters counts the clusters of this process.
+var numClusters atomic.Int64
+
+// startCluster starts a cluster and waits for a leader. observe is as in simserver.Start.
+func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluster {
+	t.Helper()
+	if linknameProblem != "" {
+		t.Fatal("etcdtest does not support the versions in this go.mod: " + linknameProblem)
+	}
+	config := s.config()
+	world, err := raftsim.New(config)
+	if err != nil {
+		t.Fatalf("etcdtest: %v", err)
+	}
+	if !simserver.Elect(world) {
+		t.Fatal("etcdtest: the cluster has no leader after ten election timeouts")
+	}
+	now := time.Now()
+	c := &Cluster{
+		t: t, sim: simserver.Start(world, observe), members: config.Members, seed: s.seed,
+		// Libraries may keep clients by address, so addresses are not reused.
+		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
+		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
+		clients:   map[string]*client{}, servers: map[raft.ID]*grpc.Server{}, locks: map[string]*Lock{},
+	}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.sim.WatchNarrative(c.hasFailed, nil)
+	c.sim.Advertise(c.memberURL)
+	clusters.Store(c.domain, c)
+	return c
+}
+
+func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load() != nil }
+
+// faultPhaseLength is how long random faults are injected.
+const faultPhaseLength = time.Minute
+
+// startInjecting starts the random faults, if s has any. onFault, if not nil, is called before each.
+func (c *Cluster) startInjecting(s *settings, onFault func(faults.Fault)) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	if c.stopInjecting = cancel; !s.faults {
+		return
+	}
+	config := faults.Config{Seed: s.seed, Length: faultPhaseLength, Skip: s.skip, Before: func(f faults.Fault) bool {
+		enabled := seedtest.FaultEnabled(s.seed, f.Number)
+		if enabled && onFault != nil {
+			onFault(f)
+		}
+		return enabled
+	}}
+	c.injecting.Go(func() {
+		faults.Inject(ctx, c.sim, config)
+		c.reconnectClients()
+	})
+}
+
+// serve returns a member, and starts its gRPC server within the process unless that is running.
+func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
+	exists := false
+	c.sim.Observe(func(w *raftsim.World) { exists = slices.Contains(w.MemberIDs(), id) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !exists || c.ctx.Err() != nil {
+		return nil, errors.New("connection refused")
+	}
+	m := c.sim.Member(id)
+	if c.servers[id] == nil {
+		g := grpc.NewServer(
+			grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
+			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
+		)
+		api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
+		c.servers[id] = g
+		c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // returns when the cluster is closed
+	}
+	return m, nil
+}
+
+// finish logs a report if the test has failed. It then stops the clients, the cluster and the servers, so that none of
+// their goroutines is left. repeatCommand is the go test command that runs the test again.
+func (c *Cluster) finish(repeatCommand string) {
+	if c.t.Failed() {
+		text, err := c.Scenario()
+		fmt.Fprint(c.t.Output(), formatEvents(c.sim.Narrative()), saveScenario(c.t, text, err), //nolint:errcheck // a log
+			"To repeat it: ", repeatCommand, "\n")
+	}
+	c.cancel()
+	c.injecting.Wait()
+	clusters.Delete(c.domain)
+	c.mu.Lock()
+	ownClients, clients := c.ownClients, c.clients
+	c.clients = map[string]*client{}
+	c.mu.Unlock()
+	for _, x := range ownClients {
+		_ = x.Close() // fails if the test has closed it
+	}
+	for _, x := range clients {
+		_ = x.conn.Close() // likewise
+	}
+	c.sim.Close()
+	for _, s := range c.servers {
+		s.Stop()
+	}
+	if c.ports != nil {
+		if err := c.ports.Close(); err != nil {
+			c.t.Errorf("etcdtest: %v", err)
+		}
+	}
+	c.serving.Wait()
+}
+
+// Check fails the test if, in the run so far:
+//   - a client has accessed a [Lock] after losing it;
+//   - the cluster has violated one of etcd's guarantees, such as linearizability, which is a bug of Castaway; or
+//   - no client has sent a request, so that nothing was tested.
+//
+// Run calls it after each seed.
+func (c *Cluster) Check() {
+	c.t.Helper()
+	if err := c.check(); err != nil {
+		c.t.Errorf("etcdtest: %v", err)
+	}
+}
+
+func (c *Cluster) check() error {
+	if err := c.lockViolation.Load(); err != nil {
+		return *err
+	}
+	return c.sim.Check()
+}
+
+// Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test
+// has the same hash each time, unless the program itself behaves differently.
+func (c *Cluster) Hash() (hash uint64) {
+	c.sim.Observe(func(w *raftsim.World) { hash = w.Hash() })
+	return hash
+}
+
+// Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground.
+func (c *Cluster) Scenario() (string, error) {
+	var text strings.Builder
+	err := c.sim.WriteScenario(&text)
+	return text.String(), err
+}

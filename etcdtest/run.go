@@ -1,0 +1,231 @@
+package etcdtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+var (
+	isolateFlag = flag.Bool("castaway.isolate", true,
+		"etcdtest: run each seed in a process of its own; turn it off for a debugger or a profile")
+	realTimeFlag = flag.Duration("castaway.realtime", 5*time.Minute,
+		"etcdtest: the total `time` for the seeds of a test that can't run in virtual time")
+)
+
+// Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
+// with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports the
+// lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything.
+//
+// Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
+// runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
+// seeds, Run also runs the seeds in this process.
+//
+// A seed in which virtual time stalls, usually because a mutex is held during a request, is repeated in real time.
+func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
+	t.Helper()
+	s := applyOptions(t, settings{seeds: seedtest.DefaultSeeds(100), faults: true, inProcess: true}, options)
+	s.members = seedtest.Members(s.members)
+	r := &runner{t: t, test: test, settings: s, call: countCall(t)}
+	if ownTask != nil {
+		if ownTask.Test == t.Name() && ownTask.Call == r.call {
+			runChild(t, test, &s)
+		}
+		return
+	}
+	if *isolateFlag {
+		r.runIsolated()
+		if r.failure != nil {
+			r.reportFailure()
+			return
+		}
+	}
+	if !*isolateFlag || r.needsSameProcess() {
+		r.runInThisProcess()
+	}
+	r.summarize()
+}
+
+// calls counts the calls of Run by each test that is running.
+var calls sync.Map
+
+// countCall returns the number of this call of Run among those of t, from 1.
+func countCall(t *testing.T) int {
+	count, known := calls.LoadOrStore(t, new(0))
+	if !known {
+		t.Cleanup(func() { calls.Delete(t) })
+	}
+	*count.(*int)++
+	return *count.(*int)
+}
+
+// runner is the state of one call of Run in the parent process.
+type runner struct {
+	t        *testing.T
+	test     func(*testing.T, *Cluster)
+	settings settings
+	call     int
+	// realTimeEnd is when the time for seeds in real time is over.
+	realTimeEnd time.Time
+
+	mu sync.Mutex
+	// results holds the seeds that have not failed, and failure the lowest one that has.
+	results []*result
+	failure *result
+}
+
+func subtestName(seed uint64) string { return fmt.Sprint("seed=", seed) }
+
+// runIsolated runs each seed in a child process, and then those that have stalled in real time.
+func (r *runner) runIsolated() {
+	r.t.Helper()
+	queue := seedtest.NewQueue(r.t, r.settings.seeds)
+	queue.RunSubtests(r.t, func(t *testing.T, seed uint64) {
+		x := &result{task: task{Seed: seed}, outcome: stalled}
+		if !r.alwaysStalls() {
+			x = r.spawn(x.task, nil)
+		}
+		if !r.add(t, x) {
+			queue.StopAt(seed)
+		}
+	})
+	stalls := r.withOutcome(stalled)
+	if r.failure != nil || len(stalls) == 0 {
+		return
+	}
+	r.t.Logf("etcdtest: virtual time stalls in %d seeds, so they run in real time. In seed %d, %s.",
+		len(stalls), stalls[0].Seed, stalls[0].text)
+	r.runInRealTime(stalls)
+}
+
+// alwaysStalls reports whether the first seeds have all stalled, so that trying more in virtual time is a waste.
+func (r *runner) alwaysStalls() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.results) >= 4 && !slices.ContainsFunc(r.results, func(x *result) bool { return x.outcome != stalled })
+}
+
+// realTimeWorkers returns how many seeds run in real time at once. They mostly wait.
+func realTimeWorkers() int { return min(16*runtime.GOMAXPROCS(0), 64) }
+
+// runInRealTime repeats seeds without a bubble. It starts a seed only if it can finish in time.
+func (r *runner) runInRealTime(seeds []*result) {
+	r.realTimeEnd = time.Now().Add(*realTimeFlag)
+	if deadline, ok := r.t.Deadline(); ok && deadline.Add(-15*time.Second).Before(r.realTimeEnd) {
+		r.realTimeEnd = deadline.Add(-15 * time.Second)
+	}
+	// A seed that is given less than a quarter of the time could be blamed for a hang that is none.
+	needed := max(*realTimeFlag/4, time.Second)
+	var workers errgroup.Group
+	workers.SetLimit(realTimeWorkers())
+	for _, old := range seeds {
+		workers.Go(func() error {
+			r.mu.Lock()
+			remaining := time.Until(r.realTimeEnd)
+			skip := r.failure != nil || remaining < needed
+			r.mu.Unlock()
+			if skip {
+				return nil
+			}
+			r.t.Run(subtestName(old.Seed)+",real-time", func(t *testing.T) {
+				x := r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil)
+				r.mu.Lock()
+				needed = max(needed, 2*x.elapsed)
+				r.results = slices.DeleteFunc(r.results, func(x *result) bool { return x == old })
+				r.mu.Unlock()
+				r.add(t, x)
+			})
+			return nil
+		})
+	}
+	_ = workers.Wait() // they return no errors
+}
+
+// add records the result of a seed, and gives its subtest t the same status. It returns false if the seed has failed.
+func (r *runner) add(t *testing.T, x *result) (ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if x.isFailure() {
+		if t.Fail(); r.failure == nil || x.Seed < r.failure.Seed {
+			r.failure = x
+		}
+		return false
+	}
+	if testing.Verbose() {
+		fmt.Fprint(t.Output(), x.output) //nolint:errcheck // a log
+	}
+	if r.results = append(r.results, x); x.outcome != passed {
+		defer t.SkipNow()
+	}
+	return true
+}
+
+// withOutcome returns the results with the given outcome, in the order of their seeds.
+func (r *runner) withOutcome(o outcome) []*result {
+	list := slices.DeleteFunc(slices.Clone(r.results), func(x *result) bool { return x.outcome != o })
+	slices.SortFunc(list, func(a, b *result) int { return cmp.Compare(a.Seed, b.Seed) })
+	return list
+}
+
+// needsSameProcess reports whether the code around Run has failed in a child process, and logs that.
+func (r *runner) needsSameProcess() bool {
+	r.t.Helper()
+	i := slices.IndexFunc(r.results, func(x *result) bool { return x.failsAroundRun })
+	if i < 0 {
+		return false
+	}
+	if !r.realTimeEnd.IsZero() {
+		r.t.Errorf("etcdtest: the code around Run fails when a process runs only seed %d:\n%s",
+			r.results[i].Seed, r.results[i].outsideOutput)
+		return false
+	}
+	r.t.Logf("etcdtest: the code around Run does not work when a process runs only seed %d, "+
+		"so all seeds run in this process too.", r.results[i].Seed)
+	return true
+}
+
+// runInThisProcess runs the seeds without supervision.
+func (r *runner) runInThisProcess() {
+	r.results = nil
+	queue := seedtest.NewQueue(r.t, r.settings.seeds)
+	queue.RunSubtests(r.t, func(t *testing.T, seed uint64) {
+		x, s := &result{task: task{Seed: seed}, outcome: untested}, r.settings
+		t.Cleanup(func() {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if r.results = append(r.results, x); t.Failed() {
+				queue.StopAt(seed)
+			}
+		})
+		s.seed = seed
+		runInBubble(t, func(t *testing.T) {
+			cluster := startCluster(t, &s, nil)
+			ctx, cancel := context.WithCancel(context.Background())
+			t.Cleanup(func() {
+				cancel()
+				cluster.finish(seedtest.Command(r.t.Name(), seedtest.SeedFlag(seed)))
+			})
+			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })
+			cluster.startInjecting(&s, func(f faults.Fault) { x.faults = append(x.faults, f) })
+			callTest(t, r.test, cluster)
+			if err := cluster.check(); err == nil {
+				x.outcome, x.summary = passed, cluster.sim.Summary()
+			} else if !errors.Is(err, simserver.ErrNoRequests) {
+				t.Errorf("etcdtest: %v", err)
+			}
+		})
+	})
+}

@@ -1,0 +1,282 @@
+package etcdtest_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log"
+	"maps"
+	"math/rand"
+	randv2 "math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
+
+// subject is a test that uses Run, with the verdict that it must get.
+type subject struct {
+	test    func(*testing.T, *etcdtest.Cluster)
+	options []etcdtest.Option
+	// after, if not nil, runs after Run.
+	after func(*testing.T)
+	fails bool
+	// slow subjects are skipped with -short.
+	slow bool
+	// want holds regular expressions that the output must match.
+	want []string
+}
+
+// Global state of imaginary libraries.
+var (
+	atExit      = new(sync.WaitGroup)
+	initChannel = make(chan struct{})
+	seedsSeen   atomic.Int64
+)
+
+func put(t *testing.T, client *clientv3.Client) error {
+	_, err := client.Put(t.Context(), "k", "v")
+	return err
+}
+
+// putForAMinute calls onError after each put that fails.
+func putForAMinute(t *testing.T, cluster *etcdtest.Cluster, onError func()) {
+	for client, end := cluster.Client(), time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
+		if put(t, client) != nil {
+			onError()
+		}
+	}
+}
+
+// putUnderMutex is correct, but holds a mutex during a request.
+func putUnderMutex(t *testing.T, cluster *etcdtest.Cluster) {
+	cluster.EndFaults()
+	client := cluster.Client()
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for range 2 {
+		all.Go(func() {
+			mu.Lock()
+			defer mu.Unlock()
+			_ = put(t, client)
+		})
+	}
+	all.Wait()
+}
+
+var subjects = map[string]subject{
+	"leaks": {want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		atExit.Add(1)
+		client, _ := clientv3.New(clientv3.Config{Endpoints: cluster.Endpoints()})
+		go func() {
+			for range client.Watch(context.Background(), "k") {
+			}
+			panic("the watch has ended")
+		}()
+		_ = put(t, client)
+	}},
+	"spins-afterwards": {options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seeds passed"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			ctx := t.Context()
+			go func() {
+				for {
+					<-ctx.Done()
+				}
+			}()
+			_ = put(t, cluster.Client())
+		}},
+	"counts-seeds": {
+		want: []string{"run in this process too", "3 seeds passed"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			_, _ = seedsSeen.Add(1), put(t, cluster.Client())
+		},
+		after: func(t *testing.T) {
+			if n := seedsSeen.Load(); n != 3 {
+				t.Errorf("%d seeds", n)
+			}
+		},
+	},
+	"fails-afterwards": {
+		fails: true, want: []string{"some seed has run"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) { _, _ = seedsSeen.Add(1), put(t, cluster.Client()) },
+		after: func(t *testing.T) {
+			if seedsSeen.Load() > 0 {
+				t.Error("some seed has run")
+			}
+		},
+	},
+	"mutex": {test: putUnderMutex, want: []string{
+		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2,real-time", "3 seeds passed",
+	}},
+	"fails-in-real-time": {fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putUnderMutex(t, cluster)
+			t.Error("the result is wrong")
+		}},
+	"outside-channel": {slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		want: []string{"channel that was made outside the test at run_test.go", "1 seeds passed"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			go func() { <-initChannel }()
+			_ = put(t, cluster.Client())
+		}},
+	"panics": {fails: true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			var all sync.WaitGroup
+			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
+			all.Wait()
+		}},
+	"exits": {fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
+		}},
+	"hangs": {fails: true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
+		want: []string{`1m0s of virtual time.*\n +run_test.go:\d+ .*\(<-client.Watch`, "without any fault"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.EndFaults()
+			client := cluster.Client()
+			<-client.Watch(t.Context(), "never")
+		}},
+	"spins": {fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		want: []string{`without waiting, at run_test.go:\d+`},
+		test: func(*testing.T, *etcdtest.Cluster) {
+			for seedsSeen.Load() == 0 { //nolint:revive // the bug
+			}
+		}},
+	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
+	"skips": {fails: true, want: []string{"nothing was tested"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		_ = put(t, cluster.Client())
+		t.Skip()
+	}},
+	// Without faults it fails too, but elsewhere, so shrinking must keep the outage.
+	"fails-in-two-ways": {fails: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
+		want: []string{"not registered", "lease-outage: ", `lease \w+ expires`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			session, err := concurrency.NewSession(cluster.Client(), concurrency.WithTTL(5))
+			if err != nil {
+				t.Fatal(err)
+			}
+			cluster.WaitForFaults()
+			time.Sleep(20 * time.Second)
+			select {
+			case <-session.Done():
+				t.Error("not registered")
+			default:
+				t.Error("something else")
+			}
+		}},
+	"seeded-random": {fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		time.Sleep(time.Duration(rand.Int63n(1e9))) //nolint:gosec // must be the same in each run
+		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
+	}},
+	"nondeterministic": {fails: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		want: []string{`does not repeat.*\n.*The first difference:\n.*put k \d+\n.*put k \d+\n`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			_, _ = cluster.Client().Put(t.Context(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
+			time.Sleep(10 * time.Second)
+			if os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
+				t.Error("it fails the first time")
+			}
+		}},
+	"castaway-bug": {fails: true, want: []string{"says nothing about the program", "Castaway has a bug: ElectionSafety"},
+		options: []etcdtest.Option{etcdtest.Seeds(1), scenarioFile("../examples/bugs/vote-not-persisted.scenario")},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			time.Sleep(time.Second)
+			if err := put(t, cluster.Client()); err != nil {
+				t.Error(err)
+			}
+		}},
+}
+
+func only(kind faults.Kind) etcdtest.Option {
+	return etcdtest.Without(slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { return k == kind })...)
+}
+
+func scenarioFile(name string) etcdtest.Option {
+	text, _ := os.ReadFile(name) // an empty scenario is invalid
+	return etcdtest.Scenario(string(text))
+}
+
+func TestSubject(t *testing.T) {
+	if !*runSubjects {
+		t.Skip("TestVerdicts runs it")
+	}
+	for name, s := range subjects {
+		t.Run(name, func(t *testing.T) {
+			if etcdtest.Run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...); s.after != nil {
+				s.after(t)
+			}
+		})
+	}
+}
+
+// Correct programs pass however unusual they are, and each kind of failure is reported as what it is.
+func TestVerdicts(t *testing.T) {
+	for _, name := range slices.Sorted(maps.Keys(subjects)) {
+		t.Run(name, func(t *testing.T) {
+			s := subjects[name]
+			if s.slow && testing.Short() {
+				t.Skip("it takes seconds to detect")
+			}
+			t.Parallel()
+			child := seedtest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects", "-test.v")
+			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
+			out, err := child.CombinedOutput()
+			if (err != nil) != s.fails {
+				t.Errorf("the test ends with %v", err)
+			}
+			for _, want := range s.want {
+				if !regexp.MustCompile(want).Match(out) {
+					t.Errorf("the output does not match %s", want)
+				}
+			}
+			t.Logf("%s", out)
+		})
+	}
+}
+
+// In at least a fifth of the seeds, a program experiences each of the faults that it must handle.
+func TestFaultsReachThePrograms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs many seeds")
+	}
+	const seeds = 50
+	var lost, compacted, unknown atomic.Int64
+	seedtest.NewQueue(t, seeds).RunSubtests(t, func(t *testing.T, seed uint64) {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := etcdtest.New(t, etcdtest.Faults(seed))
+			session, err := concurrency.NewSession(cluster.Client())
+			if err != nil {
+				t.Fatal(err)
+			}
+			go func() {
+				for r := range cluster.Client().Watch(t.Context(), "k") {
+					compacted.Add(min(r.CompactRevision, 1))
+				}
+			}()
+			putForAMinute(t, cluster, sync.OnceFunc(func() { unknown.Add(1) }))
+			cluster.WaitForFaults()
+			select {
+			case <-session.Done():
+				lost.Add(1)
+			default:
+			}
+		})
+	})
+	t.Logf("sessions of 60 s lost: %d, watches compacted: %d, unknown outcomes: %d", lost.Load(), compacted.Load(), unknown.Load())
+	if min(lost.Load(), compacted.Load(), unknown.Load()) < seeds/5 {
+		t.Errorf("one of them is below %d of %d seeds", seeds/5, seeds)
+	}
+}
