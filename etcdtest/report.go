@@ -199,12 +199,15 @@ func formatSummary(results []*result) string {
 		}
 		return n
 	}
-	return text + fmt.Sprintf("\nSeeds in which the outcome of a write was unknown: %d"+
-		"\nSeeds in which a session was lost: %d of %d with one"+
-		"\nSeeds in which a watch was compacted: %d of %d with one",
-		seeds(func(s *simserver.Summary) int { return s.UnknownOutcomes }),
-		seeds(func(s *simserver.Summary) int { return s.SessionsLost }),
-		seeds(func(s *simserver.Summary) int { return s.Leases }),
-		seeds(func(s *simserver.Summary) int { return s.WatchesCompacted }),
-		seeds(func(s *simserver.Summary) int { return s.Watches }))
+	text += fmt.Sprint("\nSeeds in which the outcome of a write was unknown: ",
+		seeds(func(s *simserver.Summary) int { return s.UnknownOutcomes }))
+	if n := seeds(func(s *simserver.Summary) int { return s.Leases }); n > 0 {
+		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of %d with one",
+			seeds(func(s *simserver.Summary) int { return s.SessionsLost }), n)
+	}
+	if n := seeds(func(s *simserver.Summary) int { return s.Watches }); n > 0 {
+		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of %d with one",
+			seeds(func(s *simserver.Summary) int { return s.WatchesCompacted }), n)
+	}
+	return text
 }

@@ -2,8 +2,8 @@
 //
 // Faults at random times and places rarely reach the code that handles them: a session of 60 seconds outlasts all of
 // them, and a watcher is never away just when the store is compacted. So each fault is aimed at what the clients are
-// doing (simserver.Activity). An outage lasts longer than a lease that a client holds, a response is dropped for a kind
-// of write that clients send, and a compaction happens while a watcher is disconnected.
+// doing (simserver.Activity). An outage lasts longer than a lease that a client holds, the response to a write is
+// dropped when there is one, and a compaction happens while a watcher is disconnected.
 //
 // Faults come one at a time, with pauses in which programs can recover. Fault number n has a random source of its own,
 // derived from the seed and n, and a fault that is skipped still takes its time. So skipping some faults leaves the

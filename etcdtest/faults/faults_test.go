@@ -107,7 +107,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 				t.Fatal(err)
 			}
 			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL, Activity: simserver.Activity{ //nolint:gosec // must be reproducible
-				Clients: []string{"c1"}, Watchers: []string{"c1"}, Writes: []string{"del", "lease"},
+				Clients: []string{"c1"}, Watchers: []string{"c1"},
 				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
 			}}
 			for id := range members {

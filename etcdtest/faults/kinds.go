@@ -29,11 +29,11 @@ const (
 	Transfer Kind = "transfer"
 	// QuorumLoss crashes or isolates a majority of the members, or all of them.
 	QuorumLoss Kind = "quorum-loss"
-	// LostResponse lets the next write of some kind take effect, but its client gets an error.
+	// LostResponse lets one of the next writes take effect, but its client gets an error.
 	LostResponse Kind = "lost-response"
-	// LostRequest drops the next write of some kind. Its client gets the same error as after LostResponse.
+	// LostRequest drops one of the next writes. Its client gets the same error as after LostResponse.
 	LostRequest Kind = "lost-request"
-	// SlowResponse delays the response to the next write of some kind.
+	// SlowResponse delays the response to one of the next writes.
 	SlowResponse Kind = "slow-response"
 	// Disconnect closes the connections of an active client.
 	Disconnect Kind = "disconnect"
@@ -176,14 +176,10 @@ func (g *generator) quorumLoss() Fault {
 	return g.lasting("crash "+strings.Join(all[:(len(all)+1)/2], " "), "restart")
 }
 
-// atWrite returns a fault that waits for an event of a write. It aims at a kind of write that clients have sent, or
-// sometimes at any kind, because the first write of a kind can matter most.
+// atWrite returns a fault that waits for an event of one of the next writes. Not always the first, because a program
+// that sleeps between its rounds would then always be hit at the beginning of one.
 func (g *generator) atWrite(event, action string) Fault {
-	command := pick(g, []string{"put", "txn"})
-	if used := pick(g, g.Writes); g.IntN(4) > 0 {
-		command = cmp.Or(used, command)
-	}
-	return Fault{Begin: "when " + event + " of " + command + " " + action}
+	return Fault{Begin: "when " + event + " of write " + pick(g, []string{"", "", "times 2 ", "times 3 "}) + action}
 }
 
 func (g *generator) lostResponse() Fault {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -42,8 +41,6 @@ type Activity struct {
 	// Clients names the client of each recent request, and of each watch and lease. Names repeat, and those of
 	// clients without a connection are omitted.
 	Clients []string
-	// Writes holds the commands that clients have used to write: "put", "del", "txn" and "lease".
-	Writes []string
 	// Leases are the leases that clients have granted or renewed within their TTL, the longest last.
 	Leases []Lease
 	// Watchers names the client of each open watch.
@@ -64,7 +61,6 @@ type activity struct {
 	summary Summary
 	// recentClients is a ring of the clients that sent the last requests.
 	recentClients [16]string
-	writes        map[string]bool
 	leases        map[kv.LeaseID]heldLease
 	// watches holds the open watches by the name of their simulated client.
 	watches map[string]openWatch
@@ -83,7 +79,7 @@ type openWatch struct {
 }
 
 func newActivity() activity {
-	return activity{writes: map[string]bool{}, leases: map[kv.LeaseID]heldLease{}, watches: map[string]openWatch{}}
+	return activity{leases: map[kv.LeaseID]heldLease{}, watches: map[string]openWatch{}}
 }
 
 // observe takes note of e. client is the real client that e concerns, or "".
@@ -97,9 +93,7 @@ func (a *activity) observe(e *trace.Event, client string) {
 	switch e.Kind {
 	case trace.OpInvoked:
 		a.recentClients[a.summary.Requests%len(a.recentClients)] = client
-		if a.summary.Requests++; !replica.IsRead(e.Request) {
-			a.writes[writeCommand(e.Request)] = true
-		}
+		a.summary.Requests++
 	case trace.OpCompleted:
 		switch r := e.Response.(type) {
 		case kv.LeaseGrantResponse:
@@ -118,21 +112,6 @@ func (a *activity) observe(e *trace.Event, client string) {
 		delete(a.watches, e.Client)
 	default:
 	}
-}
-
-// writeCommand returns the word by which the scenario language selects requests like r, or "" for a rare one.
-func writeCommand(r kv.Request) string {
-	switch r.(type) {
-	case kv.PutRequest:
-		return "put"
-	case kv.DeleteRangeRequest:
-		return "del"
-	case kv.TxnRequest:
-		return "txn"
-	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest:
-		return "lease"
-	}
-	return ""
 }
 
 // holdLease takes note of a grant or a renewal. A TTL of 0 means that the lease no longer exists.
@@ -203,7 +182,6 @@ func (c *Cluster) Activity() (now Activity) {
 		connected[x.client] = connected[x.client] || !x.isSevered()
 	}
 	now.Clients = slices.Clone(a.recentClients[:])
-	now.Writes = slices.DeleteFunc(slices.Sorted(maps.Keys(a.writes)), func(command string) bool { return command == "" })
 	for _, l := range a.leases {
 		if !connected[l.Client] {
 			l.Client = ""

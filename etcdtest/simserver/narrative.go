@@ -11,6 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -25,6 +26,8 @@ type narrative struct {
 	notable, recent []narrated
 	// count is the number of events so far, selected or not.
 	count int
+	// lastEndOfFaults is the number of the last event that ended all faults.
+	lastEndOfFaults int
 	// surprised holds the real clients whose last request failed. What they do next is notable too.
 	surprised map[string]bool
 	// isOver and onChange are as in WatchNarrative.
@@ -64,7 +67,13 @@ func (n *narrative) observe(e *trace.Event, client string) {
 			n.add(narrated{event: *e}, r.Reason != "")
 		}
 	default:
-		if _, ok := e.Sentence(); ok && (e.Kind != trace.RoleChanged || e.Role == raft.Leader) {
+		_, endsFaults := e.Action.(action.EndFaults)
+		_, hasSentence := e.Sentence()
+		switch {
+		case endsFaults && n.count > n.lastEndOfFaults:
+			n.add(narrated{event: *e}, len(n.notable) > 0)
+			n.lastEndOfFaults = n.count
+		case !endsFaults && hasSentence && (e.Kind != trace.RoleChanged || e.Role == raft.Leader):
 			n.add(narrated{event: *e}, true)
 		}
 	}

@@ -37,7 +37,7 @@ func parsePattern(r *parser) (p action.Pattern, err error) {
 		case p.Client == "" && r.Accept(byClient):
 			p.Client, err = parseWord(r, "a client's name", r.sc.parseClientName)
 		case p.Of == "" && r.Accept(ofKind):
-			kinds := slices.Concat(syntax.Names(raft.MessageKinds()), requestKinds)
+			kinds := slices.Concat(syntax.Names(raft.MessageKinds()), requestKinds, []string{trace.AnyWrite})
 			p.Of, err = r.Choice("message or command", kinds...)
 		case p.On == "" && r.Accept(onKey):
 			p.On, err = r.NonEmpty("a key")

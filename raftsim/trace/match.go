@@ -65,9 +65,17 @@ func (e *Event) hasName(name string) bool {
 	return e.Kind.String() == name
 }
 
+// AnyWrite is the value of action.Pattern.Of that matches every request that may change the store or its leases, except
+// for keep-alives.
+const AnyWrite = "write"
+
 // hasPayloadKind reports whether e carries a client request or Raft message of that kind, such as "put" or
 // "RequestVote".
 func (e *Event) hasPayloadKind(kind string) bool {
+	if e.Request != nil && kind == AnyWrite {
+		_, isKeepAlive := e.Request.(kv.LeaseKeepAliveRequest)
+		return !isKeepAlive && !kv.ReadOnly(e.Request)
+	}
 	if e.Request != nil {
 		command, _, _ := strings.Cut(kv.Command(e.Request), " ")
 		return command == kind
