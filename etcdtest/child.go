@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,6 +32,10 @@ type task struct {
 	Test string
 	Call int
 	Seed uint64
+	// NoSeed makes Run return at once.
+	NoSeed bool
+	// Timeout, unless it is 0, replaces the default of the option Timeout.
+	Timeout time.Duration
 	// RealTime, unless it is 0, is the time that the seed may take without a bubble.
 	RealTime time.Duration
 	// Dir is where the child writes recordsFile and, after a failure or with Save, scenarioFile.
@@ -103,7 +108,7 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 		t.Fatal(err)
 	}
 	c := &child{task: ownTask, records: records, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
-	s.seed = c.Seed
+	s.seed, s.timeout = c.Seed, cmp.Or(s.timeout, c.Timeout)
 	seedRandomSources(t, c.Seed)
 	c.write(record{Outcome: crashed})
 	fmt.Print(beginMarker)

@@ -1,6 +1,8 @@
 package etcdtest_test
 
 import (
+	"flag"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -15,11 +17,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// checkDeterministic runs a program twice for each seed. Both runs, and a replay of their scenario, must have the
+var repeats = flag.Int("repeats", 2, "how often the tests of determinism run each seed")
+
+// checkDeterministic runs a program repeatedly for each seed. All runs, and a replay of their scenario, must have the
 // same hash.
 func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
 	seedtest.NewQueue(t, 10).RunSubtests(t, func(t *testing.T, seed uint64) {
-		var hashes [2]uint64
+		hashes := make([]uint64, *repeats)
 		for i := range hashes {
 			synctest.Test(t, func(t *testing.T) {
 				cluster := etcdtest.New(t, etcdtest.Members(3), etcdtest.Faults(seed))
@@ -35,8 +39,8 @@ func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster
 				}
 			})
 		}
-		if hashes[0] != hashes[1] {
-			t.Errorf("two runs have the hashes %x", hashes)
+		if distinct := slices.Compact(slices.Sorted(slices.Values(hashes))); len(distinct) > 1 {
+			t.Errorf("the runs have the hashes %x", distinct)
 		}
 	})
 }

@@ -129,6 +129,8 @@ func (r *runner) rerun(original *result, lists [][]faults.Fault) []*result {
 	t := task{Seed: original.Seed, Save: true}
 	if original.RealTime > 0 {
 		t.RealTime = max(time.Until(r.realTimeEnd), time.Second)
+	} else if original.outcome == hung {
+		t.Timeout = maxBusyTime // waiting at the same line for that long is proof enough
 	}
 	results := make([]*result, len(lists))
 	var workers errgroup.Group

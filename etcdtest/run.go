@@ -41,7 +41,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	s.members = seedtest.Members(s.members)
 	r := &runner{t: t, test: test, settings: s, call: countCall(t)}
 	if ownTask != nil {
-		if ownTask.Test == t.Name() && ownTask.Call == r.call {
+		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
 			runChild(t, test, &s)
 		}
 		return
@@ -183,17 +183,18 @@ func (r *runner) withOutcome(o outcome) []*result {
 // needsSameProcess reports whether the code around Run has failed in a child process, and logs that.
 func (r *runner) needsSameProcess() bool {
 	r.t.Helper()
-	i := slices.IndexFunc(r.results, func(x *result) bool { return x.failsAroundRun })
-	if i < 0 {
+	// A child that runs no seed finds out what would happen in this process.
+	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, r.results)
+	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
+	switch {
+	case i < 0:
+		return false
+	case !r.realTimeEnd.IsZero():
+		r.t.Errorf("etcdtest: the code around Run must not depend on the seeds, which need processes of their own:\n%s",
+			all[i].outsideOutput)
 		return false
 	}
-	if !r.realTimeEnd.IsZero() {
-		r.t.Errorf("etcdtest: the code around Run fails when a process runs only seed %d:\n%s",
-			r.results[i].Seed, r.results[i].outsideOutput)
-		return false
-	}
-	r.t.Logf("etcdtest: the code around Run does not work when a process runs only seed %d, "+
-		"so all seeds run in this process too.", r.results[i].Seed)
+	r.t.Log("etcdtest: the code around Run fails unless all seeds run in its process, so they do that too.")
 	return true
 }
 

@@ -99,13 +99,13 @@ var subjects = map[string]subject{
 			_ = put(t, cluster.Client())
 		}},
 	"counts-seeds": {
-		want: []string{"run in this process too", "3 seeds passed"},
+		want: []string{"so they do that too", "3 seeds passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			_, _ = seedsSeen.Add(1), put(t, cluster.Client())
 		},
 		after: func(t *testing.T) {
-			if n := seedsSeen.Load(); n != 3 {
-				t.Errorf("%d seeds", n)
+			if seedsSeen.Load() == 0 {
+				t.Error("no seed has run")
 			}
 		},
 	},

@@ -141,7 +141,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	message, dump, panicked := stacks.LastPanic(inside)
 	switch {
 	case x.outcome == unreached:
-		x.failsAroundRun = true
+		x.failsAroundRun = !x.NoSeed || !state.Success()
 	case x.outcome == castawayBug:
 	case !ended && panicked:
 		x.interpretPanic(message, dump)

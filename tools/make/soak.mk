@@ -35,6 +35,9 @@ soak-long-runs: ## Serve real clients for hours and by the thousand within a mem
 	done
 	$(SOAK_TEST) ./etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
 
+soak-determinism: ## Check that programs under etcdtest have the same hash in 200 runs of each seed.
+	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch)$$' -repeats $(or $(RUNS),200)
+
 soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
 
