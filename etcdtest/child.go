@@ -71,8 +71,8 @@ const (
 	castawayBug outcome = "bug"
 )
 
-// record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is set
-// replaces its earlier value, except that faults add up.
+// record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is
+// set replaces its earlier value, except that faults add up.
 type record struct {
 	Outcome   outcome            `json:",omitempty"`
 	Text      string             `json:",omitempty"`
@@ -114,9 +114,8 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	fmt.Print(beginMarker)
 	t.Run(subtestName(c.Seed), func(t *testing.T) {
 		if c.RealTime > 0 {
-			defer time.AfterFunc(c.RealTime, func() {
-				c.abort(hung, describeHang(fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))))
-			}).Stop()
+			limit := fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))
+			defer time.AfterFunc(c.RealTime, func() { c.abort(hung, describeHang(limit)) }).Stop()
 			t.Run("real-time", func(t *testing.T) { c.run(t, test, s) })
 		} else {
 			go c.watchClock()

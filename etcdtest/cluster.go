@@ -138,7 +138,7 @@ func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 	if c.servers[id] == nil {
 		g := grpc.NewServer(
 			grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
-			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
+			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}), // as in etcd
 		)
 		api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
 		c.servers[id] = g
@@ -152,8 +152,8 @@ func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 func (c *Cluster) finish(repeatCommand string) {
 	if c.t.Failed() {
 		text, err := c.Scenario()
-		fmt.Fprint(c.t.Output(), formatEvents(c.sim.Narrative()), saveScenario(c.t, text, err), //nolint:errcheck // a log
-			"To repeat it: ", repeatCommand, "\n")
+		report := formatEvents(c.sim.Narrative()) + saveScenario(c.t, text, err) + "To repeat it: " + repeatCommand
+		fmt.Fprintln(c.t.Output(), report) //nolint:errcheck // a log
 	}
 	c.cancel()
 	c.injecting.Wait()

@@ -27,8 +27,8 @@ var (
 )
 
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
-// with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports the
-// lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything.
+// with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports
+// the lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything.
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all

@@ -88,7 +88,8 @@ var subjects = map[string]subject{
 		}()
 		_ = put(t, client)
 	}},
-	"spins-afterwards": {options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seeds passed"},
+	"spins-afterwards": {
+		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seeds passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx := t.Context()
 			go func() {
@@ -97,7 +98,8 @@ var subjects = map[string]subject{
 				}
 			}()
 			_ = put(t, cluster.Client())
-		}},
+		},
+	},
 	"counts-seeds": {
 		want: []string{"so they do that too", "3 seeds passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -121,47 +123,60 @@ var subjects = map[string]subject{
 	"mutex": {test: putUnderMutex, want: []string{
 		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2,real-time", "3 seeds passed",
 	}},
-	"fails-in-real-time": {fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
+	"fails-in-real-time": {
+		fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putUnderMutex(t, cluster)
 			t.Error("the result is wrong")
-		}},
-	"outside-channel": {slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		},
+	},
+	"outside-channel": {
+		slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{"channel that was made outside the test at run_test.go", "1 seeds passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			go func() { <-initChannel }()
 			_ = put(t, cluster.Client())
-		}},
-	"panics": {fails: true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
+		},
+	},
+	"panics": {
+		fails: true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
 			all.Wait()
-		}},
-	"exits": {fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
+		},
+	},
+	"exits": {
+		fails: true, want: []string{"giving up", `has ended during the test \(exit status 1\)`, "these suffice"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
-		}},
-	"hangs": {fails: true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
+		},
+	},
+	"hangs": {
+		fails: true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
 		want: []string{`1m0s of virtual time.*\n +run_test.go:\d+ .*\(<-client.Watch`, "without any fault"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
 			client := cluster.Client()
 			<-client.Watch(t.Context(), "never")
-		}},
-	"spins": {fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		},
+	},
+	"spins": {
+		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{`without waiting, at run_test.go:\d+`},
 		test: func(*testing.T, *etcdtest.Cluster) {
-			for seedsSeen.Load() == 0 { //nolint:revive // the bug
+			for seedsSeen.Load() == 0 {
 			}
-		}},
+		},
+	},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
 	"skips": {fails: true, want: []string{"nothing was tested"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		_ = put(t, cluster.Client())
 		t.Skip()
 	}},
 	// Without faults it fails too, but elsewhere, so shrinking must keep the outage.
-	"fails-in-two-ways": {fails: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
+	"fails-in-two-ways": {
+		fails: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
 		want: []string{"not registered", "lease-outage: ", `lease \w+ expires`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			session, err := concurrency.NewSession(cluster.Client(), concurrency.WithTTL(5))
@@ -176,12 +191,14 @@ var subjects = map[string]subject{
 			default:
 				t.Error("something else")
 			}
-		}},
+		},
+	},
 	"seeded-random": {fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		time.Sleep(time.Duration(rand.Int63n(1e9))) //nolint:gosec // must be the same in each run
 		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
 	}},
-	"nondeterministic": {fails: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+	"nondeterministic": {
+		fails: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{`does not repeat.*\n.*The first difference:\n.*put k \d+\n.*put k \d+\n`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			_, _ = cluster.Client().Put(t.Context(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
@@ -189,15 +206,18 @@ var subjects = map[string]subject{
 			if os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
 				t.Error("it fails the first time")
 			}
-		}},
-	"castaway-bug": {fails: true, want: []string{"says nothing about the program", "Castaway has a bug: ElectionSafety"},
+		},
+	},
+	"castaway-bug": {
+		fails: true, want: []string{"says nothing about the program", "Castaway has a bug: ElectionSafety"},
 		options: []etcdtest.Option{etcdtest.Seeds(1), scenarioFile("../examples/bugs/vote-not-persisted.scenario")},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			time.Sleep(time.Second)
 			if err := put(t, cluster.Client()); err != nil {
 				t.Error(err)
 			}
-		}},
+		},
+	},
 }
 
 func only(kind faults.Kind) etcdtest.Option {

@@ -65,7 +65,7 @@ func (r *runner) spawn(t task, only []int) *result {
 	err = command.Run()
 	x.elapsed = time.Since(began)
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited && !errors.Is(err, exec.ErrWaitDelay) {
-		x.outcome, x.text = crashed, fmt.Sprintf("can't start a process for the seed: %v; try -castaway.isolate=false", err)
+		x.outcome, x.text = crashed, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err)
 		return x
 	}
 	x.readRecords()
@@ -106,7 +106,10 @@ func (x *result) readRecords() {
 		if decoder.Decode(&r) != nil {
 			break
 		}
-		x.outcome, x.text, x.narrative = cmp.Or(r.Outcome, x.outcome), cmp.Or(r.Text, x.text), cmp.Or(r.Narrative, x.narrative)
+		if r.Outcome != unreached {
+			x.outcome, x.text = r.Outcome, r.Text
+		}
+		x.narrative = cmp.Or(r.Narrative, x.narrative)
 		if r.Fault != nil {
 			x.faults = append(x.faults, *r.Fault)
 		}

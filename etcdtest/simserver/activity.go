@@ -127,8 +127,8 @@ func (a *activity) holdLease(id kv.LeaseID, l Lease, now unit.Time, isRenewal bo
 	a.leases[id] = heldLease{l, now + unit.Time(min(l.TTL, maxTTL)), isRenewal}
 }
 
-// isLost reports whether the holder of l must assume that its session is over. A client measures the TTL from a response,
-// so it may learn of an expiry slightly after the leader does.
+// isLost reports whether the holder of l must assume that its session is over. A client measures the TTL from a
+// response, so it may learn of an expiry slightly after the leader does.
 func (l *heldLease) isLost(now unit.Time) bool {
 	return l.renewed && now > l.deadline-100*unit.Millisecond
 }
@@ -140,8 +140,8 @@ func (a *activity) endLease(id kv.LeaseID, now unit.Time) {
 	delete(a.leases, id)
 }
 
-// noteError adds a request that has failed to the summary and the narrative. The simulator's own event won't do, because
-// etcd's error can be another one, and come later.
+// noteError adds a request that has failed to the summary and the narrative. The simulator's own event won't do,
+// because etcd's error can be another one, and come later.
 func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	if client == operator {
 		return

@@ -75,8 +75,8 @@ func (c testCluster) clientContext(pairs ...string) context.Context {
 	return metadata.NewIncomingContext(c.t.Context(), metadata.Pairs(append(pairs, server.ClientKey, "c1")...))
 }
 
-func (c testCluster) put(member raft.ID, key string, pairs ...string) error {
-	_, err := c.Member(member).Do(c.clientContext(pairs...), kv.PutRequest{Key: key, Value: "v"})
+func (c testCluster) put(member raft.ID, key string) error {
+	_, err := c.Member(member).Do(c.clientContext(), kv.PutRequest{Key: key, Value: "v"})
 	return err
 }
 

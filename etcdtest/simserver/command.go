@@ -143,8 +143,8 @@ func (c *Cluster) Compact() {
 	}
 }
 
-// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client. It retries for about
-// ten seconds while the cluster is unavailable, and returns the last error.
+// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client. It retries for
+// about ten seconds while the cluster is unavailable, and returns the last error.
 func (c *Cluster) Operate(request kv.Request) (err error) {
 	for range maxOperatorAttempts {
 		var leader raft.ID

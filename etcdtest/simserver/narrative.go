@@ -62,7 +62,7 @@ func (n *narrative) observe(e *trace.Event, client string) {
 		}
 	case trace.WatchDelivered:
 		if r := e.WatchResponse; r.CompactRevision != 0 {
-			n.addText(e.Time, fmt.Sprintf("%s: watch → canceled: compacted up to revision %d", e.Client, r.CompactRevision))
+			n.addText(e.Time, fmt.Sprint(e.Client, ": watch → canceled: compacted up to revision ", r.CompactRevision))
 		} else if len(r.Events) > 0 || r.Reason != "" {
 			n.add(narrated{event: *e}, r.Reason != "")
 		}

@@ -28,8 +28,8 @@ type Stall struct {
 const (
 	// interval is the real time between two looks at the bubble.
 	interval = 50 * time.Millisecond
-	// A wait for a mutex is a stall if it is seen mutexSamples times in a row. Other waits, which may end by themselves,
-	// take otherSamples.
+	// A wait for a mutex is a stall if it is seen mutexSamples times in a row. Other waits, which may end by
+	// themselves, take otherSamples.
 	mutexSamples, otherSamples = 3, 40
 	// maxBusyCPU is the CPU time that one instant of virtual time may take. A limit on real time would blame a correct
 	// program for an overloaded machine.
@@ -37,7 +37,8 @@ const (
 )
 
 // Await returns when the only bubble of the process has stalled. now returns its virtual time, or any other number that
-// changes with it. Once isOver returns true, the bubble has only moments to end. Await must be called outside the bubble.
+// changes with it. Once isOver returns true, the bubble has only moments to end. Await must be called outside the
+// bubble.
 func Await(now func() int64, isOver func() bool) Stall {
 	last, cpu, blockedSamples, lateSamples := now(), cputime.Used(), 0, 0
 	for {
