@@ -66,9 +66,10 @@ const (
 	// stalled is a seed that needs real time.
 	stalled     outcome = "stalled"
 	failed      outcome = "failed"
-	hung        outcome = "hung"
-	busy        outcome = "busy"
 	castawayBug outcome = "bug"
+	// hung is a seed that takes too much time, and stuck one with a busy loop or a deadlock.
+	hung  outcome = "hung"
+	stuck outcome = "stuck"
 )
 
 // record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is
@@ -240,8 +241,8 @@ func (c *child) write(r record) {
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {
-	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.Busy {
-		c.abort(busy, "the test does not end: "+s.Text)
+	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.IsBug {
+		c.abort(stuck, "the test does not end: "+s.Text)
 	} else {
 		c.abort(stalled, s.Text)
 	}

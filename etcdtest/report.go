@@ -20,9 +20,12 @@ import (
 func (r *runner) reportFailure() {
 	x, note := r.shrink(r.failure)
 	var text strings.Builder
-	if x.outcome == castawayBug {
+	switch {
+	case x.outcome == castawayBug:
 		fmt.Fprintf(&text, "Seed %d says nothing about the program:\n", x.Seed)
-	} else {
+	case x.outcome == hung && x.RealTime > 0 && len(r.withOutcome(passed)) == 0:
+		fmt.Fprintf(&text, "Nothing was tested, because no seed has ended in time. With seed %d:\n", x.Seed)
+	default:
 		fmt.Fprintf(&text, "The program fails with seed %d:\n", x.Seed)
 	}
 	details := x.output

@@ -169,6 +169,27 @@ var subjects = map[string]subject{
 			}
 		},
 	},
+	"deadlocks": {
+		fails: true, want: []string{`nothing can release the mutex at run_test.go:\d+ .*\(mu.Lock\(\)\)`},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			var mu sync.Mutex
+			for range 2 {
+				mu.Lock()
+				_ = put(t, cluster.Client())
+			}
+		},
+	},
+	"sleeps-under-mutex": {want: []string{"real time", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		var mu sync.Mutex
+		mu.Lock()
+		go func() {
+			time.Sleep(time.Millisecond)
+			mu.Unlock()
+		}()
+		mu.Lock()
+		cluster.EndFaults()
+		_ = put(t, cluster.Client())
+	}},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
 	"skips": {fails: true, want: []string{"nothing was tested"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		_ = put(t, cluster.Client())

@@ -73,6 +73,9 @@ func (r *runner) spawn(t task, only []int) *result {
 	return x
 }
 
+// startDir is the working directory before any test has changed it, or "" if that is unknown.
+var startDir, _ = os.Getwd()
+
 // command returns the command that performs t.
 func (r *runner) command(t *task, only []int) *exec.Cmd {
 	flags := []string{"-test.v", seedtest.SeedFlag(t.Seed)}
@@ -94,6 +97,7 @@ func (r *runner) command(t *task, only []int) *exec.Cmd {
 	command.Env = append(command.Env, taskEnv+"="+string(text), "GOMAXPROCS=1",
 		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG=randseednop=0,"+os.Getenv("GODEBUG"),
 		"GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+	command.Dir = startDir
 	command.WaitDelay = time.Second // a process that the test has started may keep the output open
 	return command
 }

@@ -19,8 +19,8 @@ import (
 
 // Stall says why virtual time does not pass.
 type Stall struct {
-	// Busy is set if a goroutine never blocks. Otherwise all are blocked, and the program may be correct in real time.
-	Busy bool
+	// IsBug is set for a busy loop or a deadlock. Otherwise the program may be correct in real time.
+	IsBug bool
 	// Text describes the cause, with lines of the program.
 	Text string
 }
@@ -47,7 +47,8 @@ func Await(now func() int64, isOver func() bool) Stall {
 			last, cpu, blockedSamples = t, cputime.Used(), 0
 			continue
 		}
-		all := slices.DeleteFunc(stacks.Parse(stacks.All()), func(g stacks.Goroutine) bool { return g.Bubble == 0 })
+		process := stacks.Parse(stacks.All())
+		all := slices.DeleteFunc(slices.Clone(process), func(g stacks.Goroutine) bool { return g.Bubble == 0 })
 		if isOver() && slices.ContainsFunc(all, waitsForOutside) {
 			if lateSamples++; lateSamples >= mutexSamples {
 				return Stall{Text: "a goroutine continues after the test"}
@@ -56,13 +57,15 @@ func Await(now func() int64, isOver func() bool) Stall {
 		if slices.ContainsFunc(all, isActive) {
 			blockedSamples = 0
 			if loops := locations(all, isLooping); len(loops) > 0 && cputime.Used()-cpu > maxBusyCPU {
-				return Stall{Busy: true, Text: fmt.Sprintf(
+				return Stall{IsBug: true, Text: fmt.Sprintf(
 					"a goroutine has computed for %v without waiting, at %s", maxBusyCPU, loops[0])}
 			}
 			continue
 		}
 		blockedSamples++
 		switch {
+		case blockedSamples >= mutexSamples && isDeadlock(process):
+			return Stall{IsBug: true, Text: "nothing can release the mutex" + at(locations(all, waitsForMutex))}
 		case blockedSamples >= mutexSamples && slices.ContainsFunc(all, waitsForMutex):
 			return Stall{Text: describeMutex(all)}
 		case blockedSamples >= otherSamples && slices.ContainsFunc(all, waitsForOutside):
@@ -84,6 +87,24 @@ func isLooping(g stacks.Goroutine) bool {
 
 func waitsForMutex(g stacks.Goroutine) bool {
 	return strings.HasPrefix(g.State, "sync.Mutex.") || strings.HasPrefix(g.State, "sync.RWMutex.")
+}
+
+// isDeadlock reports whether the program waits for a mutex of its own, and for nothing that could end in real time.
+func isDeadlock(process []stacks.Goroutine) (found bool) {
+	for _, g := range process {
+		_, inProgram := ProgramFrame(g)
+		caller := slices.IndexFunc(g.Frames, func(f stacks.Frame) bool { return !f.IsStandard() })
+		switch {
+		case !inProgram, g.Bubble == 0 && calls(g, "testing.(*T).Run"):
+		case !isProgram(g.Frames[caller]):
+			return false
+		case waitsForMutex(g):
+			found = true
+		case !strings.HasPrefix(g.State, "sync.WaitGroup.Wait"):
+			return false
+		}
+	}
+	return found
 }
 
 // waitsForOutside reports whether g keeps the clock from advancing.
