@@ -118,6 +118,7 @@ install-deps: $(LINT) $(NODE_MODULES) ## Install the linter, npm packages and De
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	@$(NEED_BROWSER)
 	@$(NEED) "testing etcd's client for Python" python3-etcd3
+	@$(NEED) "the pytest example" python3-pytest
 	@$(NEED) "testing the v2 API with Python" python3-etcd
 	@$(NEED) "testing the v2 API with curl" curl
 

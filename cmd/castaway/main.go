@@ -11,6 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/check"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cluster"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/fuzz"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/run"
@@ -44,7 +45,7 @@ Exit status, unless the command says otherwise:
 	}
 	commands := slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())
 	root.AddCommand(commands...)
-	root.AddCommand(newVersionCommand())
+	root.AddCommand(cluster.NewCommand(), newVersionCommand())
 	for _, group := range helpGroups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
 		for _, cmd := range root.Commands() {

@@ -18,15 +18,16 @@ import (
 // Summary counts what the real clients of a cluster have done and experienced.
 type Summary struct {
 	// Requests counts the requests and keep-alives that reached a member, and Watches the watches.
-	Requests, Watches int
+	Requests int `json:"requests"`
+	Watches  int `json:"watches"`
 	// Leases counts the leases that were renewed at least once.
-	Leases int
+	Leases int `json:"leases"`
 	// UnknownOutcomes counts the writes whose client can't know whether they took effect.
-	UnknownOutcomes int
+	UnknownOutcomes int `json:"unknown_outcomes"`
 	// SessionsLost counts the leases that had been renewed, and then went without a renewal for their whole TTL.
-	SessionsLost int
+	SessionsLost int `json:"sessions_lost"`
 	// WatchesCompacted counts the watches that were canceled because the revisions that they needed were compacted.
-	WatchesCompacted int
+	WatchesCompacted int `json:"watches_compacted"`
 }
 
 // String formats s on one line.

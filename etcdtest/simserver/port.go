@@ -130,6 +130,18 @@ func (p *Ports) URLs() (urls []string) {
 	return urls
 }
 
+// URL returns the URL of a member, or "" if it has no port.
+func (p *Ports) URL(id raft.ID) string {
+	p.cluster.mu.Lock()
+	defer p.cluster.mu.Unlock()
+	for _, m := range p.cluster.roster.list {
+		if m.id == id && m.port != nil {
+			return m.entry.ClientURLs[0]
+		}
+	}
+	return ""
+}
+
 // Close stops serving, and waits for the servers to exit. It returns an error if a member that was added got no port.
 func (p *Ports) Close() error {
 	p.cluster.mu.Lock()

@@ -49,6 +49,18 @@ type TLS struct {
 
 func (t *TLS) hasCertificate() bool { return t.CertFile != "" || t.Auto }
 
+// Load checks the settings, reads the files, and returns the configuration for a TLS listener that is not a Server's.
+// Warnings, and later failures to reload a file, go to log.
+func (t *TLS) Load(log *slog.Logger) (*tls.Config, error) {
+	if err := t.validate(nil, nil); err != nil {
+		return nil, err
+	}
+	if !t.hasCertificate() {
+		return nil, errors.New("TLS needs a certificate: set --cert-file and --key-file, or --auto-tls")
+	}
+	return t.load(log)
+}
+
 // validate returns an error if the settings contradict each other, or can't take effect at the given endpoints.
 func (t *TLS) validate(clients, metrics []endpoint) error {
 	endpoints := slices.Concat(clients, metrics)

@@ -14,6 +14,8 @@ quick = $(if $(COMPLETE),,$(1))
 GOFLAGS += $(call quick,-vet=off)
 
 test-go: ## The Go packages that have no part of their own, and the first steps of the guides.
+	@SKIPPED_FILE= $(NEED) "the pytest example" python3-etcd3 python3-etcd3 python3-pytest || true # only Debian has it
+	@SKIPPED_FILE= $(NEED) "the pytest example" python3-pytest || true # the test skips it
 	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \
 		$$(go list ./... | grep -Ev '/castaway/(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
 
@@ -31,7 +33,7 @@ test-install: ## make install, into bin/installed.
 # The skipped tests are slow and use only one goroutine.
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
-	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/... ./server ./server/api ./server/apiv2 ./server/embed ./server/internal/admission ./linearize/model
 	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
 

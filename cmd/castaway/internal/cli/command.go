@@ -22,6 +22,12 @@ const (
 	StatusUndecided = 3
 )
 
+// ExitStatus is an error that only selects the exit status, after the command has printed its result. If a signal
+// cancels a command's context, its cause wraps the status for that signal.
+type ExitStatus int
+
+func (s ExitStatus) Error() string { return fmt.Sprint("exit status ", int(s)) }
+
 // These errors only select the exit status. They are not printed, because the command's output explains the result.
 var (
 	ErrCheckFailed = errors.New("an expectation or a check failed")
@@ -47,7 +53,7 @@ func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
 
 // Main installs the signal handler, runs the command line of the process, and exits.
 func Main(root *cobra.Command) {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancelCause(context.Background())
 	out := &Output{dst: os.Stdout}
 	exitOnSignal(cancel, out)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
@@ -62,6 +68,9 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := executeAndRecover(ctx, root)
+	if status, ok := errors.AsType[ExitStatus](err); ok {
+		return int(status)
+	}
 	switch {
 	case err == nil:
 		return StatusOK

@@ -1,8 +1,8 @@
 // Package cli holds what all commands of castaway share: exit statuses, signals, files and progress output.
 //
 // A command selects its exit status through the error that it returns. A plain error means invalid input, [Failure]
-// marks a problem of the environment, and [ErrCheckFailed] and [ErrUndecided] stand for results that were already
-// printed.
+// marks a problem of the environment, and [ErrCheckFailed], [ErrUndecided] and [ExitStatus] stand for results that
+// were already printed.
 //
 // Simulations and blocking reads can't be canceled, so by default a signal exits the process. It first waits
 // briefly for [Output], [WriteFile] and [WriteFileAtomic], to avoid partial lines and files. Commands that have

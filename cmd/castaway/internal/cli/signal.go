@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"os"
 	"os/signal"
 	"sync"
@@ -30,13 +32,13 @@ func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabl
 
 // exitOnSignal installs a handler for SIGINT and SIGTERM that flushes the complete lines buffered in stdout and exits.
 // After SetGracefulShutdown(true), the first signal only calls cancel.
-func exitOnSignal(cancel func(), stdout *Output) {
+func exitOnSignal(cancel func(cause error), stdout *Output) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {
 		s := <-signals
 		if gracefulShutdown.Load() {
-			cancel()
+			cancel(errors.Join(context.Canceled, ExitStatus(statusSignal+s.(syscall.Signal))))
 			s = <-signals
 		}
 		status := statusSignal + int(s.(syscall.Signal))

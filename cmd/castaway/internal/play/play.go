@@ -22,8 +22,8 @@ import (
 	"github.com/castaway-kv/castaway/web"
 )
 
-// defaultPort is the port of the playground unless --port is set.
-const defaultPort = 8473
+// DefaultPort is the port of the playground unless --port is set.
+const DefaultPort = 8473
 
 // errNoPlayground is returned when a command needs the browser UI, but its assets are not embedded in this binary.
 var errNoPlayground = errors.New("this binary was built without the playground: " +
@@ -41,7 +41,7 @@ type playgroundServer struct {
 
 // Commands returns the subcommands that this package implements.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{newPlayCommand(), newClusterCommand()}
+	return []*cobra.Command{newPlayCommand()}
 }
 
 // newPlayCommand returns castaway play, which serves the browser UI (playground).
@@ -74,7 +74,7 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 		},
 	}
 	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`")
-	cmd.Flags().Uint16Var(&p.port, "port", defaultPort, "listen on this `port`; 0 selects a free one")
+	cmd.Flags().Uint16Var(&p.port, "port", DefaultPort, "listen on this `port`; 0 selects a free one")
 	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "do not open a browser")
 	return cmd
 }
@@ -91,7 +91,7 @@ func (p *playgroundServer) play(ctx context.Context) error {
 	}
 	address := listener.Addr().(*net.TCPAddr)
 	if address.IP.IsLoopback() {
-		handler = requireLocalHost(handler)
+		handler = RequireLocalHost(handler)
 	}
 	url := "http://" + address.String() + "/"
 	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // nowhere to report it
@@ -99,9 +99,9 @@ func (p *playgroundServer) play(ctx context.Context) error {
 		url += "lab.html#file"
 	}
 	if !p.noOpen {
-		openBrowser(url)
+		OpenBrowser(url)
 	}
-	return serveHTTP(ctx, listener, handler)
+	return Serve(ctx, listener, handler)
 }
 
 // listen opens a TCP listener on --addr and --port.
@@ -118,9 +118,9 @@ func (p *playgroundServer) listen(ctx context.Context) (net.Listener, error) {
 	return listener, nil
 }
 
-// serveHTTP handles requests until the context is canceled. It does not wait for open connections, because
+// Serve handles requests until the context is canceled. It does not wait for open connections, because
 // browsers keep idle ones.
-func serveHTTP(ctx context.Context, listener net.Listener, handler http.Handler) error {
+func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
@@ -138,9 +138,9 @@ func serveHTTP(ctx context.Context, listener net.Listener, handler http.Handler)
 	return nil
 }
 
-// openBrowser opens the URL in a browser if there is a desktop. It ignores errors, because
+// OpenBrowser opens the URL in a browser if there is a desktop. It ignores errors, because
 // the URL has been printed.
-func openBrowser(url string) {
+func OpenBrowser(url string) {
 	var cmd *exec.Cmd
 	switch {
 	case runtime.GOOS == "darwin":
@@ -155,6 +155,15 @@ func openBrowser(url string) {
 	if cmd.Start() == nil {
 		go cmd.Wait() //nolint:errcheck // only reaps the child process
 	}
+}
+
+// Site returns a handler that serves the playground's files, or an error if this binary does not include them.
+func Site() (http.Handler, error) {
+	assets, built := web.Page()
+	if !built {
+		return nil, errNoPlayground
+	}
+	return newSite(assets, nil)
 }
 
 // HasPlayground reports whether the playground's web assets are embedded in this binary.

@@ -129,7 +129,7 @@ func TestSiteRevalidates(t *testing.T) {
 }
 
 func TestRequireLocalHost(t *testing.T) {
-	handler := requireLocalHost(newTestSite(t))
+	handler := RequireLocalHost(newTestSite(t))
 	for host, want := range map[string]int{
 		"localhost:8473": 200, "LOCALHOST": 200, "127.0.0.1:80": 200, "127.0.0.2": 200, "[::1]:8473": 200, "[::1]": 200,
 		"evil.example:8473": 403, "localhost.evil.example": 403, "10.0.0.1:80": 403, "0.0.0.0": 403,

@@ -50,6 +50,13 @@ var securityHeaders = map[string]string{
 	"X-Content-Type-Options":       "nosniff",
 }
 
+// SetSecurityHeaders sets the headers that every response from the playground's origin needs.
+func SetSecurityHeaders(h http.Header) {
+	for name, value := range securityHeaders {
+		h.Set(name, value)
+	}
+}
+
 // pagePolicy is the Content-Security-Policy header of HTML pages. The rest of their policy, with the hashes of
 // inline scripts and styles, is in the HTML itself.
 const pagePolicy = "frame-ancestors 'self' http://localhost:* http://127.0.0.1:*"
@@ -114,9 +121,7 @@ func newEncodedFile(encoding string, body []byte) encodedFile {
 
 func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	for name, value := range securityHeaders {
-		h.Set(name, value)
-	}
+	SetSecurityHeaders(h)
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		h.Set("Allow", "GET, HEAD")
 		http.Error(w, "only GET and HEAD", http.StatusMethodNotAllowed)
@@ -184,8 +189,8 @@ func acceptsEncoding(accept, encoding string) bool {
 	return false
 }
 
-// requireLocalHost rejects requests whose Host header is not local, which prevents DNS rebinding attacks.
-func requireLocalHost(next http.Handler) http.Handler {
+// RequireLocalHost rejects requests whose Host header is not local, which prevents DNS rebinding attacks.
+func RequireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isLocal(r.Host) {
 			http.Error(w, "the playground is only available on this machine: use the address with localhost",

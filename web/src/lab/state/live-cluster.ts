@@ -108,7 +108,7 @@ export class LiveCluster implements LiveSource {
   /** Sends a scenario action, such as "crash S2". Returns an error message, or "" on success. */
   async #postAction(text: string): Promise<string> {
     try {
-      const response = await this.#fetch("live", { method: "POST", body: text });
+      const response = await this.#fetch("command", { method: "POST", body: text });
       return response.ok ? "" : await response.text();
     } catch {
       return "The cluster has stopped.";

@@ -1,0 +1,309 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// options are the flags and arguments of castaway cluster. The help text describes the flags.
+type options struct {
+	members             int
+	addr, advertiseAddr string
+	port                uint16
+	tls                 tlsOptions
+
+	// seed is the first seed, and seeds their number.
+	seed  uint64
+	seeds int
+	// random is set if random faults start without the command start-faults.
+	random    bool
+	skip      faultKinds
+	only      faultIDs
+	faultsFor time.Duration
+
+	duration, timeout, shrinkFor time.Duration
+	jobs                         int
+	verbose                      bool
+	out, save, record            string
+	playground, noOpen           bool
+
+	// file is the scenario in FILE, or nil.
+	file *scenario.Scenario
+	// command is the program under test with its arguments, or empty.
+	command []string
+	// sharedArgs are FILE and the flags that a command line needs in order to repeat a run.
+	sharedArgs []string
+}
+
+const (
+	defaultOut = "castaway-report"
+	maxSeeds   = 100_000
+	maxJobs    = 256
+	maxMembers = action.MaxMembers
+)
+
+const help = `Serve a simulated cluster of etcd members in real time, to programs in any
+language. Faults come from a seed, from a scenario (FILE), from the console, or
+from an HTTP API. No data is kept. The guide is docs/test/any-language.md.
+
+With COMMAND, start a new cluster for each seed, and run COMMAND with its address
+in ETCD_ENDPOINTS. Random faults begin after the first request. If COMMAND fails,
+run it again with fewer faults to find those that matter. A seed repeats the
+faults, but not how they interleave with the program's requests.
+
+Without COMMAND, serve until Ctrl-C, and read commands from the standard input:
+
+  isolate leader      crash S2          restart           heal
+  start-faults        end-faults        status            help
+
+Exit status:
+  0    success
+  1    COMMAND failed or timed out, or an expectation in FILE does not hold
+  2    invalid input: a flag, FILE, or a command to the console or the API
+  3    nothing was tested: no request arrived, the run ended before its faults,
+       or the check of the cluster's history is undecided
+  4    Castaway has a bug: the simulated cluster violated a guarantee of etcd
+  5    the cluster or COMMAND can't start, or a file can't be written
+  130  Ctrl-C interrupted COMMAND (143 for SIGTERM)`
+
+// NewCommand returns castaway cluster.
+func NewCommand() *cobra.Command {
+	var o options
+	cmd := &cobra.Command{
+		Use:     "cluster [FILE] [flags] [-- COMMAND...]",
+		Short:   "Test a program in any language against a simulated cluster with faults",
+		Long:    help,
+		Example: "  castaway cluster --seeds 20 -- pytest tests/\n  castaway cluster --members 5 --seed 7",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.complete(cmd, args); err != nil {
+				return err
+			}
+			cli.SetGracefulShutdown(true)
+			return o.run(cmd)
+		},
+		DisableFlagsInUseLine: true,
+	}
+	o.addFlags(cmd.Flags())
+	return cmd
+}
+
+func (o *options) addFlags(f *pflag.FlagSet) {
+	f.SortFlags = false
+	f.IntVar(&o.seeds, "seeds", 0, "run COMMAND with this `number` of seeds, from --seed or 1 on")
+	f.Uint64Var(&o.seed, "seed", 0, "inject the random faults of this `seed`")
+	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
+	f.Var(&o.skip, "skip", "inject no random faults of these `kinds`: "+join(faults.Kinds(), ", "))
+	f.DurationVar(&o.faultsFor, "faults-for", 0,
+		"end the random faults after this `time` (default with COMMAND: half of --timeout)")
+	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run of COMMAND after this `time`")
+	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute, "spend at most this `time` on shrinking; 0 for none")
+	f.IntVar(&o.jobs, "jobs", 1, "`number` of runs of COMMAND at the same time")
+	f.StringVar(&o.out, "out", "",
+		"write index.html, junit.xml and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "print the output of COMMAND and the cluster's events at once")
+
+	f.IntVar(&o.members, "members", 3, "`number` of members")
+	f.StringVar(&o.addr, "addr", "127.0.0.1", "serve etcd's API on this `address`; the control API stays on loopback")
+	f.StringVar(&o.advertiseAddr, "advertise-addr", "",
+		"`address` by which clients reach this machine (default --addr, or 127.0.0.1 for 0.0.0.0)")
+	f.Uint16Var(&o.port, "port", 0,
+		"`port` of the first member, or 0 for free ports (default 2379, with COMMAND 0)")
+	o.tls.addFlags(f)
+
+	f.DurationVar(&o.duration, "for", 0, "without COMMAND: end after this `time`")
+	f.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
+	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, for castaway check")
+	f.BoolVar(&o.playground, "page", false,
+		"show the cluster and its clients in the playground, to inject faults there")
+	f.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
+	f.Lookup("page").Hidden = !play.HasPlayground()
+	f.Lookup("no-open").Hidden = !play.HasPlayground()
+}
+
+// complete reads the arguments, validates the flags, and sets the defaults that depend on other flags.
+func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+		if args, o.command = args[:dash], args[dash:]; len(o.command) == 0 {
+			return errors.New("expected a command after --, such as: castaway cluster --seeds 20 -- pytest")
+		}
+	}
+	if len(args) > 1 {
+		return fmt.Errorf("expected at most one FILE, found %d arguments: put -- before a command", len(args))
+	}
+	isSet := cmd.Flags().Changed
+	if err := o.validate(isSet, len(args) > 0); err != nil {
+		return err
+	}
+	if err := errors.Join(checkDirectory("--save", o.save), checkDirectory("--record", o.record)); err != nil {
+		return err
+	}
+	if len(args) > 0 {
+		if o.file, err = cli.ReadScenario(args[0], cmd.InOrStdin()); err != nil {
+			return err
+		}
+	}
+	o.random = isSet("seed") || isSet("seeds")
+	switch {
+	case isSet("seed"):
+	case o.file != nil:
+		o.seed = o.file.Config().Seed
+	default:
+		o.seed = 1
+	}
+	if len(o.command) == 0 {
+		if !isSet("port") {
+			o.port = 2379
+		}
+		return nil
+	}
+	if _, err := exec.LookPath(o.command[0]); err != nil {
+		return fmt.Errorf("COMMAND can't be run: %w", err)
+	}
+	if isSet("seeds") && !isSet("out") {
+		o.out = defaultOut
+	}
+	if !isSet("faults-for") {
+		o.faultsFor = o.timeout / 2 // a program that only waits for the cluster must not time out
+	}
+	o.seeds = max(o.seeds, 1)
+	o.sharedArgs = slices.Concat(args, formatSharedFlags(cmd.Flags()))
+	return nil
+}
+
+// validate rejects values that are out of range, and flags that would have no effect.
+func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
+	hasCommand := len(o.command) > 0
+	for _, rule := range []struct {
+		flags   string
+		invalid bool
+		problem string
+	}{
+		{"seeds timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
+		{"for", hasCommand, "does not apply to a command: use --timeout or --faults-for"},
+		{"seeds", o.seeds < 1 || o.seeds > maxSeeds, fmt.Sprint("must be from 1 to ", maxSeeds)},
+		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
+		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
+		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
+		{"timeout", o.timeout <= 0, "must be positive"},
+		{"for", o.duration <= 0, "must be positive"},
+		{"faults-for", o.faultsFor <= 0, "must be positive"},
+		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
+		{"skip", o.skip.isAll(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
+		{"faults", o.seeds > 1, "selects faults of one seed: use --seed instead of --seeds"},
+		{"faults", len(o.only) > 0 && o.only[0].round == 0 && !isSet("seed") && !isSet("seeds"), "needs --seed"},
+		{"save record page", o.seeds > 1, "applies to one run: use --seed instead of --seeds"},
+		{"port", o.port != 0 && o.jobs > 1, "can't be shared by several --jobs"},
+		{"verbose", o.jobs > 1, "would mix the output of several --jobs"},
+		{"addr", !isHost(o.addr), "must be an IP address or a host name, without a port"},
+		{"advertise-addr", !isHost(o.advertiseAddr), "must be an IP address or a host name, without a port"},
+	} {
+		for flag := range strings.FieldsSeq(rule.flags) {
+			if rule.invalid && isSet(flag) {
+				return fmt.Errorf("--%s %s", flag, rule.problem)
+			}
+		}
+	}
+	return o.tls.validate()
+}
+
+// checkDirectory returns an error if a flag names a file in no directory. At the end of a run, it would be too late.
+func checkDirectory(flag, name string) error {
+	if info, err := os.Stat(filepath.Dir(name)); err != nil || !info.IsDir() {
+		return fmt.Errorf("%s: there is no directory %s", flag, filepath.Dir(name))
+	}
+	return nil
+}
+
+func isHost(s string) bool {
+	return net.ParseIP(s) != nil || s != "" && !strings.ContainsAny(s, ":/[] ")
+}
+
+// formatSharedFlags returns the flags that were set, except for those that select runs or say where output goes.
+func formatSharedFlags(f *pflag.FlagSet) (args []string) {
+	omitted := strings.Fields("seed seeds faults jobs shrink-for out save record page no-open verbose")
+	f.Visit(func(flag *pflag.Flag) {
+		if !slices.Contains(omitted, flag.Name) {
+			args = append(args, "--"+flag.Name+"="+flag.Value.String())
+		}
+	})
+	return args
+}
+
+// run executes the command line. Its error selects the exit status.
+func (o *options) run(cmd *cobra.Command) error {
+	if err := o.tls.load(cmp.Or(o.advertiseAddr, o.addr), cmd.ErrOrStderr()); err != nil {
+		return err
+	}
+	defer o.tls.removeFiles()
+	var status cli.ExitStatus
+	var err error
+	if len(o.command) == 0 {
+		status, err = o.serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
+	} else {
+		status, err = newSuite(o, cmd.OutOrStdout(), cmd.ErrOrStderr()).run(cmd.Context())
+	}
+	if err != nil {
+		printf(cmd.ErrOrStderr(), "%v\n", err)
+		return statusEnvironment
+	}
+	return status
+}
+
+// config returns the simulator's configuration for a seed.
+func (o *options) config(seed uint64) raftsim.Config {
+	c := simserver.DefaultConfig(o.members)
+	// Every parsed scenario has a client for interactively typed commands. Add that client here too, so that a run
+	// saved as a scenario replays identically.
+	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}}
+	if o.file != nil {
+		c = simserver.ScenarioConfig(o.file)
+	}
+	c.Seed = seed
+	return c
+}
+
+// fileLines returns the statements of FILE that begin with one of the keywords.
+func (o *options) fileLines(keywords ...string) (lines []string) {
+	if o.file == nil {
+		return nil
+	}
+	for line := range o.file.Lines() {
+		if keyword, _, _ := strings.Cut(line, " "); slices.Contains(keywords, keyword) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// bug returns the name of the bug that FILE injects into the cluster, or "".
+func (o *options) bug() string {
+	if o.file == nil {
+		return ""
+	}
+	return o.file.Bug()
+}
+
+func printf(w io.Writer, format string, args ...any) {
+	fmt.Fprintf(w, format, args...) //nolint:errcheck // nowhere to report it
+}

@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+)
+
+// serve runs one session until ctx is canceled, the user quits or --for expires, and then prints its verdict.
+func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (cli.ExitStatus, error) {
+	ignoreTerminalStops()
+	log := newEventLog()
+	s, err := newSession(ctx, o, trial{o.seed, o.only}, log)
+	if err != nil {
+		return 0, err
+	}
+	defer s.close()
+	if err := s.listen(ctx); err != nil {
+		return 0, err
+	}
+	s.printEnvironment(out)
+	if o.playground {
+		s.openPlayground(out)
+	}
+	flush := log.start(out)
+	var expired <-chan time.Time
+	if o.duration > 0 {
+		expired = time.After(o.duration)
+	}
+	go s.runConsole(console)
+	select {
+	case <-ctx.Done():
+	case <-s.quit:
+	case <-expired:
+	}
+	s.end()
+	flush()
+	r := s.check("")
+	printf(out, "%v\n%s\n", r.summary, r.text())
+	return r.status, s.saveFiles()
+}
+
+// printEnvironment prints the session's variables as shell commands, in one write.
+func (s *session) printEnvironment(out io.Writer) {
+	var text strings.Builder
+	printf(&text, "castaway: %d members serve etcd's API. For etcdctl and other clients:\n", len(s.ports.URLs()))
+	for _, variable := range s.environment() {
+		name, value, _ := strings.Cut(variable, "=")
+		printf(&text, "  export %s=%s\n", name, shellQuote(value))
+	}
+	printf(out, "%s", text.String())
+}
+
+// runConsole executes commands until the input or the session ends.
+func (s *session) runConsole(console io.Reader) {
+	lines := bufio.NewScanner(foregroundReader{console})
+	lines.Buffer(nil, maxCommandBytes)
+	for lines.Scan() {
+		line := strings.TrimSpace(lines.Text())
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		switch output, err := s.execute(line); {
+		case errors.Is(err, errEnded):
+			return
+		case err != nil:
+			s.log.print(err.Error())
+		case output != "":
+			s.log.print(output)
+		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		err := errors.New("the line is longer than 1 MiB; the console ignores all further input")
+		s.log.print(s.reject("…", err).Error())
+	}
+}
+
+// foregroundReader reads a terminal that this process may not own at the moment. While the process is a background
+// job, Read waits.
+type foregroundReader struct{ io.Reader }
+
+func (r foregroundReader) Read(b []byte) (int, error) {
+	for {
+		if n, err := r.Reader.Read(b); n > 0 || !isBackgroundRead(err) {
+			return n, err
+		}
+		time.Sleep(200 * time.Millisecond) // no signal says that a running job has come to the foreground
+	}
+}
+
+// eventLog prints lines without blocking its callers, so that the cluster keeps serving if nobody reads its output.
+type eventLog struct {
+	lines   chan string
+	dropped atomic.Int64
+}
+
+func newEventLog() *eventLog {
+	const maxQueuedLines = 10_000
+	return &eventLog{lines: make(chan string, maxQueuedLines)}
+}
+
+// print queues a line, or drops it if the queue is full.
+func (l *eventLog) print(line string) {
+	select {
+	case l.lines <- line:
+	default:
+		l.dropped.Add(1)
+	}
+}
+
+// start writes the queued and future lines to out. The returned function writes the remaining ones, and stops.
+func (l *eventLog) start(out io.Writer) (flush func()) {
+	done := inBackground(func() {
+		for line := <-l.lines; line != ""; line = <-l.lines {
+			printf(out, "%s\n", line)
+			if len(l.lines) == 0 && l.dropped.Load() > 0 {
+				l.reportDropped(out)
+			}
+		}
+		l.reportDropped(out)
+	})
+	return func() {
+		l.lines <- ""
+		<-done
+	}
+}
+
+func (l *eventLog) reportDropped(out io.Writer) {
+	if n := l.dropped.Swap(0); n > 0 {
+		printf(out, "… %d lines are omitted, because the output was not read in time\n", n)
+	}
+}

@@ -1,0 +1,151 @@
+package cluster
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+)
+
+// How many of the last lines of a failed command's output are printed, and included in reports.
+const (
+	maxPrintedLines  = 30
+	maxReportedLines = 100
+)
+
+// printer writes a suite's output, and below it a status line if there is a terminal. It is safe for concurrent use.
+type printer struct {
+	mu       sync.Mutex
+	out      io.Writer
+	progress *cli.Progress
+	// statuses describe the runs in progress. The first is shown.
+	statuses []*func() string
+}
+
+func newPrinter(stdout, stderr io.Writer) *printer {
+	return &printer{out: stdout, progress: cli.NewProgress(stderr, false)}
+}
+
+// Write implements io.Writer. It ignores errors, so that a command does not fail because its output is lost.
+func (p *printer) Write(b []byte) (int, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.progress.Clear()
+	_, _ = p.out.Write(b)
+	return len(b), nil
+}
+
+func (p *printer) printf(format string, args ...any) { printf(p, format, args...) }
+
+// showStatus keeps the status line up to date until stop is called.
+func (p *printer) showStatus(status func() string) (stop func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.statuses = append(p.statuses, &status)
+	stopped := make(chan struct{})
+	done := inBackground(func() {
+		for ticks := time.Tick(250 * time.Millisecond); ; {
+			select {
+			case <-stopped:
+				return
+			case <-ticks:
+			}
+			p.mu.Lock()
+			if p.statuses[0] == &status && isForeground() {
+				p.progress.ShowStatus(status())
+			}
+			p.mu.Unlock()
+		}
+	})
+	return func() {
+		close(stopped)
+		<-done
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.statuses = slices.DeleteFunc(p.statuses, func(f *func() string) bool { return f == &status })
+		p.progress.Clear()
+	}
+}
+
+// count returns a number and a noun, such as "1 fault" or "2 faults".
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
+
+// formatProgress returns the line for a run that has just finished, as the given number in the suite.
+func (s *suite) formatProgress(r *result, finished int) string {
+	text := fmt.Sprintf("%s in %s; ", s.label(r), formatSeconds(r.elapsed))
+	if len(r.faults) > 0 {
+		text += fmt.Sprintf("faults: %d, ", len(r.faults))
+	}
+	text += r.summary.String()
+	switch {
+	case s.seeds > 1:
+		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.seeds, r.seed, text)
+	case s.random:
+		return fmt.Sprintf("castaway: seed %d %s", r.seed, text)
+	}
+	return "castaway: " + text
+}
+
+// formatFailure describes a run that has not passed.
+func (s *suite) formatFailure(r *result) string {
+	var text strings.Builder
+	if !s.streamsOutput(r.trial) && r.output != "" {
+		printf(&text, "\nThe output of seed %d:\n%s\n", r.seed, indent(lastLines(r.output, maxPrintedLines)))
+	}
+	printf(&text, "\n%s\n", r.text())
+	return text.String()
+}
+
+// formatRepetition lists the faults and the events of the smallest run that failed like r, and the command that
+// repeats its faults.
+func (s *suite) formatRepetition(r *result) string {
+	var text strings.Builder
+	if s.shrunk != nil && s.shrunk.original == r {
+		printf(&text, "%s", s.shrunk.conclusion())
+	}
+	r, t := s.smallest(r)
+	if text.Len() > 0 || len(r.faults) > 0 {
+		text.WriteString("\n")
+	}
+	for _, f := range r.faults {
+		printf(&text, "  fault %v at %s: %s\n", f.id, formatSeconds(f.at), f.Fault)
+	}
+	if r.narrative != "" && (len(r.faults) > 0 || r.hasScriptedFaults) && !s.verbose {
+		printf(&text, "\nWhat happened in the cluster:\n%s\n", omitMiddle(r.narrative))
+	}
+	if s.random || len(r.faults) > 0 {
+		printf(&text, "\nTo run it again:\n  %s\n%s\n", s.repeatCommand(t), realTimeNotice)
+	}
+	return text.String()
+}
+
+// smallest returns the run with the fewest faults that failed like r, and the trial that repeats it.
+func (s *suite) smallest(r *result) (*result, trial) {
+	if s.shrunk == nil || s.shrunk.original != r || s.shrunk.smallest == r {
+		return r, r.trial
+	}
+	return s.shrunk.smallest, trial{r.seed, idsOf(s.shrunk.smallest.faults)}
+}
+
+func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }
+
+// omitMiddle shortens a narrative to its beginning, which has the first fault, and its end.
+func omitMiddle(narrative string) string {
+	const head, tail = 10, 8
+	lines := strings.Split(strings.TrimRight(narrative, "\n"), "\n")
+	if n := len(lines) - head - tail; n > 1 {
+		lines = slices.Replace(lines, head, head+n, fmt.Sprintf("  … %d more lines", n))
+	}
+	return strings.Join(lines, "\n")
+}

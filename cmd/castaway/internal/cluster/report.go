@@ -1,0 +1,190 @@
+package cluster
+
+import (
+	_ "embed" // for the style sheet
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/raftsim/report"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// The files in --out, apart from those of single runs.
+const (
+	indexFile = "index.html"
+	junitFile = "junit.xml"
+)
+
+const (
+	// maxDetailedSeeds limits the failures that the HTML report describes in full.
+	maxDetailedSeeds = 20
+	// maxDrawnBytes limits the scenario of a run that gets diagrams, which need the whole replay in memory.
+	maxDrawnBytes = 1 << 20
+)
+
+//go:embed report.css
+var reportStyle string
+
+// reportFile matches the names of all files that a suite writes.
+var reportFile = regexp.MustCompile(`^(index\.html|junit\.xml|seed-\d+(-rerun-\d+)?\.(log|scenario|html))$`)
+
+// prepareDirectory creates --out, and removes the files of an earlier suite, which could be mistaken for this one's.
+func (s *suite) prepareDirectory() error {
+	if s.out == "" {
+		return nil
+	}
+	err := os.MkdirAll(s.out, 0o777)
+	entries, _ := os.ReadDir(s.out) // if it can't be read, writing reports the problem
+	for _, entry := range entries {
+		if reportFile.MatchString(entry.Name()) {
+			err = errors.Join(err, os.Remove(filepath.Join(s.out, entry.Name())))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("--out: %w", err)
+	}
+	return nil
+}
+
+func (s *suite) writeReports() error {
+	return errors.Join(
+		writeFile(filepath.Join(s.out, junitFile), s.writeJUnit),
+		writeFile(filepath.Join(s.out, indexFile), s.writeHTML))
+}
+
+// writeHTML writes the page about all seeds: the main failure, a table, and the other failures.
+func (s *suite) writeHTML(out io.Writer) error {
+	w := markup.NewPage(shellJoin(s.command)+": castaway cluster", reportStyle)
+	w.Printf("<h1><code>%s</code></h1>\n", shellJoin(s.command))
+	status, conclusion := s.conclude()
+	w.Verdict(verdictClass(status), conclusion, "")
+	w.Printf("<p class=\"soft\">%s Castaway %s, %s.</p>\n",
+		realTimeNotice, cli.Version(), s.started.Format("2006-01-02 15:04:05 MST"))
+	var err error
+	detailed := map[*result]bool{}
+	if main := s.mainFailure(); main != nil {
+		smallest, _ := s.smallest(main)
+		var drawn bool
+		drawn, err = s.writeDiagrams(smallest)
+		s.writeFailure(w, main, drawn)
+		detailed[main] = true
+	}
+	var others markup.Writer
+	for _, r := range s.results {
+		if r != nil && r.status != statusPassed && !detailed[r] && len(detailed) < maxDetailedSeeds {
+			s.writeFailure(&others, r, false)
+			detailed[r] = true
+		}
+	}
+	s.writeSeedTable(w, detailed)
+	w.Append(&others)
+	_, writeErr := w.WriteTo(out)
+	return errors.Join(err, writeErr)
+}
+
+// verdictClass returns the shared style sheet's name for the color of a status.
+func verdictClass(status cli.ExitStatus) string {
+	switch status {
+	case statusPassed:
+		return "linearizable"
+	case statusUntested:
+		return "undecided"
+	default:
+		return "violation"
+	}
+}
+
+func (s *suite) writeSeedTable(w *markup.Writer, detailed map[*result]bool) {
+	w.Printf(`<h2>All seeds</h2>
+<table class="seeds"><tr><th>seed<th>result<th>time<th>faults<th>what the program experienced</tr>` + "\n")
+	for i, r := range s.results {
+		seed := s.seed + uint64(i)
+		if detailed[r] {
+			w.Printf(`<tr><td><a href="#seed-%d">%d</a>`, seed, seed)
+		} else {
+			w.Printf(`<tr><td>%d`, seed)
+		}
+		if r == nil {
+			w.Printf("<td class=\"soft\">%s<td><td><td></tr>\n", s.label(r))
+			continue
+		}
+		class := verdictClass(r.status)
+		if s.missedFaults(r) {
+			class = verdictClass(statusUntested)
+		}
+		w.Printf("<td class=\"%s\">%s<td>%s<td>%d<td>%s</tr>\n",
+			class, s.label(r), formatSeconds(r.elapsed), len(r.faults), r.summary)
+	}
+	w.Printf("</table>\n")
+}
+
+// writeFailure describes a run that has not passed, or the smallest rerun that failed like it. drawn says whether that
+// run has a page with diagrams.
+func (s *suite) writeFailure(w *markup.Writer, original *result, drawn bool) {
+	r, t := s.smallest(original)
+	w.Printf("<h2 id=\"seed-%d\">Seed %d: %s</h2>\n", r.seed, r.seed, markup.Clip(r.reason, 200))
+	if s.shrunk != nil && s.shrunk.original == original {
+		w.Printf("<p>%s</p>\n", s.shrunk.conclusion())
+	}
+	if len(r.faults) > 0 {
+		w.Printf("<table class=\"faults\"><tr><th>fault<th>at<th>what</tr>\n")
+		for _, f := range r.faults {
+			w.Printf("<tr><td>%s<td>%s<td><code>%s</code></tr>\n", f.id, formatSeconds(f.at), f.Fault)
+		}
+		w.Printf("</table>\n")
+	}
+	w.Printf("<h3>Run it again</h3>\n<pre>%s</pre>\n<ul>", s.repeatCommand(t))
+	for _, line := range r.findings {
+		if line != r.reason {
+			w.Printf("<li>%s</li>", line)
+		}
+	}
+	w.Printf(`<li><a href="%s.log">the command's output</a>, <a href="%s.scenario">the cluster's run as a scenario</a>`,
+		r.name, r.name)
+	if drawn {
+		w.Printf(` and <a href="%s.html">as diagrams</a>`, r.name)
+	}
+	w.Printf("</li></ul>\n")
+	for _, section := range []struct{ title, text string }{
+		{"The end of the command's output", r.output}, {"What happened in the cluster", r.narrative},
+	} {
+		if section.text == "" {
+			continue
+		}
+		open := ""
+		if original == s.mainFailure() {
+			open = " open"
+		}
+		w.Printf(`<details%s><summary>%s</summary><pre tabindex="0">%s</pre></details>`+"\n",
+			open, section.title, section.text)
+	}
+}
+
+// writeDiagrams replays the saved scenario of r, and writes the page of castaway run --report next to it. It returns
+// false if the run is too long for that.
+func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
+	base := filepath.Join(s.out, r.name)
+	if info, err := os.Stat(base + ".scenario"); err != nil || info.Size() > maxDrawnBytes {
+		return false, err
+	}
+	run, err := cli.ReadLongScenario(base+".scenario", nil)
+	if err != nil {
+		return false, err
+	}
+	recorder := report.New()
+	replay, err := scenario.Run(run, scenario.Options{AfterStep: recorder.Observe})
+	if err != nil {
+		return false, err
+	}
+	page := report.Page{
+		Title: fmt.Sprintf("The cluster during seed %d", r.seed), Engine: cli.Version(),
+		RerunCommands: []string{shellJoin([]string{"castaway", "run", base + ".scenario"})},
+	}
+	return true, writeFile(base+".html", func(w io.Writer) error { return recorder.HTML(w, page, run, replay) })
+}

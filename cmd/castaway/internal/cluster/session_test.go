@@ -1,0 +1,259 @@
+package cluster
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// parse returns the options for a command line. The argument FILE is replaced by a file with the given statements,
+// and the argument COMMAND by a program that exists.
+func parse(t *testing.T, line, statements string) (*options, error) {
+	t.Helper()
+	args := strings.Fields(line)
+	for i, arg := range args {
+		switch arg {
+		case "COMMAND":
+			args[i] = os.Args[0]
+		case "FILE":
+			args[i] = filepath.Join(t.TempDir(), "test.scenario")
+			if err := os.WriteFile(args[i], []byte("castaway 1\n"+statements+"\n"), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	var o options
+	var cmd cobra.Command
+	o.addFlags(cmd.Flags())
+	if err := cmd.ParseFlags(args); err != nil {
+		return nil, err
+	}
+	return &o, o.complete(&cmd, cmd.Flags().Args())
+}
+
+func mustParse(t *testing.T, line, statements string) *options {
+	t.Helper()
+	o, err := parse(t, line, statements)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+// startSession starts a session without ports, for use in a synctest bubble.
+func startSession(t *testing.T, line, statements string) *session {
+	t.Helper()
+	o := mustParse(t, line, statements)
+	s, err := newSession(t.Context(), o, trial{o.seed, o.only}, newEventLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.close)
+	s.awaitLeader(t.Context())
+	return s
+}
+
+// putFor sends a put every second, to each member in turn, and ignores errors.
+func putFor(ctx context.Context, s *session, seconds int) {
+	for i := 0; i < seconds && ctx.Err() == nil; i++ {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		_, _ = s.cluster.Member(raft.ID(1+i%3)).Do(ctx, kv.PutRequest{Key: "k", Value: "v"})
+		<-ctx.Done()
+		cancel()
+	}
+}
+
+func mustExecute(t *testing.T, s *session, command string) {
+	t.Helper()
+	if _, err := s.execute(command); err != nil {
+		t.Fatalf("%s: %v", command, err)
+	}
+}
+
+func TestInvalidFlags(t *testing.T) {
+	for line, want := range map[string]string{
+		"--seeds 3":                            "--seeds needs a command",
+		"--seeds 3 pytest tests":               "put -- before a command",
+		"--seeds 3 pytest":                     "--seeds needs a command",
+		"--seeds 3 --":                         "expected a command after --",
+		"--seeds 0 -- COMMAND":                 "--seeds must be from 1",
+		"--seeds 2 --faults 1 -- COMMAND":      "--faults selects faults of one seed",
+		"--seeds 2 --save x -- COMMAND":        "--save applies to one run",
+		"--seed 1 --faults 1,x":                "expected the numbers of faults",
+		"--seed 1 --faults 2.0":                "expected the numbers of faults",
+		"--faults 2":                           "--faults needs --seed",
+		"--save nowhere/run":                   "there is no directory nowhere",
+		"--seed -1":                            "invalid argument",
+		"--skip nonsense":                      "nonsense",
+		"--for 1s -- COMMAND":                  "--for does not apply",
+		"--for -1s":                            "--for must be positive",
+		"--timeout 0s -- COMMAND":              "--timeout must be positive",
+		"--jobs 2 --port 2379 -- COMMAND":      "--port can't be shared",
+		"--members 5 FILE":                     "--members does not apply to FILE",
+		"--addr 127.0.0.1:2379":                "without a port",
+		"--client-cert-auth":                   "needs --auto-tls",
+		"--auto-tls --cert-file x":             "generates all certificates",
+		"-- a-program-that-is-nowhere-to-find": "COMMAND can't be run",
+	} {
+		if _, err := parse(t, line, "run 1s"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}
+
+func TestSessionStatus(t *testing.T) {
+	for _, test := range []struct {
+		name, args, file, console string
+		puts                      int
+		want                      cli.ExitStatus
+		finding                   string
+	}{
+		{name: "healthy", puts: 3, want: statusPassed, finding: "verdict: linearizable"},
+		{name: "no client", want: statusUntested, finding: "nothing was tested"},
+		{name: "only the console's client", console: "client you put a 1", want: statusUntested},
+		{name: "only the file's clients", args: "FILE", file: "client a register r\nrun 1s", want: statusUntested},
+		{name: "comments and blank lines", console: "# a comment\n\n  status\nhelp", puts: 3, want: statusPassed},
+		{name: "a fault that is impossible now", console: "crash S1\ncrash S1\nrestart", puts: 5, want: statusPassed},
+		{name: "unknown action", console: "explode S1\nheal", puts: 3, want: statusInvalid, finding: "explode S1"},
+		{name: "unknown member", console: "crash S9", puts: 3, want: statusInvalid},
+		{name: "an expectation at the console", console: "expect leader none", puts: 3, want: statusInvalid},
+		{name: "a line that is too long", console: strings.Repeat("x", 2*maxCommandBytes), puts: 3, want: statusInvalid},
+		{
+			name: "a condition that is never met", console: "when op-arrived of txn drop response", puts: 3,
+			want: statusPassed, finding: "this never happened",
+		},
+		{
+			name: "expectations hold", args: "FILE", puts: 5, want: statusPassed, finding: "expect value k v: holds",
+			file: "at 2s crash S3\nrun 3s\nexpect count member-crashed 1\nexpect value k v",
+		},
+		{
+			name: "an expectation fails", args: "FILE", file: "run 3s\nexpect count member-crashed 5", puts: 3,
+			want: statusFailed, finding: "expect count member-crashed 5: FAILS: 0",
+		},
+		{
+			name: "an expectation sees the console", args: "FILE", file: "run 3s\nexpect count member-crashed 0",
+			console: "crash S3", puts: 3, want: statusFailed,
+		},
+		{
+			name: "a goal is missed", args: "FILE", file: "run 3s\ngoal 'crash' member-crashed\nexpect goals",
+			puts: 3, want: statusFailed,
+		},
+		{name: "another verdict", args: "FILE", file: "run 3s\nexpect verdict violation", puts: 3, want: statusFailed},
+		{
+			name: "the file's faults come too late", args: "FILE", file: "at 50s crash S1\nrun 60s", puts: 3,
+			want: statusUntested, finding: "at 50s crash S1",
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := startSession(t, test.args, test.file)
+				s.runConsole(strings.NewReader(test.console))
+				putFor(t.Context(), s, test.puts)
+				time.Sleep(time.Second)
+				s.end()
+				r := s.check("")
+				if text := strings.Join(r.findings, "\n"); r.status != test.want || !strings.Contains(text, test.finding) {
+					t.Errorf("status %d, want %d and %q:\n%s", r.status, test.want, test.finding, text)
+				}
+			})
+		})
+	}
+}
+
+// A violation is Castaway's bug, unless FILE has asked for it.
+func TestViolation(t *testing.T) {
+	source, _ := examples.Bug("commit-old-term")
+	run, err := scenario.Parse(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	source = strings.TrimPrefix(source, "castaway 1")
+	synctest.Test(t, func(t *testing.T) {
+		s := startSession(t, "FILE", source)
+		time.Sleep(time.Duration(run.Length()))
+		s.end()
+		if r := s.check(""); !strings.Contains(r.text(), "verdict: as expected") || r.status != statusUntested {
+			t.Errorf("expected, but without clients: status %d:\n%s", r.status, r.text())
+		}
+		s.file = nil
+		if r := s.check("exit status 1"); r.status != statusBug || !strings.Contains(r.reason, "Castaway has a bug") {
+			t.Errorf("unexpected: status %d:\n%s", r.status, r.text())
+		}
+	})
+}
+
+// However faults are ended, the random ones stay off until start-faults.
+func TestEndFaultsStopsRandomFaults(t *testing.T) {
+	for _, test := range []struct{ args, file, command string }{
+		{command: "end-faults"},
+		{command: "calm"},
+		{command: "settle 60s"},
+		{args: "FILE", file: "at 29s end-faults\nrun 30s", command: "status"},
+		{args: "--faults-for 25s", command: "status"},
+	} {
+		t.Run(test.args+" "+test.command, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := startSession(t, "--seed 1 "+test.args, test.file)
+				time.Sleep(10 * time.Second)
+				if list := s.injector.injected(); len(list) > 0 {
+					t.Fatalf("faults before the first request: %v", list)
+				}
+				putFor(t.Context(), s, 30)
+				mustExecute(t, s, test.command)
+				before := len(s.injector.injected())
+				putFor(t.Context(), s, 30)
+				status := s.status()
+				if after := len(s.injector.injected()); before == 0 || after != before || status.RandomFaults {
+					t.Errorf("%d faults before, %d after; status:\n%v", before, after, status)
+				}
+				for _, m := range status.Members {
+					if m.State == "down" || m.State == "paused" || m.Isolated || status.Leader == "" {
+						t.Errorf("the cluster has not recovered:\n%v", status)
+					}
+				}
+				mustExecute(t, s, "start-faults")
+				putFor(t.Context(), s, 20)
+				if list := s.injector.injected(); len(list) == before || list[before].id != (faultID{1, 1}) {
+					t.Errorf("after start-faults: %v", idsOf(list))
+				}
+			})
+		})
+	}
+}
+
+// A fault that follows end-faults is not undone by the random faults that were still winding down.
+func TestFaultAfterEndFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startSession(t, "--seed 1", "")
+		putFor(t.Context(), s, 10)
+		s.runConsole(strings.NewReader("end-faults\nisolate S2"))
+		time.Sleep(5 * time.Second)
+		if status := s.status(); !status.Members[1].Isolated {
+			t.Errorf("status:\n%v", status)
+		}
+	})
+}
+
+func TestEventLogNeverBlocks(t *testing.T) {
+	log := newEventLog()
+	for range cap(log.lines) + 7 {
+		log.print("event")
+	}
+	var out strings.Builder
+	log.start(&out)()
+	if n := strings.Count(out.String(), "event\n"); n != cap(log.lines) || !strings.Contains(out.String(), "7 lines") {
+		t.Errorf("%d lines, and at the end %q", n, lastLines(out.String(), 1))
+	}
+}

@@ -1,0 +1,252 @@
+package cluster
+
+import (
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+)
+
+// suiteOutcome is what a user gets from a suite.
+type suiteOutcome struct {
+	status       cli.ExitStatus
+	output, html string
+	junit        junitSuite
+	dir          string
+}
+
+// runSuite runs a suite in virtual time, with p in place of a process.
+func runSuite(ctx context.Context, t *testing.T, flags string, p program) (o suiteOutcome) {
+	t.Helper()
+	o.dir = t.TempDir()
+	stale := filepath.Join(o.dir, "seed-99.log")
+	if err := os.WriteFile(stale, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	s := newSuite(mustParse(t, flags+" --out "+o.dir+" -- COMMAND <b>", ""), &out, t.Output())
+	s.program = p
+	status, err := s.run(ctx)
+	html, htmlErr := os.ReadFile(filepath.Join(o.dir, indexFile))
+	junit, junitErr := os.ReadFile(filepath.Join(o.dir, junitFile))
+	var suites struct {
+		Suite junitSuite `xml:"testsuite"`
+	}
+	if err := errors.Join(err, htmlErr, junitErr, xml.Unmarshal(junit, &suites)); err != nil {
+		t.Fatal(err)
+	}
+	o.status, o.output, o.html, o.junit = status, out.String(), string(html), suites.Suite
+	if _, err := os.Stat(stale); err == nil || strings.Contains(o.html, "<b>") {
+		t.Error("an earlier report's file remains, or the report does not escape its text")
+	}
+	for _, link := range regexp.MustCompile(`href="([^#"]+)"`).FindAllStringSubmatch(o.html, -1) {
+		if _, err := os.Stat(filepath.Join(o.dir, link[1])); err != nil {
+			t.Errorf("the report has a dead link: %v", err)
+		}
+	}
+	return o
+}
+
+func hasFault(s *session, numbers ...int) bool {
+	ids := idsOf(s.injector.injected())
+	return !slices.ContainsFunc(numbers, func(n int) bool { return !ids.enables(faultID{0, n}) })
+}
+
+// putThen returns a program that sends puts for some seconds, and then fails as failure says.
+func putThen(seconds int, failure func(*session) string) program {
+	return func(ctx context.Context, s *session, output io.Writer) (string, error) {
+		putFor(ctx, s, seconds)
+		printf(output, "<b> \x1b[31m\x00\xff the output of seed %d\n", s.trial.seed)
+		return failure(s), ctx.Err()
+	}
+}
+
+func failIf(condition bool) string {
+	if condition {
+		return "exit status 1"
+	}
+	return ""
+}
+
+func pass(*session) string { return "" }
+
+func TestSuite(t *testing.T) {
+	for _, test := range []struct {
+		name, flags string
+		program     program
+		want        cli.ExitStatus
+		output      string // a regular expression
+		// junit counts failures, errors and skipped cases.
+		junit [3]int
+	}{
+		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), statusPassed, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
+		{"no seeds", "", putThen(1, pass), statusPassed, `the output of seed 1\n`, [3]int{}},
+		{
+			"one seed fails", "--seeds 3 --seed 5 --skip crash",
+			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, 1)) }), statusFailed,
+			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 1 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
+			[3]int{1, 0, 0},
+		},
+		{
+			"the shortest failure is shrunk, in parallel", "--seeds 3 --jobs 3",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, 2)) })(ctx, s, out)
+			},
+			statusFailed, `failed in 2 of 2 reruns.\n  fault 2 at .*--seed 3 --faults 2 --`,
+			[3]int{3, 0, 0},
+		},
+		{
+			"fails without faults", "--seeds 2", putThen(10, func(*session) string { return failIf(true) }), statusFailed,
+			`--faults none: fails\nIt also fails without any random fault`,
+			[3]int{2, 0, 0},
+		},
+		{
+			"hangs", "--seeds 1 --timeout 20s --shrink-for 0", putThen(100, pass), statusFailed,
+			`COMMAND timed out after 20s`,
+			[3]int{1, 0, 0},
+		},
+		{"no request", "--seeds 2", putThen(0, pass), statusUntested, `2 not tested`, [3]int{0, 2, 0}},
+		{
+			"no request for one seed", "--seeds 2",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				return putThen(10*int(s.trial.seed-1), pass)(ctx, s, out)
+			},
+			statusUntested, `1 not tested, 1 passed`,
+			[3]int{0, 1, 0},
+		},
+		{
+			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), statusUntested,
+			`nothing was tested: COMMAND ended before the first fault`,
+			[3]int{0, 1, 0},
+		},
+		{
+			"only ends the faults", "--seeds 1",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				_, _ = s.execute("end-faults")
+				return putThen(10, pass)(ctx, s, out)
+			},
+			statusUntested, `nothing was tested`,
+			[3]int{0, 1, 0},
+		},
+		{"no faults wanted", "--seed 1 --faults none", putThen(2, pass), statusPassed, `seed 1 passed in`, [3]int{}},
+		{
+			"fails after an invalid command", "--seeds 1",
+			putThen(1, func(s *session) string {
+				_, err := s.execute("crash S7")
+				return failIf(err != nil)
+			}),
+			statusInvalid, `"crash S7" is invalid`,
+			[3]int{0, 1, 0},
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				o := runSuite(t.Context(), t, test.flags, test.program)
+				if o.status != test.want || !regexp.MustCompile("(?s)"+test.output).MatchString(o.output) {
+					t.Errorf("status %d, want %d and %s:\n%s", o.status, test.want, test.output, o.output)
+				}
+				if got := [3]int{o.junit.Failures, o.junit.Errors, o.junit.Skipped}; got != test.junit {
+					t.Errorf("JUnit has %v failures, errors and skipped cases, want %v", got, test.junit)
+				}
+			})
+		})
+	}
+}
+
+func TestInterruptedSuite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		time.AfterFunc(15*time.Second, func() { cancel(cli.ExitStatus(130)) })
+		o := runSuite(ctx, t, "--seeds 3", putThen(10, pass))
+		if o.status != 130 || o.junit.Skipped != 2 || !strings.Contains(o.output, "2 not run, 1 passed") {
+			t.Errorf("status %d, %d skipped:\n%s", o.status, o.junit.Skipped, o.output)
+		}
+	})
+}
+
+func TestShrink(t *testing.T) {
+	needs := func(numbers ...int) func(faultIDs, int) string {
+		return func(only faultIDs, _ int) string {
+			return failIf(!slices.ContainsFunc(numbers, func(n int) bool { return !only.enables(faultID{0, n}) }))
+		}
+	}
+	for _, test := range []struct {
+		name string
+		// failure returns how the nth rerun fails. Each takes a minute.
+		failure          func(only faultIDs, n int) string
+		budget           time.Duration
+		want, conclusion string
+	}{
+		{"one fault", needs(3), time.Hour, "3", "Shrunk from 8 faults to 1, with which it failed in 2 of 2 reruns."},
+		{"two faults", needs(2, 7), time.Hour, "2,7", "from 8 faults to 2"},
+		{"all faults", needs(1, 2, 3, 4, 5, 6, 7, 8), time.Hour, "1,2,3,4,5,6,7,8", "failed in 1 of 1 rerun."},
+		{"no fault", needs(), time.Hour, "none", "without any random fault"},
+		{"another failure with fewer faults", func(only faultIDs, _ int) string {
+			if len(only) > 0 && needs(2, 7)(only, 0) != "" {
+				return "exit status 1"
+			}
+			return "exit status 2"
+		}, time.Hour, "2,7", "from 8 faults to 2"},
+		{"never again", func(faultIDs, int) string { return "" }, time.Hour, "1,2,3,4,5,6,7,8", "did not repeat"},
+		{"at random", func(_ faultIDs, n int) string { return failIf(n == 2) }, time.Hour, "8", "in 1 of 2 reruns"},
+		{"little time", needs(3), 270 * time.Second, "1,2,3,4", "in 1 of 1 rerun. Shrinking stopped early"},
+		{"no time", needs(3), time.Second, "1,2,3,4,5,6,7,8", "before the first rerun"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var tried []string
+				s, err := shrink(t.Context(), resultWith("1,2,3,4,5,6,7,8", "exit status 1"), test.budget, 1,
+					func(ctx context.Context, _ *result, only faultIDs) (*result, error) {
+						tried = append(tried, only.String())
+						select {
+						case <-ctx.Done():
+							return nil, nil
+						case <-time.After(time.Minute):
+							return resultWith(only.String(), test.failure(only, len(tried))), nil
+						}
+					})
+				if got := idsOf(s.smallest.faults).String(); err != nil || got != test.want || tried[0] != noFaults ||
+					!strings.Contains(s.conclusion(), test.conclusion) {
+					t.Errorf("got %s (%v) after %v: %s", got, err, tried, s.conclusion())
+				}
+			})
+		})
+	}
+}
+
+func resultWith(faults, failure string) *result {
+	var r result
+	if err := r.only.Set(faults); err != nil {
+		panic(err)
+	}
+	for _, id := range r.only {
+		r.faults = append(r.faults, injectedFault{id: id})
+	}
+	if failure != "" {
+		r.report(statusFailed, "%s", failure)
+	}
+	return &r
+}
+
+func TestOutputIsBounded(t *testing.T) {
+	var tail tailBuffer
+	for i := range 50 {
+		printf(&tail, "%s%d\n", strings.Repeat("x", 100_000), i)
+	}
+	text := tail.String()
+	if last := lastLines(text, 3); cap(tail.data) > 3*maxOutputBytes || len(last) > 1000 ||
+		!strings.HasSuffix(last, "x49") || !strings.HasPrefix(text, fmt.Sprint("… ", 5_000_140-maxOutputBytes, " bytes")) {
+		t.Errorf("it keeps %d bytes, from %.30q to %q", cap(tail.data), text, last)
+	}
+}
