@@ -109,7 +109,7 @@ func (s *Server) serveScan(read http.Handler, w http.ResponseWriter, r *http.Req
 	response, grant, err := scan(r.Context(), &s.budgets, x.conn, func() (*bufferedResponse, int64, error) {
 		response := &bufferedResponse{header: http.Header{}, code: http.StatusOK}
 		read.ServeHTTP(response, r)
-		return response, int64(max(response.Cap(), minBufferBytes)), nil
+		return response, int64(max(response.size, minBufferBytes)), nil
 	})
 	if err != nil {
 		writeError(w, r, err)
@@ -118,14 +118,21 @@ func (s *Server) serveScan(read http.Handler, w http.ResponseWriter, r *http.Req
 	x.expect(grant)
 	maps.Copy(w.Header(), response.header)
 	w.WriteHeader(response.code)
-	_, _ = w.Write(response.Bytes()) // fails only if the client has disconnected
+	for _, part := range response.parts {
+		_, _ = w.Write(part) // fails only if the client has disconnected
+	}
 }
 
 // bufferedResponse is an http.ResponseWriter that keeps the response in memory.
 type bufferedResponse struct {
-	bytes.Buffer
-	header http.Header
-	code   int
+	parts      [][]byte
+	header     http.Header
+	code, size int
+}
+
+func (b *bufferedResponse) Write(p []byte) (int, error) {
+	b.parts, b.size = append(b.parts, bytes.Clone(p)), b.size+len(p)
+	return len(p), nil
 }
 
 func (b *bufferedResponse) Header() http.Header  { return b.header }

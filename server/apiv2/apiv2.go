@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"runtime"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -30,13 +31,15 @@ type Handler struct {
 	mux       *http.ServeMux
 	locks     pathLocks
 	stats     stats
+	// largeListings holds a token for each large listing in progress. Its capacity leaves a CPU for other requests.
+	largeListings chan struct{}
 }
 
 // New returns a v2 API handler for b. name and urls appear in the member list. Call Run to make directories expire.
 func New(b server.Backend, name string, urls []string) *Handler {
 	h := &Handler{backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
 		ID: fmt.Sprintf("%x", b.Identity().Member), Name: name, PeerURLs: []string{server.PeerURL}, ClientURLs: urls,
-	}}
+	}, largeListings: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))}
 	for _, method := range []string{"GET ", "PUT ", "POST ", "DELETE "} {
 		h.mux.HandleFunc(method+keysPath, h.serveKeys)
 		h.mux.HandleFunc(method+keysPath+"/", h.serveKeys)
@@ -71,11 +74,17 @@ func (h *Handler) serveKeys(w http.ResponseWriter, r *http.Request) {
 
 // respond serves a request other than a watch. If it returns an error, it has sent nothing.
 func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request) error {
-	handle := h.write
 	if q.action == actionGet {
-		handle = h.get
+		body, index, err := h.get(ctx, q)
+		if err == nil {
+			h.writeHeader(w, http.StatusOK, index)
+			for _, part := range body {
+				_, _ = w.Write(part) // fails only if the client has disconnected
+			}
+		}
+		return err
 	}
-	e, index, err := handle(ctx, q)
+	e, index, err := h.write(ctx, q)
 	if err != nil {
 		return err
 	}

@@ -336,3 +336,92 @@ func FuzzRequest(f *testing.F) {
 		})
 	})
 }
+
+func (c client) putAll(keys ...string) {
+	for _, key := range keys {
+		if _, err := c.backend.Do(c.t.Context(), kv.PutRequest{Key: key}); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+}
+
+func (c client) expectPrefix(request, want string) {
+	c.t.Helper()
+	if got := c.send(request); !strings.HasPrefix(got, want) {
+		c.t.Errorf("%.40s: got %.200s, want %s", request, got, want)
+	}
+}
+
+// The order of names differs from that of the v3 keys, and a name can look like a field.
+func TestListingOfUnusualKeys(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		c.putAll("/a", "/a-b", "/a/x", "/a/../y", "/a//z", "/a/_h/i", `/b,"modifiedIndex":/c`)
+		c.expectPrefix("GET /?recursive=true",
+			`get @0[/a@5[/a/x=@4] /a-b=@3 /b,"modifiedIndex":@8[/b,"modifiedIndex":/c=@8]]`)
+		c.putAll(strings.Repeat("/d", 2*maxDepth))
+		if got := strings.Count(c.send("GET /d?recursive=true"), "@"); got != maxDepth {
+			t.Errorf("the listing has %d levels, want %d", got, maxDepth)
+		}
+	})
+}
+
+// Large listings wait for a turn until their clients leave. Other reads don't wait.
+func TestLargeListingsTakeTurns(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		for i := range smallListingKeys {
+			c.putAll(fmt.Sprintf("/many/%04d", i))
+		}
+		long := strings.Repeat("n", smallListingBytes)
+		c.putAll("/long/"+long, "/long/z", "/small/a")
+		for range cap(c.largeListings) {
+			c.largeListings <- struct{}{}
+		}
+		c.expectPrefix("GET /many", "300 context deadline exceeded")
+		c.expectPrefix("GET /long", "300 context deadline exceeded")
+		c.expectPrefix("GET /long/"+long, "get /long/nnn")
+		c.expectPrefix("GET /small", "get /small")
+		<-c.largeListings
+		c.expectPrefix("GET /long", "get /long")
+		if got := strings.Count(c.send("GET /many"), "="); got != smallListingKeys {
+			t.Errorf("the listing has %d keys, want %d", got, smallListingKeys)
+		}
+	})
+}
+
+// A listing repeats a long name at every level below it, so a small store can have a huge one.
+func TestListingIsLimited(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		c.putAll("/" + strings.Repeat("n", 1400<<10) + strings.Repeat("/a", maxDepth))
+		c.expectPrefix("GET /?recursive=true", "209 "+kv.ErrResponseTooLarge.Error())
+		c.expectPrefix("GET /", "get @0[/nnn")
+	})
+}
+
+// leavingBackend cancels a context when a TTL is read, and counts those reads.
+type leavingBackend struct {
+	server.Backend
+	cancel func()
+	reads  int
+}
+
+func (b *leavingBackend) Do(ctx context.Context, r kv.Request) (kv.Response, error) {
+	if _, ok := r.(kv.LeaseTimeToLiveRequest); ok {
+		b.reads++
+		b.cancel()
+	}
+	return b.Backend.Do(ctx, r)
+}
+
+func TestListingStopsWhenItsClientLeaves(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		for i := range 3 {
+			c.send(fmt.Sprint("PUT /d/", i, "?ttl=9"))
+		}
+		ctx, cancel := context.WithCancel(c.t.Context())
+		defer cancel()
+		b := &leavingBackend{Backend: c.backend, cancel: cancel}
+		if _, _, err := New(b, "test", nil).get(ctx, &request{path: "/d"}); err == nil || b.reads != 1 {
+			t.Errorf("the listing visited %d keys, and returned %v", b.reads, err)
+		}
+	})
+}

@@ -47,7 +47,8 @@ func asAPIError(err error) *apiError {
 	if f, ok := errors.AsType[*apiError](err); ok {
 		return f
 	}
-	if errors.Is(err, kv.ErrTooLarge) || errors.Is(err, kv.ErrTooManyOps) { // clients would retry an internal error
+	// Clients would retry an internal error.
+	if errors.Is(err, kv.ErrTooLarge) || errors.Is(err, kv.ErrTooManyOps) || errors.Is(err, kv.ErrResponseTooLarge) {
 		return &apiError{errorCode: invalidField, Cause: err.Error()}
 	}
 	return &apiError{errorCode: internalError, Cause: err.Error()}

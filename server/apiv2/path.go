@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"path"
 	"slices"
 	"strings"
 
@@ -30,13 +29,14 @@ func pathsBetween(dir, targetPath string) iter.Seq[string] {
 	}
 }
 
-// visible reports whether listings and recursive watches of dir include the path p. Names that start with _ are
-// hidden, and so are v3 keys that are not valid v2 paths.
+// visible reports whether recursive listings and watches of dir include the path p.
 func visible(dir, p string) bool {
 	below, inside := strings.CutPrefix(p, markerKey(dir))
-	return inside && below != "" && below[0] != '_' && !strings.Contains(below, "/_") &&
-		path.Clean(p) == p && strings.Count(p, "/") <= maxDepth
+	return inside && strings.Count(p, "/") <= maxDepth && !slices.ContainsFunc(strings.Split(below, "/"), isHidden)
 }
+
+// isHidden reports whether listings omit a name: it starts with _, or is part of a v3 key that is not a valid v2 path.
+func isHidden(name string) bool { return name == "" || name == "." || name == ".." || name[0] == '_' }
 
 // entry is the file or directory at a path, which need not exist.
 type entry struct {

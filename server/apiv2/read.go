@@ -2,9 +2,6 @@ package apiv2
 
 import (
 	"context"
-	"maps"
-	"path"
-	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -57,43 +54,4 @@ func (h *Handler) changeEvent(ctx context.Context, kind action, rev kv.Revision,
 		e.Node = h.toNode(ctx, newEntry)
 	}
 	return e
-}
-
-// get reads a key or lists a directory. It returns the response body and the revision of the read.
-func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, error) {
-	v, err := h.readPath(ctx, q.path, 0)
-	if err == nil {
-		err = v.checkReachable(true)
-	}
-	if err != nil {
-		return nil, 0, err
-	}
-	entries := v.list(q.recursive)
-	nodes := map[string]*node{q.path: h.toNode(ctx, v.target)}
-	for _, p := range slices.Sorted(maps.Keys(entries)) { // parents come first
-		nodes[p] = h.toNode(ctx, entries[p])
-		parent := nodes[path.Dir(p)]
-		parent.Nodes = append(parent.Nodes, nodes[p])
-	}
-	return &event{Action: actionGet, Node: nodes[q.path]}, v.revision, nil
-}
-
-// list returns the children of the directory v.target by path, or all descendants if recursive is set. It omits hidden
-// names, such as those that start with _.
-func (v *pathView) list(recursive bool) map[string]entry {
-	entries := map[string]entry{}
-	for _, pair := range v.contents {
-		for p := range pathsBetween(v.target.path, pathOf(pair.Key)) {
-			if known := entries[p]; !known.isDir() {
-				if !visible(v.target.path, p) {
-					break
-				}
-				entries[p] = entry{p, pair}
-			}
-			if !recursive {
-				break
-			}
-		}
-	}
-	return entries
 }

@@ -43,6 +43,7 @@ func (h *Handler) releaseLease(ctx context.Context, id kv.LeaseID) {
 }
 
 // releaseLeases revokes the now unused leases of deleted keys, concurrently so that the revocations share WAL syncs.
+// Those that are left when ctx ends expire later.
 func (h *Handler) releaseLeases(ctx context.Context, deleted []kv.KeyValue) {
 	const workers = 64
 	var all sync.WaitGroup

@@ -42,9 +42,7 @@ func (t *pathLocks) lock(q *request) (release func()) {
 func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, error) {
 	defer h.locks.lock(q)()
 	for ctx.Err() == nil {
-		// Ignore cancellation, so that the path stays locked until the write completes even if the client
-		// disconnects.
-		switch e, err := h.tryWrite(context.WithoutCancel(ctx), q); {
+		switch e, err := h.tryWrite(ctx, q); {
 		case err == nil:
 			return e, e.Node.Modified, nil
 		case !errors.Is(err, errConflict):
@@ -75,7 +73,7 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	if q.action.isDelete() {
 		return h.remove(ctx, q, v)
 	}
-	return h.put(ctx, q, v)
+	return h.put(context.WithoutCancel(ctx), q, v) // so that it leaves no unused lease
 }
 
 // currentIndex returns the store's revision, which v2 calls the index. It performs a read, because Backend.Status may
@@ -181,9 +179,10 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{}), nil
 }
 
-// commit executes txn, and returns errConflict if its comparisons fail.
+// commit executes txn, and returns errConflict if its comparisons fail. It ignores cancellation, so that the path stays
+// locked until the write completes even if the client disconnects.
 func (h *Handler) commit(ctx context.Context, txn kv.TxnRequest) (kv.TxnResponse, error) {
-	resp, err := execute[kv.TxnResponse](ctx, h, txn)
+	resp, err := execute[kv.TxnResponse](context.WithoutCancel(ctx), h, txn)
 	if err == nil && !resp.Succeeded {
 		err = errConflict
 	}
