@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -197,5 +198,60 @@ func TestWatchersAreReserved(t *testing.T) {
 			create(must(greedy.Watch(f.ctx)), keyBytes), create(must(greedy.Watch(f.ctx)), 1),
 			create(must(other.Watch(f.ctx)), 1),
 		}, "[true false true]")
+	})
+}
+
+// A candidate that waits holds neither its value nor a grant for it, unless it must keep a long name.
+func TestWaitingCampaignsHoldNoMemory(t *testing.T) {
+	const valueBytes, candidates = 1 << 20, 4
+	heapBytes := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	for _, c := range []struct {
+		json bool
+		name string
+		want int64
+	}{{false, "e", candidates}, {true, "e", candidates}, {false, strings.Repeat("e", 8<<10), 1}} {
+		withServer(t, Config{}, func(f *fixture) {
+			f.server.budgets.requests, f.server.budgets.bodies = budget(1, 1, 0), budget(1, 1, 0)
+			f.apply(put(c.name+"/leader", ""))
+			p, before := f.listen(nil), heapBytes()
+			conn := p.grpcClient()
+			for range candidates {
+				r := &coordination.CampaignRequest{Name: []byte(c.name), Value: make([]byte, valueBytes)}
+				if c.json {
+					body := must(marshaler.Marshal(r))
+					p.send(fmt.Sprintf("POST %s HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n%s", campaignPath, len(body), body))
+				} else {
+					f.request(conn, "/v3electionpb.Election/Campaign", r)
+				}
+			}
+			queue := must(f.node.Do(f.ctx, kv.RangeRequest{Span: kv.Prefix(c.name + "/"), CountOnly: true}))
+			f.expect("candidates in the queue", queue.(kv.RangeResponse).Count-1, c.want)
+			if held := heapBytes() - before; c.want == candidates && held > 2*candidates*valueBytes {
+				t.Errorf("JSON %v: %d bytes are in use, although only the store needs the values", c.json, held)
+			}
+		})
+	}
+}
+
+// Large HTTP bodies wait for each other, but smaller requests don't wait for them.
+func TestLargeBodiesDelayNoOtherRequests(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		p, began := f.listen(nil), time.Now()
+		for range 20 {
+			p.send(fmt.Sprintf("POST /v3/kv/range HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n\r\n%s",
+				f.server.config.maxBodyBytes(), strings.Repeat(" ", 2*freeRequestBytes)))
+		}
+		must(pb.NewKVClient(p.grpcClient()).Put(f.ctx, &pb.PutRequest{Key: []byte("k"), Value: make([]byte, 1<<20)}))
+		body := strings.NewReader(`{"key":"YQ==","value":"` + strings.Repeat("A", 100<<10) + `"}`)
+		f.expect("JSON put", readResult(p.httpClient(1).Post("http://host/v3/kv/put", "", body)).code, 200)
+		f.expect("virtual time spent waiting", time.Since(began), time.Duration(0))
+		f.noError(f.server.Stop())
+		time.Sleep(time.Second) // net/http lingers after a body that it has not read
 	})
 }

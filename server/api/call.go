@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/coordination"
 	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
@@ -83,6 +84,9 @@ func (c *call) serve(forGateway bool) error {
 			return rpctypes.ErrGRPCRequestTooManyRequests
 		}
 	}
+	if c.method.is(blocking) {
+		ctx = coordination.WithRelease(ctx, c.releaseRequest)
+	}
 	if c.ctx = withConn(ctx, c.conn); c.method.unary != nil {
 		return c.serveUnary()
 	}
@@ -103,6 +107,13 @@ func (c *call) release() {
 	c.decoded.Release()
 	c.request.Release()
 	c.place.Release()
+}
+
+// releaseRequest releases the grant for a request that nothing refers to any longer.
+func (c *call) releaseRequest() {
+	if c.request.Release(); c.gateway != nil {
+		c.gateway.releaseBody()
+	}
 }
 
 func (c *call) endWork() {

@@ -39,6 +39,9 @@ type exchange struct {
 	cancel context.CancelCauseFunc
 	// working is set from the arrival of the body until the response is ready.
 	working bool
+	// body is the request's body if it is buffered, and bodyGrant its memory.
+	body      bytes.Reader
+	bodyGrant admission.Grant
 
 	// mu protects the grants, which the goroutines of the gateway add.
 	mu   sync.Mutex
@@ -139,11 +142,12 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	default:
 		grant.SetPending(r.Method == http.MethodGet) // as can a watch of v2
 	}
-	if x.hold(grant); err != nil {
+	if x.bodyGrant = grant; err != nil {
 		return err
 	}
 	x.setReadDeadline(time.Time{})
-	r.Body = io.NopCloser(bytes.NewReader(body))
+	x.body.Reset(body)
+	r.Body = io.NopCloser(&x.body)
 	if r.URL.Path != txnPath {
 		if strings.HasPrefix(r.URL.Path, "/v3/cluster/") {
 			return shape.CheckJSONURLs(body)
@@ -158,6 +162,21 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	return wireError(err)
 }
 
+// acquireBody waits for the memory to decode a body or a message of the given size.
+func (x *exchange) acquireBody(size int64) (admission.Grant, error) {
+	budget := x.server.budgets.requests
+	if size > maxSmallBodyBytes {
+		budget = x.server.budgets.bodies
+	}
+	return acquire(x.ctx, budget, x.conn, size*jsonCopies)
+}
+
+// releaseBody frees the body, which the gateway must have finished reading.
+func (x *exchange) releaseBody() {
+	x.body.Reset(nil)
+	x.bodyGrant.Release()
+}
+
 // readBody returns r's body and its grant, which the caller must release even after an error.
 func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant, err error) {
 	limit := x.server.config.maxBodyBytes()
@@ -168,7 +187,7 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 	_, err = io.CopyN(&buffer, r.Body, freeRequestBytes+1)
 	if err == nil {
 		size := cmp.Or(max(r.ContentLength, 0), limit)
-		if grant, err = acquire(x.ctx, x.server.budgets.requests, x.conn, size*jsonCopies); err != nil {
+		if grant, err = x.acquireBody(size); err != nil {
 			return nil, grant, err
 		}
 		grant.SetPending(true)
@@ -213,7 +232,7 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 		return 0, x.server.config.bodyTooLarge()
 	}
 	if b.messageBytes > streamWindowBytes && !b.granted {
-		grant, err := acquire(x.ctx, x.server.budgets.requests, x.conn, limit*jsonCopies)
+		grant, err := x.acquireBody(limit)
 		if err != nil {
 			return 0, err
 		}
@@ -304,6 +323,7 @@ func (x *exchange) endWork() {
 func (x *exchange) release() {
 	x.cancel(nil)
 	x.endWork()
+	x.bodyGrant.Release()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.done = true

@@ -162,7 +162,8 @@ func forward(
 	if err != nil {
 		return nil, nil, err
 	}
-	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: streams}, method)
+	// A copy for retries would stay in memory while the call waits for its turn.
+	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: streams}, method, grpc.MaxRetryRPCBufferSize(0))
 	if err == nil {
 		err = stream.SendMsg(request)
 	}

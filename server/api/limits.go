@@ -33,6 +33,8 @@ const (
 	elementBytes = 256
 	// maxSmallResponseBytes separates small responses from large ones.
 	maxSmallResponseBytes = 64 << 10
+	// maxSmallBodyBytes is the largest HTTP body that shares the budget of gRPC requests.
+	maxSmallBodyBytes = 256 << 10
 	// maxFewKeys is the most keys that the response to a write may have without taking a slot of the results.
 	maxFewKeys = 256
 	// pairBytes is the memory of a key-value pair in a result, whose strings the store shares.
@@ -53,8 +55,9 @@ type budgets struct {
 	// calls counts requests in progress and open streams, and an HTTP request once more for every freeRequestBytes of
 	// its headers. There is no waiting for it.
 	calls *admission.Budget
-	// requests is the memory for encoded requests, and decoded that for decoded transactions.
-	requests, decoded *admission.Budget
+	// requests is the memory for encoded requests, and decoded that for decoded transactions. bodies replaces requests
+	// for large HTTP bodies, which take so long to decode that they would hold up all other requests.
+	requests, bodies, decoded *admission.Budget
 	// scans has a slot for each request that may visit many keys. The node runs few long reads at a time, in order of
 	// arrival, so this bounds how many of one connection's are ahead of another's.
 	scans *admission.Budget
@@ -77,6 +80,9 @@ func newBudgets() budgets {
 			Total: 128 << 20, Share: 32 << 20, Guaranteed: 64 << 10,
 			WaiterHolds: streamWindowBytes, AllWaitersHold: 512 << 20,
 		}),
+		bodies: admission.NewBudget(admission.Limits{
+			Total: 64 << 20, Share: 32 << 20, WaiterHolds: streamWindowBytes, AllWaitersHold: 128 << 20,
+		}),
 		decoded:  budget(64<<20, 16<<20, 256<<10),
 		scans:    budget(64*slotBytes, 16*slotBytes, slotBytes),
 		results:  budget(64*slotBytes, 16*slotBytes, 0),
@@ -90,7 +96,7 @@ func newBudgets() budgets {
 // stop ends all waiting for the budgets.
 func (b *budgets) stop() {
 	for _, budget := range []*admission.Budget{
-		b.calls, b.requests, b.decoded, b.scans, b.results, b.clones, b.small, b.large, b.streamed,
+		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.small, b.large, b.streamed,
 	} {
 		budget.Stop()
 	}

@@ -48,14 +48,14 @@ var (
 
 // Lock implements the Lock RPC: it blocks until the caller holds the named lock.
 func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, error) {
-	w, err := s.enqueue(ctx, string(r.Name), "", kv.LeaseID(r.Lease))
+	w, _, err := s.enqueue(ctx, string(r.Name), "", kv.LeaseID(r.Lease))
 	if err != nil {
 		return nil, err
 	}
 	if w.first {
 		return &LockResponse{Header: s.header(w.enqueued), Key: []byte(w.key)}, nil
 	}
-	if err := s.awaitTurn(ctx, w); err != nil {
+	if err := s.awaitTurn(ctx, w, r); err != nil {
 		return nil, err
 	}
 	resp, err := s.backend.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: w.key}})
@@ -84,23 +84,23 @@ func (s *Service) Campaign(
 	ctx context.Context, r *CampaignRequest,
 ) (*CampaignResponse, error) {
 	value := string(r.Value)
-	w, err := s.enqueue(ctx, string(r.Name), value, kv.LeaseID(r.Lease))
+	w, stored, err := s.enqueue(ctx, string(r.Name), value, kv.LeaseID(r.Lease))
 	if err != nil {
 		return nil, err
 	}
-	if w.value != value { // the caller was already a candidate
+	if stored != value { // the caller was already a candidate
 		if _, err := s.updateValue(ctx, w, value); err != nil {
 			s.leave(ctx, w)
 			return nil, err
 		}
 	}
 	if !w.first {
-		if err := s.awaitTurn(ctx, w); err != nil {
+		if err := s.awaitTurn(ctx, w, r); err != nil {
 			return nil, err
 		}
 	}
 	return &CampaignResponse{Header: s.header(w.enqueued), Leader: &LeaderKey{
-		Name: r.Name, Key: []byte(w.key), Rev: int64(w.created), Lease: int64(w.lease),
+		Name: []byte(w.queue), Key: []byte(w.key), Rev: int64(w.created), Lease: int64(w.lease),
 	}}, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -19,8 +20,8 @@ const sessionTTL = 60
 // attached to a lease, and the key with the lowest create revision wins. clientv3/concurrency uses the same keys, so
 // that its clients can compete too.
 type waiter struct {
-	queue, key, value string
-	lease             kv.LeaseID
+	queue, key string
+	lease      kv.LeaseID
 	// created is the create revision of the waiter's key, which determines its place in the queue.
 	created kv.Revision
 	// enqueued is the revision at which the request joined the queue. first is set if nobody was ahead of it then.
@@ -59,31 +60,50 @@ func (s *Service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error
 }
 
 // enqueue joins the queue of a lock or election, by creating the key queue/leaseID unless it exists. If leaseID is 0,
-// it grants a new lease.
-func (s *Service) enqueue(ctx context.Context, queue, value string, leaseID kv.LeaseID) (w waiter, err error) {
+// it grants a new lease. stored is the value that the key has afterwards.
+func (s *Service) enqueue(
+	ctx context.Context, queue, value string, leaseID kv.LeaseID,
+) (w waiter, stored string, err error) {
 	if leaseID, err = s.session(ctx, leaseID); err != nil {
-		return w, err
+		return w, "", err
 	}
-	w = waiter{queue: queue, key: fmt.Sprintf("%s/%x", queue, int64(leaseID)), value: value, lease: leaseID}
+	w = waiter{queue: queue, key: fmt.Sprintf("%s/%x", queue, int64(leaseID)), lease: leaseID}
 	resp, err := s.scan(ctx, kv.TxnRequest{
 		Compare: []kv.Compare{{Key: w.key, Target: kv.TargetCreate}},
 		Success: []kv.Request{kv.PutRequest{Key: w.key, Value: value, Lease: leaseID}, firstInQueue(queue)},
 		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: w.key}}, firstInQueue(queue)},
 	})
 	if err != nil {
-		return w, err
+		return w, "", err
 	}
 	txn := resp.(kv.TxnResponse)
 	if w.created, w.enqueued = txn.Revision, txn.Revision; !txn.Succeeded {
 		existing := txn.Responses[0].(kv.RangeResponse).KVs[0]
-		w.created, w.value = existing.CreateRevision, existing.Value
+		w.created, value = existing.CreateRevision, existing.Value
 	}
 	w.first = txn.Responses[1].(kv.RangeResponse).KVs[0].CreateRevision == w.created
-	return w, nil
+	return w, value, nil
 }
 
-// awaitTurn blocks until the keys of all clients ahead of w have been deleted. On failure, w leaves the queue.
-func (s *Service) awaitTurn(ctx context.Context, w waiter) error {
+// releaseKey is the context key of WithRelease.
+type releaseKey struct{}
+
+// WithRelease returns a context for a Lock or Campaign call, which calls release when it begins to wait for other
+// clients and no longer needs the memory of its request.
+func WithRelease(ctx context.Context, release func()) context.Context {
+	return context.WithValue(ctx, releaseKey{}, release)
+}
+
+// maxFreeNameBytes is the longest name that a waiter keeps without accounting for its memory.
+const maxFreeNameBytes = 4 << 10
+
+// awaitTurn blocks until the keys of all clients ahead of w have been deleted. It first clears the request, which can
+// have a large value or unknown fields. On failure, w leaves the queue.
+func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message) error {
+	proto.Reset(request)
+	if release, ok := ctx.Value(releaseKey{}).(func()); ok && len(w.queue) <= maxFreeNameBytes {
+		release()
+	}
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.stopping, cancel)()
