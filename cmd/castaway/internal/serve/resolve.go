@@ -58,6 +58,10 @@ func (r *resolver) apply(a assignment) error {
 	if err := s.value.Set(a.value); err != nil {
 		return fmt.Errorf("%s=%s: expected %s", a.origin, a.value, describeType(s))
 	}
+	if items, isList := s.value.(*list); isList && s.isSecurity && len(*items) == 0 && a.value != "" {
+		return fmt.Errorf("%s is %q, a list of blank items, which would count as not set: "+
+			"name at least one item, or remove the setting", a.origin, a.value)
+	}
 	a.value = canonicalValue(s)
 	earlier, isRepeated := r.applied[s]
 	r.applied[s] = a

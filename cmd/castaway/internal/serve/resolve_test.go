@@ -165,6 +165,22 @@ func TestSecuritySettingsConflict(t *testing.T) {
 	}
 }
 
+// A list of blank items, as unset variables in a template leave it, does not turn a protection off.
+func TestBlankSecurityLists(t *testing.T) {
+	for _, s := range newServeOptions().securitySettings() {
+		if s.value.Type() != "list" {
+			continue
+		}
+		inputs := append(inEachSource(s, ","), inEachSource(s, " ")[2], input{file: s.name + ": ['']"},
+			input{file: s.name + ": [' ', ~]"})
+		for _, in := range inputs {
+			if _, _, err := in.resolve(t); err == nil || !strings.Contains(err.Error(), "a list of blank items") {
+				t.Errorf("%+v: %v", in, err)
+			}
+		}
+	}
+}
+
 func TestRejectedInput(t *testing.T) {
 	const https = "--listen-client-urls https://127.0.0.1:0 --auto-tls "
 	for _, test := range []struct {
@@ -232,6 +248,7 @@ func TestAcceptedInput(t *testing.T) {
 		{input{flags: "--feature-gates LeaseCheckpoint=false"}, "", "LeaseCheckpoint has no effect"},
 		{input{flags: "--host-whitelist a --host-whitelist b"}, "--host-whitelist b", "given more than once"},
 		{input{flags: "--experimental-watch-progress-notify-interval 1ns"}, "--watch-progress-notify-interval 100ms", ""},
+		{input{flags: "--host-whitelist ,a,"}, "--host-whitelist a", ""},
 		{input{flags: "--memory --data-dir a"}, "--memory", ""},
 
 		{input{environment: "ETCD_NAME= ETCDCTL_CERT=a ETCD_CLIENT_CERT_AUTH="}, "", ""},

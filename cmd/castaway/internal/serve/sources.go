@@ -186,7 +186,9 @@ func (v *yamlValue) UnmarshalYAML(unmarshal func(any) error) error {
 	case []any:
 		var items []string
 		err := unmarshal(&items)
-		v.text, v.isList = strings.Join(items, ","), true
+		if v.text, v.isList = strings.Join(items, ","), true; len(items) == 1 && v.text == "" {
+			v.text = " " // a blank item must not pass for an empty list
+		}
 		return err
 	}
 	return unmarshal(&v.text)
