@@ -39,7 +39,8 @@ type Config struct {
 	// http://127.0.0.1:2379 or unix:///run/store.sock. The schemes https and unixs use TLS. Port 0 selects a free port.
 	// Only its owner can connect to a Unix socket.
 	ClientURLs []string
-	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs.
+	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs, or
+	// http://in-process if there are none.
 	AdvertiseURLs []string
 	// MetricsURLs serve only /metrics, /version and the health checks (--listen-metrics-urls).
 	MetricsURLs []string

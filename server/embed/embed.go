@@ -17,6 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
@@ -79,6 +80,9 @@ func (s *Server) start() (err error) {
 	c.TLS.warnAboutPlaintext(s.clientListeners, c.Log)
 	if len(c.AdvertiseURLs) == 0 {
 		c.AdvertiseURLs = s.ClientURLs()
+	}
+	if len(c.AdvertiseURLs) == 0 { // Client.Sync replaces the client's endpoints by these
+		c.AdvertiseURLs = []string{inProcessURL}
 	}
 	syncs := api.NewSyncHistogram()
 	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
@@ -158,16 +162,20 @@ func (s *Server) serve(listeners []listener, serveOne func(net.Listener, *tls.Co
 	}
 }
 
+// inProcessURL is the endpoint of Server.Client. Any other would reach the same server.
+const inProcessURL = "http://in-process"
+
 // newClient returns a client that reaches a through memory. It passes through gRPC, so that it gets the same
 // responses, errors and limits as a client in another process.
 func newClient(a *api.Server) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
-		Endpoints: []string{"http://in-process"},
+		Endpoints: []string{inProcessURL},
 		Logger:    zap.NewNop(),
 		// The server enforces Config.Limits, which may be above the client's default of 2 MiB.
 		MaxCallSendMsgSize: 1<<31 - 1,
 		DialOptions: []grpc.DialOption{
 			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return a.Dial(ctx) }),
+			grpc.WithTransportCredentials(insecure.NewCredentials()), // even for https endpoints from Client.Sync
 		},
 	})
 }

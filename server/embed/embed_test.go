@@ -2,6 +2,7 @@ package embed_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -261,5 +262,22 @@ func TestMetricsURLServesNoData(t *testing.T) {
 		if certtest.Get(url+path, nil) == nil {
 			t.Errorf("%s is served", path)
 		}
+	}
+}
+
+// Sync replaces the client's endpoints by those of the member list.
+func TestClientWorksAfterSync(t *testing.T) {
+	for _, urls := range [][]string{nil, {"https://store:2379"}, {"unix:///run/store.sock"}} {
+		synctest.Test(t, func(t *testing.T) {
+			client := start(t, embed.Config{AdvertiseURLs: urls}).Client()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			check(t, client.Sync(ctx))
+			synctest.Wait()
+			_, err := client.Put(ctx, "k", "v")
+			check(t, err)
+			_, err = client.Status(ctx, client.Endpoints()[0])
+			check(t, err)
+		})
 	}
 }
