@@ -367,6 +367,26 @@ func TestOverloadedFanOut(t *testing.T) {
 	m.expect(puts, append(hot, s)...)
 }
 
+// Watchers overload the fan-out even if their filters drop every event.
+func TestFanOutOverloadedByFilteredWatchers(t *testing.T) {
+	const puts = 300
+	m := newMember(t, Config{TotalBuffer: 1 << 18})
+	m.open(true, generate(many/10, func(int) CreateRequest {
+		return CreateRequest{Span: kv.Span{Key: "hot"}, NoPut: true}
+	})...)
+	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
+	for i := range puts {
+		m.acknowledge()
+		m.put("hot", 1)
+		m.put("other", 1)
+		if n := m.hub.fanOut.backlog.len(); n > puts/4 || s.numUpToDate != 1 {
+			t.Fatalf("after %d puts the backlog has %d revisions, and %d watchers lag", i, n, 1-s.numUpToDate)
+		}
+	}
+	m.settle()
+	m.expect(puts, s)
+}
+
 // A snapshot that replaces the store makes the watchers lag a few at a time.
 func TestRestoreIsIncremental(t *testing.T) {
 	m := newMember(t, Config{})

@@ -122,14 +122,15 @@ func (h *Hub) deliver() bool {
 		f.served++
 		f.visits++
 		s, selected := w.stream, f.dispatch.selectFor(w, &h.budget)
+		shed := f.served > minServed && h.overloaded()
 		switch {
 		case s.closed:
 			w.move(canceled, w.next)
-		case len(selected.events) == 0:
+		case len(selected.events) == 0 && !shed: // a watcher whose filters drop the events still takes time
 		case s.full || !s.hasRoom(overhead+selected.size, h.config.Buffer):
 			s.full = true
 			w.move(lagging, f.begun)
-		case f.served > minServed && h.overloaded():
+		case shed:
 			w.move(lagging, f.begun) // it will get many revisions in one response, which costs less
 		default:
 			w.next = f.begun + 1
