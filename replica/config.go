@@ -25,6 +25,9 @@ type Config struct {
 	// DeferReads keeps long reads out of Step. The caller must then pass the responses in Effects.Replies and
 	// Effects.Applied to mvcc.Finisher.Finish before it uses them, at any time and on any goroutine.
 	DeferReads bool
+	// RenewAtOnce serves a keep-alive without a read index, so that it does not wait for committed entries that take
+	// long to apply. It is only safe in a cluster of one member.
+	RenewAtOnce bool
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
 	// CorruptCheckTime is how often this member compares its store's hash with the leader's. A mismatch raises the

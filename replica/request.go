@@ -61,6 +61,11 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 		r.stepRaft(now, raft.Wake{})
 		return
 	}
+	_, isKeepAlive := in.Request.(kv.LeaseKeepAliveRequest)
+	if isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in.Ticket, in.Request) {
+		r.stepRaft(now, raft.Wake{})
+		return
+	}
 	if r.isLearner() {
 		r.refuse(now, in.Ticket, kv.ErrNotSupportedForLearner)
 		return

@@ -566,3 +566,96 @@ func TestPermissions(t *testing.T) {
 		t.Errorf("a shared directory: others have access to %v", paths)
 	}
 }
+
+// A lease outlasts a stall of the node by the time that it had left, and then expires.
+func TestStallDoesNotExpireLeases(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Config{})
+		for id, key := range []string{"renewed", "abandoned"} {
+			do(t, n, kv.LeaseGrantRequest{ID: kv.LeaseID(1 + id), TTL: 5})
+			do(t, n, kv.PutRequest{Key: key, Lease: kv.LeaseID(1 + id)})
+		}
+		time.Sleep(3 * time.Second)
+		synctest.Wait()
+		n.locked(func() { n.startTime = n.startTime.Add(-time.Minute) }) // a minute passes without a step
+		time.Sleep(time.Second)
+		if r := do(t, n, kv.LeaseKeepAliveRequest{ID: 1}).(kv.LeaseKeepAliveResponse); r.TTL != 5 {
+			t.Errorf("the keep-alive after the stall returned the TTL %d", r.TTL)
+		}
+		time.Sleep(5*time.Second - 1)
+		if synctest.Wait(); count(t, n, "renewed") != 1 || count(t, n, "abandoned") != 0 {
+			t.Error("only the abandoned lease should have expired")
+		}
+		time.Sleep(2)
+		if synctest.Wait(); count(t, n, "renewed") != 0 {
+			t.Error("the renewed lease did not expire on time")
+		}
+	})
+}
+
+// Committed writes can take many steps to apply, which together may last longer than a lease.
+func TestKeepAliveOvertakesCommittedWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{})
+		do(t, n, kv.LeaseGrantRequest{ID: 1, TTL: 5})
+		disk.syncGate <- struct{}{}
+		var clients sync.WaitGroup
+		for range 4 { // the first has a sync of its own, and each uses up the budget of a step
+			clients.Go(func() { put(t, n, "k", strings.Repeat("v", 1<<20)) })
+		}
+		synctest.Wait()
+		n.locked(func() {
+			n.timer.Stop() // nothing applies the rest
+			n.wakeAt = 0
+		})
+		<-disk.syncGate
+		synctest.Wait()
+		if do(t, n, kv.LeaseKeepAliveRequest{ID: 1}); n.Status().Applied == n.Status().Index {
+			t.Errorf("%+v: want writes that are not applied", n.Status())
+		}
+		n.timer.Reset(0)
+		clients.Wait()
+	})
+}
+
+// The quota counts the writes in progress and the values that they copy, but refuses nothing that fits.
+func TestConcurrentWritesKeepTheQuota(t *testing.T) {
+	const valueBytes = 100 << 10
+	large := kv.PutRequest{Key: "k", Value: strings.Repeat("v", valueBytes)}
+	copying := kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "k", IgnoreValue: true}}}
+	failing := kv.TxnRequest{Failure: []kv.Request{large}}
+	for name, c := range map[string]struct {
+		stored            string
+		then              kv.Request
+		accepted, refused int64
+	}{
+		"puts":                      {"", large, 9, 11},
+		"copies":                    {large.Value, copying, 8, 12},
+		"copies of a value to come": {"", copying, 9, 11},
+		"puts that don't happen":    {"", failing, 20, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n, disk := openGated(t, Config{Limits: Limits{Quota: 10*valueBytes + valueBytes/2}})
+			put(t, n, "k", c.stored)
+			disk.syncGate <- struct{}{}
+			var clients sync.WaitGroup
+			var accepted, refused atomic.Int64
+			clients.Go(func() { do(t, n, large) })
+			synctest.Wait()
+			for range 20 {
+				clients.Go(func() {
+					if _, err := n.Do(t.Context(), c.then); err == nil {
+						accepted.Add(1)
+					} else if errors.Is(err, kv.ErrNoSpace) {
+						refused.Add(1)
+					}
+				})
+			}
+			synctest.Wait()
+			<-disk.syncGate
+			if clients.Wait(); accepted.Load() != c.accepted || refused.Load() != c.refused {
+				t.Errorf("%s: %d accepted and %d refused, want %d and %d", name, accepted.Load(), refused.Load(), c.accepted, c.refused)
+			}
+		})
+	}
+}

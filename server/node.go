@@ -34,17 +34,18 @@ type Node struct {
 	// mu guards the replica and this group of fields. It is held for one step at a time, never during I/O.
 	mu      sync.Mutex
 	replica *replica.Replica
-	// waiting holds the requests that wait for a later step, by their ID (ticket). waitingPuts is the sum of their
-	// puts.
-	waiting     map[uint64]waiter
-	waitingPuts int64
-	lastTicket  uint64
+	// waiting holds the requests that wait for a later step, by their ID (ticket). ahead is the sum of their loads.
+	waiting    map[uint64]waiter
+	ahead      load
+	lastTicket uint64
 	// costlyTicket is the ticket of the last write that visits many keys.
 	costlyTicket uint64
 	streams      map[uint64]*nodeStream
 	lastStream   uint64
 	// unwritten holds the WAL records to write with the next sync.
 	unwritten []wal.Encoded
+	// clock is the replica's time at the last step: the time since startTime, less the time that the node was stalled.
+	clock, stalled time.Duration
 	// timer fires at wakeAt, which is no later than the replica's next deadline.
 	timer  *time.Timer
 	wakeAt time.Duration
@@ -186,6 +187,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.SnapshotEvery = 0    // the node triggers snapshots itself
 	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.DeferReads = true    // Do finishes them; during replay nobody does
+	c.RenewAtOnce = true   // no other member can have become leader
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -72,10 +73,10 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 		if err := n.lockWhen(ctx, func() bool { return len(n.waiting) < maxWaitingForRead }); err != nil {
 			return replica.Reply{Err: err}
 		}
-		return n.stepAndUnlock(ctx, request, 0)
+		return n.stepAndUnlock(ctx, request, load{})
 	}
-	w := write{request: request, bytes: kv.MaxEncodedSize(request)}
-	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+int64(w.bytes) {
+	w := write{request: request, bytes: int64(kv.MaxEncodedSize(request))}
+	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+w.bytes {
 		n.measureFreeSpace() // somebody may have made space
 	}
 	if err := n.lockWhen(ctx, func() bool {
@@ -92,14 +93,14 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 		refusal = kv.ErrTooExpensive
 	case isAlarm && alarm.Action == kv.RaiseAlarm && len(n.status.Load().Alarms) >= maxAlarms:
 		refusal = kv.ErrTooManyAlarms
-	case n.hasSpace(request, w.bytes):
+	case n.hasSpace(&w):
 		keys := n.maxKeys(&w)
 		if n.snapshot.replayCost += keys; keys > machine.DefaultBudget {
 			n.costlyTicket = n.lastTicket + 1
 		}
-		return n.stepAndUnlock(ctx, request, w.puts)
-	case kv.Grows(request) && n.hasSpace(n.noSpaceAlarm(), 0):
-		n.stepAndUnlock(ctx, n.noSpaceAlarm(), 0)
+		return n.stepAndUnlock(ctx, request, load{w.puts, w.bytes, n.maxGrowth(&w)})
+	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
+		n.stepAndUnlock(ctx, n.noSpaceAlarm(), load{})
 		return replica.Reply{Err: kv.ErrNoSpace}
 	default:
 		refusal = kv.ErrNoSpace
@@ -111,9 +112,11 @@ func (n *Node) execute(ctx context.Context, request kv.Request) replica.Reply {
 // write is a request that needs a log entry, with estimates of its size and of its work.
 type write struct {
 	request kv.Request
-	bytes   int
+	bytes   int64
 	// keys is how many keys it visits in comparisons and deletions; ranges and puts are as in mvcc.WriteCost.
 	keys, ranges, puts int64
+	// growth and copies are the results of machine.Machine.Growth.
+	growth, copies int64
 }
 
 // maxScanKeys returns how many keys a write may visit.
@@ -127,11 +130,19 @@ func (n *Node) updateCost(w *write) bool {
 	// The write after a clone copies a part of the index. That only matters in transactions beyond the usual size.
 	const keysPerClone = 2048
 	w.keys, w.ranges, w.puts = c.Keys+c.Ranges*c.Puts+max(0, c.Clones-kv.MaxTxnOps)*keysPerClone, c.Ranges, c.Puts
+	w.growth, w.copies = n.replica.Machine().Growth(w.request)
 	return w.keys <= n.maxScanKeys()
 }
 
 // maxKeys returns how many keys w visits if all the puts that are ahead of it fall into all its ranges.
-func (n *Node) maxKeys(w *write) int64 { return w.keys + w.ranges*n.waitingPuts }
+func (n *Node) maxKeys(w *write) int64 { return w.keys + w.ranges*n.ahead.puts }
+
+// maxGrowth returns how many bytes w adds to the store if the writes that are ahead of it lengthen all the values that
+// it copies.
+func (n *Node) maxGrowth(w *write) int64 {
+	longestValue := min(n.ahead.bytes, int64(cmp.Or(n.config.Limits.RequestBytes, kv.MaxRequestBytes)))
+	return w.growth + w.copies*longestValue
+}
 
 // hasCapacity reports whether w can enter the replica now. Of the writes that cost more than a step's budget, only one
 // is in the replica, so that other requests wait for one at most.
@@ -142,6 +153,8 @@ func (n *Node) hasCapacity(w *write) bool {
 		return false
 	case w.bytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):
 		return false
+	case w.growth > 0 && n.fitsQuota(w.growth) && !n.fitsQuota(n.ahead.growth+n.maxGrowth(w)):
+		return false // these are upper estimates, so only applying the writes ahead shows whether w fits
 	}
 	return len(n.waiting) < maxWaitingForWrite
 }
@@ -180,14 +193,24 @@ func (n *Node) reportProgress() {
 	}
 }
 
-// waiter is a request that waits for a later step, with the number of its puts.
-type waiter struct {
-	replies chan<- replica.Reply
-	puts    int64
+// load is what requests in the replica will add to the store: their puts, their encoded size, and their maxGrowth.
+type load struct{ puts, bytes, growth int64 }
+
+// add adds other to l, or subtracts it if sign is -1.
+func (l *load) add(other load, sign int64) {
+	l.puts += sign * other.puts
+	l.bytes += sign * other.bytes
+	l.growth += sign * other.growth
 }
 
-// stepAndUnlock passes a request with the given number of puts to the replica, releases n.mu, and waits for the reply.
-func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request, puts int64) replica.Reply {
+// waiter is a request that waits for a later step.
+type waiter struct {
+	replies chan<- replica.Reply
+	load    load
+}
+
+// stepAndUnlock passes a request with the given load to the replica, releases n.mu, and waits for the reply.
+func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request, l load) replica.Reply {
 	n.lastTicket++
 	ticket := n.lastTicket
 	for _, reply := range n.step(replica.Request{Ticket: ticket, Request: request}).Replies {
@@ -197,8 +220,8 @@ func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request, puts int64
 		}
 	}
 	replies := make(chan replica.Reply, 1)
-	n.waiting[ticket] = waiter{replies, puts}
-	n.waitingPuts += puts
+	n.waiting[ticket] = waiter{replies, l}
+	n.ahead.add(l, 1)
 	n.mu.Unlock()
 	reply, err := receive(ctx, n, replies)
 	if err != nil {

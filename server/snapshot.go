@@ -56,13 +56,19 @@ func (n *Node) measureFreeSpace() {
 // isDiskFull reports whether the node must write nothing at all.
 func (n *Node) isDiskFull() bool { return n.freeBytes.Load() < minFreeToShrink }
 
-// hasSpace reports whether the quota and the disk have space for a write of the given size in bytes.
-func (n *Node) hasSpace(r kv.Request, bytes int) bool {
-	need := n.unsyncedBytes + int64(bytes) + minFreeToShrink
-	if kv.Grows(r) {
+// hasSpace reports whether the quota and the disk have space for w.
+func (n *Node) hasSpace(w *write) bool {
+	need := n.unsyncedBytes + w.bytes + minFreeToShrink
+	if kv.Grows(w.request) {
 		need += minFreeToGrow - minFreeToShrink
 	}
-	return n.freeBytes.Load() >= need && n.replica.Machine().FitsQuota(r, n.config.Limits.Quota)
+	return n.freeBytes.Load() >= need && n.fitsQuota(w.growth)
+}
+
+// fitsQuota reports whether the store may grow by the given number of bytes.
+func (n *Node) fitsQuota(growth int64) bool {
+	quota := n.config.Limits.Quota
+	return quota < 0 || growth == 0 || n.replica.Machine().Size()+growth < quota
 }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
@@ -140,7 +146,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 	case lacksSpace(err):
 		n.snapshot.aborted++
 		n.step(replica.SnapshotAborted{})
-		if n.hasSpace(n.noSpaceAlarm(), 0) {
+		if n.hasSpace(&write{request: n.noSpaceAlarm()}) {
 			n.lastTicket++
 			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm()})
 		}

@@ -11,6 +11,10 @@ import (
 // maxSleep bounds the delay of the node's timer, because the replica may have no deadline at all.
 const maxSleep = time.Hour
 
+// While there are leases, the replica is stepped every tickInterval. So a longer gap than maxClockStep between two
+// steps means that the node was stalled, by a long write or by the operating system.
+const tickInterval, maxClockStep = 100 * time.Millisecond, 200 * time.Millisecond
+
 // locked calls f with n.mu held, and reports true, unless the node has stopped. Afterwards it starts a snapshot if one
 // is due.
 func (n *Node) locked(f func()) bool {
@@ -54,16 +58,32 @@ func (n *Node) runTimer() {
 
 // wakeBy makes the timer fire no later than deadline.
 func (n *Node) wakeBy(now, deadline time.Duration) {
+	if n.hasLeases() {
+		deadline = min(deadline, now+tickInterval)
+	}
 	if deadline < n.wakeAt || n.wakeAt == raft.Never {
 		n.wakeAt = min(deadline, now+maxSleep)
 		n.timer.Reset(n.wakeAt - now)
 	}
 }
 
+func (n *Node) hasLeases() bool { return n.replica.Machine().Leases().Len() > 0 }
+
+// advanceClock returns the replica's time for a new step. That time stands still during a stall, because clients can't
+// renew their leases then. It never runs fast, so no lease expires early.
+func (n *Node) advanceClock() time.Duration {
+	now := time.Since(n.startTime) - n.stalled
+	if excess := now - n.clock - maxClockStep; excess > 0 && n.hasLeases() {
+		n.stalled, now = n.stalled+excess, now-excess
+	}
+	n.clock = now
+	return now
+}
+
 // step passes an input to the replica, and carries out the resulting work, such as WAL writes and client replies. The
 // caller must hold n.mu. The effects are valid until the next step.
 func (n *Node) step(in replica.Input) *replica.Effects {
-	now := time.Since(n.startTime)
+	now := n.advanceClock()
 	e := n.replica.Step(now, in)
 	n.wakeBy(now, e.Wake)
 	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
@@ -85,7 +105,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	for i := range e.Replies {
 		if w, ok := n.waiting[e.Replies[i].Ticket]; ok {
 			w.replies <- e.Replies[i]
-			n.waitingPuts -= w.puts
+			n.ahead.add(w.load, -1)
 			delete(n.waiting, e.Replies[i].Ticket)
 		}
 	}

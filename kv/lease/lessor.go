@@ -121,7 +121,8 @@ func (l *Lessor) Revoke(id kv.LeaseID) (keys []string, err error) {
 	}
 	keys = slices.Collect(l.Keys(id))
 	for _, key := range keys {
-		l.detach(key)
+		l.leaseOf.Delete(key)
+		l.attached.Delete(attachment{id, key})
 	}
 	l.leases.Delete(id)
 	l.unschedule(id)

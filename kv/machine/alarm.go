@@ -27,7 +27,7 @@ func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 // admit returns an error if the storage quota or an alarm forbids r. If r exceeds the quota, admit schedules the
 // NoSpace alarm for the leader to propose. Unlike in etcd, a request that gets ErrNoSpace never takes effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
-	if !m.FitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
+	if !m.fitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
 		if m.proposeAlarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
 			m.proposeAlarmAt = now
 		}
@@ -67,8 +67,8 @@ func isMutation(r kv.Request) bool {
 	}
 }
 
-// FitsQuota reports whether the store stays within quota bytes if r is applied. A negative quota means no limit.
-func (m *Machine) FitsQuota(r kv.Request, quota int64) bool {
+// fitsQuota reports whether the store stays within quota bytes if r is applied. A negative quota means no limit.
+func (m *Machine) fitsQuota(r kv.Request, quota int64) bool {
 	if quota < 0 {
 		return true
 	}
@@ -76,7 +76,39 @@ func (m *Machine) FitsQuota(r kv.Request, quota int64) bool {
 	return need == 0 || m.Size()+need < quota
 }
 
-// quotaCost returns an upper estimate of the bytes that a request adds to the store.
+// Growth returns an upper estimate of the bytes that r would add to Size now. copies counts its puts with IgnoreValue,
+// which add more if an earlier write makes their values longer.
+func (m *Machine) Growth(r kv.Request) (bytes, copies int64) {
+	bytes, copies = m.copiedValues(r)
+	return bytes + quotaCost(r), copies
+}
+
+// copiedValues returns the size and the number of the values that r's puts with IgnoreValue take from the store.
+func (m *Machine) copiedValues(r kv.Request) (bytes, copies int64) {
+	switch r := r.(type) {
+	case kv.PutRequest:
+		if !r.IgnoreValue {
+			return 0, 0
+		}
+		if found, err := m.store.Range(kv.RangeRequest{Span: kv.Span{Key: r.Key}}); err == nil && len(found.KVs) > 0 {
+			bytes = int64(len(found.KVs[0].Value))
+		}
+		return bytes, 1
+	case kv.TxnRequest:
+		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
+			var branchBytes, branchCopies int64
+			for _, op := range ops {
+				b, c := m.copiedValues(op)
+				branchBytes, branchCopies = branchBytes+b, branchCopies+c
+			}
+			bytes, copies = max(bytes, branchBytes), max(copies, branchCopies)
+		}
+	default:
+	}
+	return bytes, copies
+}
+
+// quotaCost returns the bytes that a request adds to the store by etcd's estimate, which leaves out copied values.
 func quotaCost(r kv.Request) (bytes int64) {
 	switch r := r.(type) {
 	case kv.PutRequest:
