@@ -17,7 +17,8 @@ import (
 
 // Summary counts what the real clients of a cluster have done and experienced.
 type Summary struct {
-	// Requests counts the requests and keep-alives that reached a member, and Watches the watches.
+	// Requests counts the requests and keep-alives that reached a member, except for health checks. Watches counts the
+	// watches.
 	Requests int `json:"requests"`
 	Watches  int `json:"watches"`
 	// Leases counts the leases that were renewed at least once.
@@ -88,7 +89,7 @@ func (a *activity) observe(e *trace.Event, client string) {
 	if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.Kind == trace.EntryApplied && e.First {
 		a.endLease(revoke.ID, e.Time)
 	}
-	if client == "" || client == operator {
+	if client == "" || client == operator || isHealthCheck(e.Request) {
 		return
 	}
 	switch e.Kind {
@@ -113,6 +114,18 @@ func (a *activity) observe(e *trace.Event, client string) {
 		delete(a.watches, e.Client)
 	default:
 	}
+}
+
+// isHealthCheck reports whether r is what /health, /readyz or etcdctl endpoint health send. A script that waits for the
+// cluster in this way must neither start the faults nor count as the program under test.
+func isHealthCheck(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return r.Span == kv.Span{Key: "health"}
+	case kv.AlarmRequest:
+		return r.Action == kv.ListAlarms
+	}
+	return false
 }
 
 // holdLease takes note of a grant or a renewal. A TTL of 0 means that the lease no longer exists.

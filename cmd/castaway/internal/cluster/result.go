@@ -106,7 +106,7 @@ func (s *session) check(failure string) *result {
 		r.report(statusBug, "verdict: %v", err)
 	}
 	if !r.hasClients() {
-		r.report(statusUntested, "nothing was tested: no client has sent a request")
+		r.report(statusUntested, "nothing was tested: no client has sent a request, other than a health check")
 	}
 	if s.invalid != nil {
 		r.report(statusInvalid, "%v", s.invalid)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/certtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -169,6 +170,21 @@ func TestSessionStatus(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// A script that has only waited for the cluster has tested nothing.
+func TestHealthCheckIsNoClient(t *testing.T) {
+	s := startSession(t, "--port 0", "")
+	if err := s.listen(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{"/health", "/readyz", "/livez", "/metrics"} {
+		_ = certtest.Get(s.ports.URLs()[0]+path, nil) // on a slow machine, a check may time out
+	}
+	s.end()
+	if r := s.check(""); r.status != statusUntested {
+		t.Errorf("status %d: %v", r.status, r.summary)
 	}
 }
 
