@@ -102,9 +102,13 @@ func (p *prober) healthy() {
 	})
 }
 
+// connectForChanges returns a client of all members. One etcd member can go on refusing changes as "unhealthy", if a
+// message to a peer that was starting has failed.
+func (p *prober) connectForChanges() *clientv3.Client { return p.connect(0, 1, 2) }
+
 // invalidChanges asks for membership changes that must be refused.
 func (p *prober) invalidChanges() {
-	c, unknown := p.clients[p.follower], uint64(1<<40)
+	c, unknown := p.connectForChanges(), uint64(1<<40)
 	var peerURLs []string
 	p.await("the member list", func(ctx context.Context) bool {
 		r, err := c.MemberList(ctx)
@@ -385,7 +389,7 @@ func describeMembers(members []*pb.Member) (list []string) {
 // memberReplaced adds a fourth member as a learner, promotes it, and removes a follower and then the leader.
 func (p *prober) memberReplaced() {
 	const added = 3
-	c, url := p.clients[p.follower], p.newPeerURL()
+	c, url := p.connectForChanges(), p.newPeerURL()
 	var id uint64
 	p.observeHealthy("replace: add a learner", func(ctx context.Context) any {
 		r, err := c.MemberAddAsLearner(ctx, []string{url})
@@ -395,7 +399,9 @@ func (p *prober) memberReplaced() {
 		id = r.Member.ID
 		return fmt.Sprint(len(r.Members), r.Member.IsLearner, r.Member.Name, slices.Equal(r.Member.PeerURLs, []string{url}))
 	})
-	p.record("replace: add a second learner", errorOnly(c.MemberAddAsLearner(p.ctx, []string{"http://127.0.0.1:2"})))
+	p.observeHealthy("replace: add a second learner", func(ctx context.Context) any {
+		return errorOnly(c.MemberAddAsLearner(ctx, []string{"http://127.0.0.1:2"}))
+	})
 	time.Sleep(time.Second) // a new etcd member needs all others to know it
 	p.startAdded(added)
 	learner := p.connect(added)

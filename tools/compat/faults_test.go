@@ -55,7 +55,9 @@ func TestFaults(t *testing.T) {
 			virtual = probeAll(ctx, t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), false})
 		})
 	})
-	runs.Wait()
+	if runs.Wait(); etcd == nil || virtual == nil || ports == nil {
+		return // a run has failed, or was not selected
+	}
 	equal := 0
 	for _, name := range slices.Sorted(maps.Keys(etcd)) {
 		want := etcd[name]
@@ -115,11 +117,7 @@ func (c simulatedCluster) clientConfig(members ...int) clientv3.Config {
 	}
 	config.Endpoints = nil
 	for _, member := range members {
-		url := "http://" + memberName(member) + ":2379"
-		if c.ports {
-			url = c.Endpoints()[member]
-		}
-		config.Endpoints = append(config.Endpoints, url)
+		config.Endpoints = append(config.Endpoints, c.Endpoints()[member])
 	}
 	return config
 }
@@ -169,10 +167,16 @@ func (p *prober) observe(name string, patience time.Duration, run probe) {
 // observeHealthy runs a probe that needs a healthy cluster, and waits for it. A busy machine can cause an election at
 // any time, so an outcome counts only if no election or overload is to blame.
 func (p *prober) observeHealthy(name string, run probe) {
+	last := ""
 	p.await(name, func(ctx context.Context) bool {
 		outcome := run(ctx)
 		p.record(name, outcome)
-		return !transient.MatchString(classify(outcome))
+		class := classify(outcome)
+		if class != last && transient.MatchString(class) {
+			p.t.Logf("%s: waiting after %q", name, class)
+		}
+		last = class
+		return !transient.MatchString(class)
 	})
 }
 
