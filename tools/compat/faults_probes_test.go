@@ -15,14 +15,20 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// probeAll takes a cluster through the situations, and returns the outcomes by name. Without -all-faults, no outcome
+// probeAll takes clusters from start through the situations, and returns the outcomes by name. Without -all-faults, no outcome
 // depends on the speed of the machine.
-func probeAll(ctx context.Context, t *testing.T, cluster faultyCluster) map[string]string {
-	p := &prober{faultyCluster: cluster, t: t, ctx: ctx, outcomes: map[string]string{}}
+func probeAll(ctx context.Context, t *testing.T, start func() faultyCluster) map[string]string {
+	p := &prober{t: t, ctx: ctx, outcomes: map[string]string{}}
+	if *allFaults { // it uses up a cluster
+		p.faultyCluster = start()
+		p.settle()
+		p.memberReplaced()
+	}
+	p.faultyCluster = start()
 	situations := []func(){p.healthy, p.invalidChanges, p.noQuorum}
 	if *allFaults {
 		situations = append(situations, p.balancing, p.leaderKilled, p.readInFlight, p.leaderIsolated,
-			p.followerUnavailable, p.transfer, p.allDown, p.memberReplaced)
+			p.followerUnavailable, p.transfer, p.allDown)
 	}
 	for _, situation := range situations {
 		p.settle()
@@ -433,7 +439,8 @@ func (p *prober) memberReplaced() {
 	time.Sleep(time.Second)
 	p.record("replace: promote", errorOnly(c.MemberPromote(p.ctx, id)))
 	p.record("replace: put at the new voter", p.writeAgain(p.ctx, learner))
-	p.record("replace: update", errorOnly(c.MemberUpdate(p.ctx, p.ids[p.follower], []string{"http://127.0.0.1:3"})))
+	p.record("replace: update", errorOnly(c.MemberUpdate(p.ctx, id, []string{url})))
+	p.settle()
 	p.observeHealthy("replace: remove a follower", func(ctx context.Context) any {
 		r, err := p.clients[p.leader].MemberRemove(ctx, p.ids[p.follower])
 		if err != nil {

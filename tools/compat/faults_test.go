@@ -41,18 +41,20 @@ func TestFaults(t *testing.T) {
 	var etcd, virtual, ports map[string]string
 	var runs sync.WaitGroup
 	runs.Go(func() {
-		t.Run("etcd", func(t *testing.T) { etcd = probeAll(beforeTimeout(t), t, startEtcdCluster(t, program)) })
+		t.Run("etcd", func(t *testing.T) {
+			etcd = probeAll(beforeTimeout(t), t, func() faultyCluster { return startEtcdCluster(t, program) })
+		})
 	})
 	runs.Go(func() {
 		t.Run("ports", func(t *testing.T) {
-			ports = probeAll(beforeTimeout(t), t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), true})
+			ports = probeAll(beforeTimeout(t), t, simulate(t, true))
 		})
 	})
 	t.Run("virtual", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
-			virtual = probeAll(ctx, t, simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), false})
+			virtual = probeAll(ctx, t, simulate(t, false))
 		})
 	})
 	if runs.Wait(); etcd == nil || virtual == nil || ports == nil {
@@ -101,6 +103,11 @@ func memberName(member int) string { return fmt.Sprint("S", member+1) }
 type simulatedCluster struct {
 	*etcdtest.Cluster
 	ports bool
+}
+
+// simulate returns a function that starts a simulatedCluster.
+func simulate(t *testing.T, ports bool) func() faultyCluster {
+	return func() faultyCluster { return simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), ports} }
 }
 
 func (c simulatedCluster) inject(f fault, member int) {
