@@ -61,9 +61,11 @@ const (
 	// crashed is a seed that has begun and not ended. The child's output says why.
 	crashed outcome = "crashed"
 	passed  outcome = "passed"
+	// unstarted is a seed for which there is no process.
+	unstarted outcome = "unstarted"
 	// untested is a seed that was skipped, or in which no client has sent a request.
 	untested outcome = "untested"
-	// stalled is a seed that needs real time.
+	// stalled is a seed that needs real time, or more of it.
 	stalled     outcome = "stalled"
 	failed      outcome = "failed"
 	castawayBug outcome = "bug"
@@ -97,9 +99,11 @@ type child struct {
 	cluster atomic.Pointer[Cluster]
 	// virtualTime is the time of the simulation's last event.
 	virtualTime atomic.Int64
-	markFailed  func()
-	// ended is set once the outcome is recorded.
-	ended atomic.Bool
+	// faultsEnd is when the last fault so far ends.
+	faultsEnd  atomic.Pointer[time.Time]
+	markFailed func()
+	// ended is set once the outcome is recorded, and returned once Run returns.
+	ended, returned atomic.Bool
 }
 
 // runChild runs ownTask.
@@ -115,15 +119,25 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	fmt.Print(beginMarker)
 	t.Run(subtestName(c.Seed), func(t *testing.T) {
 		if c.RealTime > 0 {
-			limit := fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))
-			defer time.AfterFunc(c.RealTime, func() { c.abort(hung, describeHang(limit)) }).Stop()
+			defer time.AfterFunc(c.RealTime, c.onRealTimeOver).Stop()
+			go func() { c.abort(stuck, "the test does not end: "+stall.AwaitDeadlock()) }()
 			t.Run("real-time", func(t *testing.T) { c.run(t, test, s) })
 		} else {
 			go c.watchClock()
 			runInBubble(t, func(t *testing.T) { c.run(t, test, s) })
 		}
 	})
+	c.returned.Store(true)
 	fmt.Print(endMarker)
+}
+
+// onRealTimeOver aborts a seed in real time. It is a hang only if the program has had a minute without faults.
+func (c *child) onRealTimeOver() {
+	o := hung
+	if end := c.faultsEnd.Load(); end != nil && time.Since(*end) < time.Minute {
+		o = stalled
+	}
+	c.abort(o, describeHang(fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))))
 }
 
 // seedRandomSources makes math/rand and crypto/rand depend on the seed. math/rand/v2 can't be seeded.
@@ -159,12 +173,15 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
 		cancel()
-		c.end(t, cluster)
+		c.finish(cluster.outcome(t.Skipped()))
 	})
 	if c.RealTime == 0 {
 		go awaitHang(ctx, cluster, s.timeout, func(text string) { c.abort(hung, text) })
 	}
-	cluster.startInjecting(s, func(f faults.Fault) { c.write(record{Fault: &f}) })
+	cluster.startInjecting(s, func(f faults.Fault) {
+		c.faultsEnd.Store(new(time.Now().Add(f.Length)))
+		c.write(record{Fault: &f})
+	})
 	callTest(t, test, cluster)
 }
 
@@ -173,28 +190,28 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 //go:noinline
 func callTest(t *testing.T, test func(*testing.T, *Cluster), cluster *Cluster) { test(t, cluster) }
 
-// end checks the run, and records its outcome.
-func (c *child) end(t *testing.T, cluster *Cluster) {
-	err := cluster.check()
-	switch {
+// outcome checks the run so far. The text is "" if the test's own output explains the outcome.
+func (c *Cluster) outcome(skipped bool) (o outcome, text string) {
+	switch err := c.check(); {
 	case errors.Is(err, simserver.ErrBug), errors.Is(err, simserver.ErrUndecided):
-		c.finish(castawayBug, err.Error())
-	case t.Failed():
-		c.markFailed()
-		c.finish(failed, "")
-	case errors.Is(err, simserver.ErrNoRequests), err == nil && t.Skipped():
-		c.finish(untested, "")
+		return castawayBug, err.Error()
+	case c.t.Failed():
+		return failed, ""
+	case errors.Is(err, simserver.ErrNoRequests), err == nil && skipped:
+		return untested, ""
 	case err != nil:
-		c.finish(failed, err.Error())
-	default:
-		c.finish(passed, "")
+		return failed, err.Error()
 	}
+	return passed, ""
 }
 
 // finish records the outcome, unless there already is one. It must not block on anything in the bubble.
 func (c *child) finish(o outcome, text string) {
 	if c.ended.Swap(true) {
 		return
+	}
+	if o == failed {
+		c.markFailed()
 	}
 	r := record{Outcome: o, Text: text}
 	if cluster := c.cluster.Load(); cluster != nil && o != stalled {
@@ -217,12 +234,12 @@ func (c *child) save(cluster *Cluster) {
 // abort ends the process because the test will never return. An earlier failure takes precedence over o. If the test
 // has returned after all, only goroutines that it has leaked are stuck, and its outcome stands.
 func (c *child) abort(o outcome, text string) {
+	if c.returned.Load() {
+		return
+	}
 	if cluster := c.cluster.Load(); cluster != nil && !c.ended.Load() {
-		if err := cluster.sim.Check(); errors.Is(err, simserver.ErrBug) {
-			o, text = castawayBug, err.Error()
-		} else if cluster.t.Failed() {
-			c.markFailed()
-			o, text = failed, ""
+		if earlier, why := cluster.outcome(false); earlier == failed || earlier == castawayBug {
+			o, text = earlier, why
 		}
 	}
 	c.finish(o, text)
@@ -241,7 +258,7 @@ func (c *child) write(r record) {
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {
-	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.IsBug {
+	if s := stall.Await(c.virtualTime.Load, c.ended.Load); s.Busy {
 		c.abort(stuck, "the test does not end: "+s.Text)
 	} else {
 		c.abort(stalled, s.Text)

@@ -127,7 +127,8 @@ type client struct {
 	jitter float64
 
 	mu sync.Mutex
-	// conn is the connection of the first call. It keeps the clientv3.Client, and so its address, from being reused.
+	// conn is the connection of the first call. It keeps the clientv3.Client, and so its address, from being reused. It
+	// does not change once the client is in Cluster.clients.
 	conn *grpc.ClientConn
 	// waiting holds the calls that have no turn yet.
 	waiting  []*call
@@ -204,7 +205,9 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 	x.mu.Lock()
 	own.at, x.waiting = time.Now(), append(x.waiting, own)
 	isFirst := x.conn == nil
-	x.conn = cmp.Or(x.conn, conn)
+	if isFirst {
+		x.conn = conn
+	}
 	x.mu.Unlock()
 	if isFirst {
 		x.cluster.mu.Lock()

@@ -75,9 +75,6 @@ var numClusters atomic.Int64
 // startCluster starts a cluster and waits for a leader. observe is as in simserver.Start.
 func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluster {
 	t.Helper()
-	if linknameProblem != "" {
-		t.Fatal("etcdtest does not support the versions in this go.mod: " + linknameProblem)
-	}
 	config := s.config()
 	world, err := raftsim.New(config)
 	if err != nil {
@@ -194,10 +191,11 @@ func (c *Cluster) Check() {
 }
 
 func (c *Cluster) check() error {
-	if err := c.lockViolation.Load(); err != nil {
-		return *err
+	err := c.sim.Check()
+	if violation := c.lockViolation.Load(); violation != nil && !errors.Is(err, simserver.ErrBug) {
+		return *violation
 	}
-	return c.sim.Check()
+	return err
 }
 
 // Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test

@@ -85,6 +85,7 @@ func TestCounter(t *testing.T) {
 		var mu sync.Mutex
 		counted := map[bool]int{}
 		for range 3 {
+			time.Sleep(time.Millisecond) // the earlier clients are already calling
 			client := cluster.Client()
 			workers.Go(func() {
 				for range 100 {

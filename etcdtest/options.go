@@ -34,9 +34,12 @@ type settings struct {
 	scenario *scenario.Scenario
 }
 
-// applyOptions returns s with the options applied. An invalid option fails the test.
+// applyOptions returns s with the options applied. It fails the test if they are invalid, or no cluster can work.
 func applyOptions(t testing.TB, s settings, options []Option) settings {
 	t.Helper()
+	if linknameProblem != "" {
+		t.Fatal("etcdtest does not support the versions in this go.mod: " + linknameProblem)
+	}
 	for _, option := range options {
 		if err := option(&s); err != nil {
 			t.Fatalf("etcdtest: %v", err)

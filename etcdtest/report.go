@@ -21,7 +21,7 @@ func (r *runner) reportFailure() {
 	x, note := r.shrink(r.failure)
 	var text strings.Builder
 	switch {
-	case x.outcome == castawayBug:
+	case x.outcome == castawayBug, x.outcome == unstarted:
 		fmt.Fprintf(&text, "Seed %d says nothing about the program:\n", x.Seed)
 	case x.outcome == hung && x.RealTime > 0 && len(r.withOutcome(passed)) == 0:
 		fmt.Fprintf(&text, "Nothing was tested, because no seed has ended in time. With seed %d:\n", x.Seed)
@@ -86,17 +86,20 @@ const maxShrinkTime = time.Minute
 // some lines about them.
 func (r *runner) shrink(original *result) (best *result, note string) {
 	best, end, workers := original, time.Now().Add(maxShrinkTime), runtime.GOMAXPROCS(0)
+	t := task{Seed: original.Seed, RealTime: original.RealTime}
 	if original.RealTime > 0 {
 		end, workers = r.realTimeEnd.Add(-original.elapsed), realTimeWorkers()
+	} else if original.outcome == hung {
+		t.Timeout = maxBusyTime // saves time; only the result is run with the full limit
 	}
 	// try runs each list of faults, if there is time. It keeps the first run that fails in the same way.
 	try := func(lists ...[]faults.Fault) (found bool) {
 		for chunk := range slices.Chunk(lists, workers) {
-			if time.Now().After(end) {
+			if time.Now().After(end) || best.outcome != original.outcome {
 				break
 			}
-			for _, x := range r.rerun(original, chunk) {
-				if x.outcome == original.outcome && x.place == original.place {
+			for _, x := range r.rerun(t, chunk) {
+				if x.failsLike(original) || x.outcome == castawayBug {
 					best = x
 					return true
 				}
@@ -107,11 +110,17 @@ func (r *runner) shrink(original *result) (best *result, note string) {
 	// Usually no fault or one suffices, and those runs don't depend on each other.
 	candidates := slices.Insert(slices.Collect(slices.Chunk(original.faults, 1)), 0, nil)
 	if len(original.faults) > 0 && !try(candidates...) && original.RealTime == 0 {
-		if again := r.rerun(original, [][]faults.Fault{original.faults})[0]; again.outcome != original.outcome {
+		again := r.spawn(task{Seed: t.Seed, Timeout: t.Timeout, Save: true}, numbers(original.faults))
+		if again.outcome != original.outcome {
 			return original, "The failure does not repeat, so the program is not deterministic.\n" +
 				describeDivergence(original.scenario, again.scenario)
 		}
 		minimize.List(original.faults, func(list []faults.Fault) bool { return len(list) > 1 && try(list) })
+	}
+	if best.Timeout > 0 {
+		if best = r.spawn(task{Seed: t.Seed}, numbers(best.faults)); !best.failsLike(original) {
+			best = original
+		}
 	}
 	switch {
 	case len(best.faults) == 0:
@@ -128,12 +137,9 @@ func (r *runner) shrink(original *result) (best *result, note string) {
 }
 
 // rerun repeats a seed once for each list of faults, in parallel.
-func (r *runner) rerun(original *result, lists [][]faults.Fault) []*result {
-	t := task{Seed: original.Seed, Save: true}
-	if original.RealTime > 0 {
+func (r *runner) rerun(t task, lists [][]faults.Fault) []*result {
+	if t.RealTime > 0 {
 		t.RealTime = max(time.Until(r.realTimeEnd), time.Second)
-	} else if original.outcome == hung {
-		t.Timeout = maxBusyTime // waiting at the same line for that long is proof enough
 	}
 	results := make([]*result, len(lists))
 	var workers errgroup.Group
@@ -168,12 +174,13 @@ func actionLines(text string) []string {
 // summarize logs what the seeds have tested, and fails the test if that is nothing.
 func (r *runner) summarize() {
 	r.t.Helper()
-	tested, stalls := r.withOutcome(passed), len(r.withOutcome(stalled))
+	tested, stalls := r.withOutcome(passed), r.withOutcome(stalled)
+	inRealTime := func(x *result) bool { return x.RealTime > 0 }
 	switch {
 	case r.t.Failed(), len(r.results) == 0: // -run can exclude all seeds
-	case len(tested) == 0 && stalls > 0:
-		r.t.Error("etcdtest: nothing was tested: there is no time to run a seed in real time; " +
-			"raise -timeout or -castaway.realtime")
+	case len(stalls) > 0 && !slices.ContainsFunc(tested, inRealTime): // the stall may be where the bug is
+		r.t.Errorf("etcdtest: nothing was tested in the %d seeds that need real time: "+
+			"raise -timeout or -castaway.realtime. In seed %d, %s", len(stalls), stalls[0].Seed, stalls[0].text)
 	case len(tested) == 0:
 		r.t.Error("etcdtest: nothing was tested: each seed was skipped, or no client sent a request to its cluster")
 	default:
@@ -181,8 +188,8 @@ func (r *runner) summarize() {
 		if n := len(r.withOutcome(untested)); n > 0 {
 			text += fmt.Sprintf("\nNot tested: %d seeds that were skipped or had no request.", n)
 		}
-		if stalls > 0 {
-			text += fmt.Sprintf("\nNot tested: %d seeds for which -castaway.realtime or -timeout is too short.", stalls)
+		if n := len(stalls); n > 0 {
+			text += fmt.Sprintf("\nNot tested: %d seeds for which -castaway.realtime or -timeout is too short.", n)
 		}
 		r.t.Log(text)
 	}

@@ -3,7 +3,6 @@ package etcdtest
 import (
 	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"runtime"
@@ -15,7 +14,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
@@ -32,13 +30,17 @@ var (
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
-// seeds, Run also runs the seeds in this process.
+// seeds, Run also runs the seeds in this process. An assertion that holds for no seed at all and for each seed alone,
+// such as an upper bound on a sum, needs -castaway.isolate=false.
 //
 // A seed in which virtual time stalls, usually because a mutex is held during a request, is repeated in real time.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{seeds: seedtest.DefaultSeeds(100), faults: true, inProcess: true}, options)
 	s.members = seedtest.Members(s.members)
+	if config := s.config(); config.Validate() != nil {
+		t.Fatalf("etcdtest: %v", config.Validate())
+	}
 	r := &runner{t: t, test: test, settings: s, call: countCall(t)}
 	if ownTask != nil {
 		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
@@ -140,7 +142,7 @@ func (r *runner) runInRealTime(seeds []*result) {
 			if skip {
 				return nil
 			}
-			r.t.Run(subtestName(old.Seed)+",real-time", func(t *testing.T) {
+			r.t.Run(subtestName(old.Seed)+"/real-time", func(t *testing.T) {
 				x := r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil)
 				r.mu.Lock()
 				needed = max(needed, 2*x.elapsed)
@@ -217,16 +219,15 @@ func (r *runner) runInThisProcess() {
 			ctx, cancel := context.WithCancel(context.Background())
 			t.Cleanup(func() {
 				cancel()
+				if x.outcome, x.text = cluster.outcome(t.Skipped()); x.text != "" {
+					t.Errorf("etcdtest: %s", x.text)
+				}
+				x.summary = cluster.sim.Summary()
 				cluster.finish(seedtest.Command(r.t.Name(), seedtest.SeedFlag(seed)))
 			})
 			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })
 			cluster.startInjecting(&s, func(f faults.Fault) { x.faults = append(x.faults, f) })
 			callTest(t, r.test, cluster)
-			if err := cluster.check(); err == nil {
-				x.outcome, x.summary = passed, cluster.sim.Summary()
-			} else if !errors.Is(err, simserver.ErrNoRequests) {
-				t.Errorf("etcdtest: %v", err)
-			}
 		})
 	})
 }

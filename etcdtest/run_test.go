@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -31,6 +32,7 @@ var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests 
 type subject struct {
 	test    func(*testing.T, *etcdtest.Cluster)
 	options []etcdtest.Option
+	flags   []string
 	// after, if not nil, runs after Run.
 	after func(*testing.T)
 	fails bool
@@ -121,7 +123,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"mutex": {test: putUnderMutex, want: []string{
-		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2,real-time", "3 seeds passed",
+		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2/real-time", "3 seeds passed",
 	}},
 	"fails-in-real-time": {
 		fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
@@ -163,15 +165,17 @@ var subjects = map[string]subject{
 	},
 	"spins": {
 		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
-		want: []string{`without waiting, at run_test.go:\d+`},
+		want: []string{`without waiting at run_test.go:\d+`},
 		test: func(*testing.T, *etcdtest.Cluster) {
 			for seedsSeen.Load() == 0 {
 			}
 		},
 	},
 	"deadlocks": {
-		fails: true, want: []string{`nothing can release the mutex at run_test.go:\d+ .*\(mu.Lock\(\)\)`},
+		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
+		want: []string{`nothing releases the mutex at run_test.go:\d+ .*\(mu.Lock\(\)\)`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.EndFaults()
 			var mu sync.Mutex
 			for range 2 {
 				mu.Lock()
@@ -182,14 +186,28 @@ var subjects = map[string]subject{
 	"sleeps-under-mutex": {want: []string{"real time", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		var mu sync.Mutex
 		mu.Lock()
-		go func() {
-			time.Sleep(time.Millisecond)
-			mu.Unlock()
-		}()
+		time.AfterFunc(time.Millisecond, mu.Unlock)
 		mu.Lock()
 		cluster.EndFaults()
 		_ = put(t, cluster.Client())
 	}},
+	"stalls-after-violation": {fails: true, want: []string{"seed 0:\n.*touched with token 1"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.Lock("ledger").Touch(2)
+			if time.Now().Year() == 2000 { // only in virtual time
+				cluster.Lock("ledger").Touch(1)
+			}
+			putUnderMutex(t, cluster)
+		}},
+	"no-real-time": {
+		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"nothing was tested in the 1 seeds"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			if strings.HasSuffix(t.Name(), "seed=1") {
+				putUnderMutex(t, cluster)
+			}
+			_ = put(t, cluster.Client())
+		},
+	},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
 	"skips": {fails: true, want: []string{"nothing was tested"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		_ = put(t, cluster.Client())
@@ -204,6 +222,7 @@ var subjects = map[string]subject{
 			if err != nil {
 				t.Fatal(err)
 			}
+			defer t.Log("done")
 			cluster.WaitForFaults()
 			time.Sleep(20 * time.Second)
 			select {
@@ -272,7 +291,7 @@ func TestVerdicts(t *testing.T) {
 				t.Skip("it takes seconds to detect")
 			}
 			t.Parallel()
-			child := seedtest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects", "-test.v")
+			child := seedtest.Reexec("TestSubject/"+name, 10*time.Minute, append(s.flags, "-subjects", "-test.v")...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 			out, err := child.CombinedOutput()
 			if (err != nil) != s.fails {

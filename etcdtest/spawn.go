@@ -29,8 +29,8 @@ type result struct {
 	outcome outcome
 	// text explains the outcome, unless the test's own output does.
 	text string
-	// place is where the seed has failed. Two failures are the same if their outcomes and places are.
-	place     string
+	// places are the lines of the program that identify the failure; see failsLike.
+	places    []string
 	faults    []faults.Fault
 	narrative string
 	summary   simserver.Summary
@@ -47,13 +47,20 @@ func (x *result) isFailure() bool {
 	return x.outcome != passed && x.outcome != untested && x.outcome != stalled && x.outcome != unreached
 }
 
+// failsLike reports whether x has the failure of original: the same outcome, at the same lines.
+func (x *result) failsLike(original *result) bool {
+	return x.outcome == original.outcome && !slices.ContainsFunc(original.places, func(place string) bool {
+		return !slices.Contains(x.places, place)
+	})
+}
+
 // spawn runs a seed in a child process. Unless only is nil, it injects only the faults with these numbers.
 func (r *runner) spawn(t task, only []int) *result {
 	t.Test, t.Call = r.t.Name(), r.call
 	x := &result{task: t}
 	var err error
 	if x.Dir, err = os.MkdirTemp("", "castaway-seed-"); err != nil {
-		x.outcome, x.text = crashed, err.Error()
+		x.outcome, x.text = unstarted, err.Error()
 		return x
 	}
 	defer os.RemoveAll(x.Dir) //nolint:errcheck // temporary
@@ -65,7 +72,7 @@ func (r *runner) spawn(t task, only []int) *result {
 	err = command.Run()
 	x.elapsed = time.Since(began)
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited && !errors.Is(err, exec.ErrWaitDelay) {
-		x.outcome, x.text = crashed, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err)
+		x.outcome, x.text = unstarted, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err)
 		return x
 	}
 	x.readRecords()
@@ -159,15 +166,32 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.outcome, x.text = failed, "the race detector has found a data race"
 	case x.outcome == failed && x.text == "":
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
-		if messages := logLine.FindAllStringSubmatch(untilFailure, -1); len(messages) > 0 {
-			x.place = messages[len(messages)-1][1]
-		}
+		x.places = failurePlaces(untilFailure)
 	case x.isFailure():
-		x.place = goLine.FindString(x.text)
+		x.places = goLine.FindAllString(x.text, 1)
 	default:
 		x.failsAroundRun = !state.Success() && state.ExitCode() != abortStatus
 	}
 	x.output = cleanOutput(inside)
+}
+
+// failurePlaces returns the lines that may have failed a test, given its output until just after that. Messages of
+// t.Error look like those of t.Log, and some of those may follow. So it returns the line of the last message, and of
+// the two before it unless they occur repeatedly.
+func failurePlaces(output string) (places []string) {
+	var all []string
+	for _, match := range logLine.FindAllStringSubmatch(output, -1) {
+		all = append(all, match[1])
+	}
+	for range 3 {
+		if n := len(all); n > 0 {
+			last := all[n-1]
+			if all = slices.DeleteFunc(all, func(p string) bool { return p == last }); places == nil || len(all) == n-1 {
+				places = append(places, last)
+			}
+		}
+	}
+	return places
 }
 
 // interpretPanic completes x from a panic or a fatal error of the runtime.
@@ -181,7 +205,7 @@ func (x *result) interpretPanic(message, dump string) {
 		return
 	}
 	if f, ok := stall.ProgramFrame(all[0]); ok {
-		x.place = f.String()
+		x.places = []string{f.String()}
 	} else if x.outcome == crashed && slices.ContainsFunc(all[0].Frames, stall.IsCastaway) {
 		x.outcome, x.text = castawayBug, simserver.ErrBug.Error()+": "+x.text
 	}

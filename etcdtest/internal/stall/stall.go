@@ -19,8 +19,8 @@ import (
 
 // Stall says why virtual time does not pass.
 type Stall struct {
-	// IsBug is set for a busy loop or a deadlock. Otherwise the program may be correct in real time.
-	IsBug bool
+	// Busy is set if a goroutine never blocks. Otherwise all are blocked, and the program may be correct in real time.
+	Busy bool
 	// Text describes the cause, with lines of the program.
 	Text string
 }
@@ -47,8 +47,7 @@ func Await(now func() int64, isOver func() bool) Stall {
 			last, cpu, blockedSamples = t, cputime.Used(), 0
 			continue
 		}
-		process := stacks.Parse(stacks.All())
-		all := slices.DeleteFunc(slices.Clone(process), func(g stacks.Goroutine) bool { return g.Bubble == 0 })
+		all := slices.DeleteFunc(stacks.Parse(stacks.All()), func(g stacks.Goroutine) bool { return g.Bubble == 0 })
 		if isOver() && slices.ContainsFunc(all, waitsForOutside) {
 			if lateSamples++; lateSamples >= mutexSamples {
 				return Stall{Text: "a goroutine continues after the test"}
@@ -56,16 +55,16 @@ func Await(now func() int64, isOver func() bool) Stall {
 		}
 		if slices.ContainsFunc(all, isActive) {
 			blockedSamples = 0
-			if loops := locations(all, isLooping); len(loops) > 0 && cputime.Used()-cpu > maxBusyCPU {
-				return Stall{IsBug: true, Text: fmt.Sprintf(
-					"a goroutine has computed for %v without waiting, at %s", maxBusyCPU, loops[0])}
+			// A loop inside a library gets more time, in the hope of seeing the line of the program that drives it.
+			loops, used := locations(all, isLooping), cputime.Used()-cpu
+			if len(loops) > 0 && used > maxBusyCPU || used > 3*maxBusyCPU && slices.ContainsFunc(all, isLooping) {
+				return Stall{Busy: true, Text: fmt.Sprintf("a goroutine has computed for %v without waiting%s",
+					maxBusyCPU, at(loops))}
 			}
 			continue
 		}
 		blockedSamples++
 		switch {
-		case blockedSamples >= mutexSamples && isDeadlock(process):
-			return Stall{IsBug: true, Text: "nothing can release the mutex" + at(locations(all, waitsForMutex))}
 		case blockedSamples >= mutexSamples && slices.ContainsFunc(all, waitsForMutex):
 			return Stall{Text: describeMutex(all)}
 		case blockedSamples >= otherSamples && slices.ContainsFunc(all, waitsForOutside):
@@ -89,13 +88,30 @@ func waitsForMutex(g stacks.Goroutine) bool {
 	return strings.HasPrefix(g.State, "sync.Mutex.") || strings.HasPrefix(g.State, "sync.RWMutex.")
 }
 
-// isDeadlock reports whether the program waits for a mutex of its own, and for nothing that could end in real time.
+// deadlockSamples is how many looks at a program in real time, one per second, must show a deadlock. Stacks don't show
+// timers, which may still release a mutex.
+const deadlockSamples = 10
+
+// AwaitDeadlock returns when a program in real time has done nothing but wait for a mutex for a while, and says where.
+func AwaitDeadlock() string {
+	for samples, last := 0, ""; ; samples++ {
+		time.Sleep(time.Second)
+		all := stacks.Parse(stacks.All())
+		if where := at(locations(all, waitsForMutex)); !isDeadlock(all) || where != last {
+			samples, last = 0, where
+		} else if samples >= deadlockSamples {
+			return "nothing releases the mutex" + where
+		}
+	}
+}
+
+// isDeadlock reports whether the program waits for a mutex of its own, and for nothing else that could end.
 func isDeadlock(process []stacks.Goroutine) (found bool) {
 	for _, g := range process {
 		_, inProgram := ProgramFrame(g)
 		caller := slices.IndexFunc(g.Frames, func(f stacks.Frame) bool { return !f.IsStandard() })
 		switch {
-		case !inProgram, g.Bubble == 0 && calls(g, "testing.(*T).Run"):
+		case !inProgram, calls(g, "testing.(*T).Run"):
 		case !isProgram(g.Frames[caller]):
 			return false
 		case waitsForMutex(g):
