@@ -405,7 +405,8 @@ func TestNoRoomOnDisk(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Dir: t.TempDir(), snapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
 				dir, err := files.Open(path)
-				return smallDisk{dir, path, 36 << 20, c.hidden}, err
+				// The third snapshot needs about 35 MiB, with or without the log file that is written meanwhile.
+				return smallDisk{dir, path, 28 << 20, c.hidden}, err
 			}}
 			n, value := open(t, config), strings.Repeat("v", 1<<20)
 			var keys int64

@@ -35,6 +35,7 @@ test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/... ./server ./server/api ./server/apiv2 ./server/embed ./server/internal/admission ./linearize/model
+	$(Q)$(GO_TEST) -race -short ./etcdtest
 	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
 
 test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
