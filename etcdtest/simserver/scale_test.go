@@ -63,7 +63,7 @@ func TestScale(t *testing.T) {
 		defer c.Close()
 		test.run(t, c)
 		c.Close()
-		var out io.Writer = io.Discard
+		out := io.Discard
 		if *scaleSave != "" {
 			file, err := os.Create(*scaleSave)
 			must(t, err)
