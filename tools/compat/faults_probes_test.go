@@ -448,7 +448,7 @@ func (p *prober) memberReplaced() {
 		}
 		return len(r.Members)
 	})
-	p.record("replace: remove it again", errorOnly(learner.MemberRemove(p.ctx, p.ids[p.follower])))
+	p.record("replace: remove it again", errorOnly(p.clients[p.leader].MemberRemove(p.ctx, p.ids[p.follower])))
 	time.Sleep(6 * time.Second) // the members count as well connected
 	p.record("replace: the leader removes itself", errorOnly(p.clients[p.leader].MemberRemove(p.ctx, p.ids[p.leader])))
 	p.record("replace: put without the old leader", p.writeAgain(p.ctx, learner))
