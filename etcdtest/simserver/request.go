@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/keepalive"
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/route"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -19,50 +20,6 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server"
 )
-
-// A replica fails a request as soon as a change of leader has made it hopeless. etcd does not notice that, and what its
-// client gets instead depends on the route of the request.
-type route uint8
-
-const (
-	// localRoute: the member responds from its own state.
-	localRoute route = iota
-	// readRoute: the member asks the leader for its commit index, one round at a time. The first read fails with
-	// "leader changed" when there is a new leader, and those behind it are served by the next round.
-	readRoute
-	// leaseRoute: the member passes the request to each leader in turn, until one responds.
-	leaseRoute
-	// logRoute: the member proposes the request once. If the proposal is lost, the request times out.
-	logRoute
-)
-
-// routeOf returns how etcd serves a request.
-func routeOf(request kv.Request) route {
-	switch r := request.(type) {
-	case kv.LeaseListRequest:
-		return localRoute
-	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest:
-		return leaseRoute
-	case kv.AlarmRequest:
-		return logRoute
-	case kv.RangeRequest:
-		if r.Serializable {
-			return localRoute
-		}
-	case kv.TxnRequest:
-		needsQuorum := func(op kv.Request) bool {
-			r, isRange := op.(kv.RangeRequest)
-			return !isRange || !r.Serializable
-		}
-		if !slices.ContainsFunc(r.Success, needsQuorum) && !slices.ContainsFunc(r.Failure, needsQuorum) {
-			return localRoute
-		}
-	}
-	if kv.ReadOnly(request) {
-		return readRoute
-	}
-	return logRoute
-}
 
 // etcdTimeout returns the time after which etcd gives up a request.
 func etcdTimeout(c *raftsim.Config) unit.Time { return 5*unit.Second + 2*c.Timing.Election.Min }
@@ -92,8 +49,8 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 		return nil, err
 	}
 	c := m.cluster
-	call := &pendingCall{ctx: ctx, member: m, request: request, route: routeOf(request)}
-	if _, isRange := request.(kv.RangeRequest); call.route == localRoute && !isRange {
+	call := &pendingCall{ctx: ctx, member: m, request: request, route: route.Of(request)}
+	if _, isRange := request.(kv.RangeRequest); call.route == route.Local && !isRange {
 		return m.readLocally(ctx, request)
 	}
 	call.client, call.label = identifyClient(ctx)
@@ -143,7 +100,7 @@ type pendingCall struct {
 	member        *Member
 	client, label string
 	request       kv.Request
-	route         route
+	route         route.Route
 	began         unit.Time
 	// delayed is set if the request has waited for a leader or was aborted, so that the simulator won't time it out in
 	// time. expired is set once its time is up, and done once it has an outcome.
@@ -170,7 +127,7 @@ func (c *pendingCall) send(at unit.Time) {
 	m := c.member
 	switch {
 	case c.ctx.Err() != nil: // for example, a paused client's request arrived together with its cancellation
-	case m.up && m.leader == 0 && (c.route == logRoute || c.route == leaseRoute) && m.cluster.config.Options.Forward:
+	case m.up && m.leader == 0 && m.cluster.config.Options.Forward && (c.route == route.Log || c.route == route.Lease):
 		m.waiting, c.delayed = append(m.waiting, c), true
 	default:
 		_, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
@@ -207,7 +164,7 @@ func (c *pendingCall) stopWaiting() bool {
 // client.
 func (c *pendingCall) expire() {
 	c.expired = true
-	if c.stopWaiting() && c.route == logRoute {
+	if c.stopWaiting() && c.route == route.Log {
 		c.member.failedProposals++
 		c.fail(kv.ErrDeadlineExceeded) // it was never proposed, and clientv3 sends it again
 	} else if c.delayed {
@@ -220,9 +177,9 @@ func (c *pendingCall) timeOut() {
 	m, err := c.member, kv.ErrTimeout
 	switch {
 	case c.done || !m.up:
-	case c.route == leaseRoute && m.leader == 0:
+	case c.route == route.Lease && m.leader == 0:
 		err = kv.ErrNoLeader
-	case c.route == logRoute:
+	case c.route == route.Log:
 		m.failedProposals++
 		switch waited := m.cluster.world.Now() - c.began; {
 		case c.began < m.electedAt && m.electedAt < c.began+2*m.cluster.config.Timing.Election.Min:
@@ -263,11 +220,11 @@ func (c *pendingCall) handleEvent(e *trace.Event) bool {
 func (c *pendingCall) arrive() {
 	switch m := c.member; {
 	case c.done || !m.up:
-	case c.route == readRoute && !c.delayed:
+	case c.route == route.Read && !c.delayed:
 		if m.firstRead == nil || m.firstRead.began+m.cluster.requestTimeout < c.began {
 			m.firstRead = c
 		}
-	case c.route == leaseRoute:
+	case c.route == route.Lease:
 		c.respondAsIsolatedLeader()
 	}
 }
@@ -305,7 +262,7 @@ func (c *pendingCall) refuse(err error) {
 		c.delayed = true
 		if c.expired {
 			c.timeOut()
-		} else if !c.done && c.route != logRoute && c != m.firstRead {
+		} else if !c.done && c.route != route.Log && c != m.firstRead {
 			c.send(m.cluster.world.Now() + 1)
 		}
 	case notLeader:
