@@ -1,8 +1,8 @@
 // Package watchstream serves the watch stream of a real client from simulated watches.
 //
 // Each watcher is a separate simulated watch, so that the trace shows which events each watcher received. Separate
-// watches have separate latencies, but a real stream keeps its order. So each response is delivered a constant time after
-// it was sent, about the longest latency, and watchers are announced in the order of the client's requests.
+// watches have separate latencies, but a real stream keeps its order. So each response is delivered a constant time
+// after it was sent, about the longest latency, and watchers are announced in the order of the client's requests.
 package watchstream
 
 import (
