@@ -1,6 +1,7 @@
 package simserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -102,11 +103,7 @@ func (c *Cluster) findViolation() (violation string, err error) {
 	if c.failure != nil {
 		return "", c.failure
 	}
-	defer func() {
-		if c.failure != nil {
-			err = c.failure
-		}
-	}()
+	defer func() { err = cmp.Or(c.failure, err) }()
 	defer catchSpoolError(&c.failure)
 	w := c.world
 	c.advanceChecker()

@@ -47,11 +47,8 @@ func newClientSlots(name string) *clientSlots {
 
 // isClientName reports whether a scenario can have a client of that name, which must not be a keyword, for example.
 func isClientName(name string) bool {
-	if action.CheckClientName(name) != nil {
-		return false
-	}
 	_, err := scenario.Parse("castaway 1\nclient " + name + " manual\nrun 1s")
-	return err == nil
+	return err == nil && action.CheckClientName(name) == nil
 }
 
 // addSlot adds a simulated client for x. It skips the names that the world already has, for example from a scenario.
