@@ -70,9 +70,9 @@ func (c testCluster) execute(text string) {
 	synctest.Wait()
 }
 
-// clientContext returns the context of a request from c1, with additional pairs of metadata.
-func (c testCluster) clientContext(pairs ...string) context.Context {
-	return metadata.NewIncomingContext(c.t.Context(), metadata.Pairs(append(pairs, server.ClientKey, "c1")...))
+// clientContext returns the context of a request from c1.
+func (c testCluster) clientContext() context.Context {
+	return metadata.NewIncomingContext(c.t.Context(), metadata.Pairs(server.ClientKey, "c1"))
 }
 
 func (c testCluster) put(member raft.ID, key string) error {
