@@ -179,20 +179,27 @@ func (r *runner) summarize() {
 	switch {
 	case r.t.Failed(), len(r.results) == 0: // -run can exclude all seeds
 	case len(stalls) > 0 && !slices.ContainsFunc(tested, inRealTime): // the stall may be where the bug is
-		r.t.Errorf("etcdtest: nothing was tested in the %d seeds that need real time: "+
-			"raise -timeout or -castaway.realtime. In seed %d, %s", len(stalls), stalls[0].Seed, stalls[0].text)
+		r.t.Errorf("etcdtest: nothing was tested in the seeds that need real time: "+
+			"raise -timeout or -castaway.realtime. In seed %d, %s", stalls[0].Seed, stalls[0].text)
 	case len(tested) == 0:
 		r.t.Error("etcdtest: nothing was tested: each seed was skipped, or no client sent a request to its cluster")
 	default:
 		text := formatSummary(tested)
 		if n := len(r.withOutcome(untested)); n > 0 {
-			text += fmt.Sprintf("\nNot tested: %d seeds that were skipped or had no request.", n)
+			text += fmt.Sprintf("\nNot tested: %s, skipped or without requests.", formatCount(n, "seed"))
 		}
 		if n := len(stalls); n > 0 {
-			text += fmt.Sprintf("\nNot tested: %d seeds for which -castaway.realtime or -timeout is too short.", n)
+			text += fmt.Sprintf("\nNot tested: %s, for lack of real time (-castaway.realtime).", formatCount(n, "seed"))
 		}
 		r.t.Log(text)
 	}
+}
+
+func formatCount(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
 }
 
 // formatSummary says what the program has experienced in seeds that have passed.
@@ -201,7 +208,8 @@ func formatSummary(results []*result) string {
 	for _, x := range results {
 		requests, numFaults = requests+x.summary.Requests, numFaults+len(x.faults)
 	}
-	text := fmt.Sprintf("etcdtest: %d seeds passed, with %d requests and %d faults.", len(results), requests, numFaults)
+	text := fmt.Sprintf("etcdtest: %s passed, with %s and %s.",
+		formatCount(len(results), "seed"), formatCount(requests, "request"), formatCount(numFaults, "fault"))
 	if numFaults == 0 {
 		return text + " To test faults, let the test take longer, or call WaitForFaults."
 	}

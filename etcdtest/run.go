@@ -96,6 +96,10 @@ func (r *runner) runIsolated() {
 	r.t.Helper()
 	queue := seedtest.NewQueue(r.t, r.settings.seeds)
 	queue.RunSubtests(r.t, func(t *testing.T, seed uint64) {
+		if r.isOutOfTime() {
+			queue.StopAt(seed)
+			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)
+		}
 		x := &result{task: task{Seed: seed}, outcome: stalled}
 		if !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
@@ -108,9 +112,17 @@ func (r *runner) runIsolated() {
 	if r.failure != nil || len(stalls) == 0 {
 		return
 	}
-	r.t.Logf("etcdtest: virtual time stalls in %d seeds, so they run in real time. In seed %d, %s.",
+	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds run in real time. In seed %d, %s.",
 		len(stalls), stalls[0].Seed, stalls[0].text)
 	r.runInRealTime(stalls)
+}
+
+// isOutOfTime reports whether another seed would risk the timeout of go test, which would end all tests.
+func (r *runner) isOutOfTime() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	deadline, ok := r.t.Deadline()
+	return ok && slices.ContainsFunc(r.results, func(x *result) bool { return time.Until(deadline) < 2*x.elapsed })
 }
 
 // alwaysStalls reports whether the first seeds have all stalled, so that trying more in virtual time is a waste.

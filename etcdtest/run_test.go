@@ -91,7 +91,7 @@ var subjects = map[string]subject{
 		_ = put(t, client)
 	}},
 	"spins-afterwards": {
-		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seeds passed"},
+		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seed passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx := t.Context()
 			go func() {
@@ -134,7 +134,7 @@ var subjects = map[string]subject{
 	},
 	"outside-channel": {
 		slow: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
-		want: []string{"channel that was made outside the test at run_test.go", "1 seeds passed"},
+		want: []string{"channel that was made outside the test at run_test.go", "1 seed passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			go func() { <-initChannel }()
 			_ = put(t, cluster.Client())
@@ -200,7 +200,7 @@ var subjects = map[string]subject{
 			putUnderMutex(t, cluster)
 		}},
 	"no-real-time": {
-		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"nothing was tested in the 1 seeds"},
+		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"nothing was tested in the seeds"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.HasSuffix(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)

@@ -116,6 +116,9 @@ func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
 		long := g
 		if long.maxTTL = maxTTL; len(long.leases()) > 0 {
 			f := long.leaseOutage()
+			if rng.IntN(3) == 0 { // outlasts a limited number of retries too
+				f.Length = max(f.Length, min(i.remaining(), time.Minute))
+			}
 			f.Number, f.Kind, i.leaseOutageFrom = number, LeaseOutage, 0
 			return f, true
 		}

@@ -105,6 +105,9 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 		return false
 	}
 	n.count++
+	if k := len(n.notable); k >= 2 && x.text == n.notable[k-1].text && x.text == n.notable[k-2].text {
+		isNotable = false // a retry loop must not crowd out everything else
+	}
 	if x.number = n.count; isNotable && len(n.notable) < maxNotable {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
@@ -158,8 +161,8 @@ func (n *narrative) String() string {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
 		}
-		if len(x.text) > maxLineBytes {
-			x.text = strings.ToValidUTF8(x.text[:maxLineBytes], "") + "…"
+		if n := len(x.text); n > maxLineBytes { // the end has the result
+			x.text = strings.ToValidUTF8(x.text[:maxLineBytes/2]+"…"+x.text[n-maxLineBytes/2:], "")
 		}
 		text.WriteString(scenario.FormatTraceLine(x.event.Time, x.text) + "\n")
 	}
