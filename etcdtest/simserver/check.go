@@ -121,7 +121,7 @@ func (c *Cluster) findViolation() (violation string, err error) {
 	}
 	switch v := check.Run(w); v.Result { // it explains more, and covers a custom state machine
 	case linearize.Linearizable:
-		return "", nil
+		return describeSuspicion(suspicion, c.consistentUntil), nil
 	case linearize.Violation:
 		return v.Reason(), nil
 	default:
