@@ -191,14 +191,16 @@ var subjects = map[string]subject{
 		cluster.EndFaults()
 		_ = put(t, cluster.Client())
 	}},
-	"stalls-after-violation": {fails: true, want: []string{"seed 0:\n.*touched with token 1"},
+	"stalls-after-violation": {
+		fails: true, want: []string{"seed 0:\n.*touched with token 1"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.Lock("ledger").Touch(2)
 			if time.Now().Year() == 2000 { // only in virtual time
 				cluster.Lock("ledger").Touch(1)
 			}
 			putUnderMutex(t, cluster)
-		}},
+		},
+	},
 	"no-real-time": {
 		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"nothing was tested in the seeds"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {

@@ -186,7 +186,8 @@ func failurePlaces(output string) (places []string) {
 	for range 3 {
 		if n := len(all); n > 0 {
 			last := all[n-1]
-			if all = slices.DeleteFunc(all, func(p string) bool { return p == last }); places == nil || len(all) == n-1 {
+			all = slices.DeleteFunc(all, func(p string) bool { return p == last })
+			if places == nil || len(all) == n-1 {
 				places = append(places, last)
 			}
 		}

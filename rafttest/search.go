@@ -14,10 +14,10 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 

@@ -587,7 +587,7 @@ func TestStallDoesNotExpireLeases(t *testing.T) {
 		if synctest.Wait(); count(t, n, "renewed") != 1 || count(t, n, "abandoned") != 0 {
 			t.Error("only the abandoned lease should have expired")
 		}
-		time.Sleep(2)
+		time.Sleep(2 * time.Nanosecond)
 		if synctest.Wait(); count(t, n, "renewed") != 0 {
 			t.Error("the renewed lease did not expire on time")
 		}

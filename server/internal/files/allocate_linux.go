@@ -11,7 +11,7 @@ func allocate(f *os.File, size int64) { _ = syscall.Fallocate(int(f.Fd()), 0, 0,
 // syncData makes the content of f durable, but not its modification time.
 func syncData(f *os.File) error {
 	for {
-		if err := syscall.Fdatasync(int(f.Fd())); err != syscall.EINTR { //nolint:errorlint // a bare errno
+		if err := syscall.Fdatasync(int(f.Fd())); err != syscall.EINTR {
 			return os.NewSyscallError("fdatasync "+f.Name(), err)
 		}
 	}

@@ -49,6 +49,9 @@ func (s *suite) writeJUnit(w io.Writer) error {
 			c.Time, c.Output = formatJUnitTime(r.elapsed), r.output
 		}
 		switch {
+		case r == nil && i == 0 && status == statusUntested:
+			c.Error = &junitMessage{Message: labelNotRun}
+			suite.Errors++
 		case r == nil:
 			c.Skipped = &junitMessage{Message: labelNotRun}
 			suite.Skipped++

@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -119,7 +120,7 @@ func (s *session) checkSchedule(r *result) {
 	s.cluster.Observe(func(w *raftsim.World) {
 		if len(r.faults) == 0 { // it is normal that random faults wait in vain
 			for _, trigger := range w.PendingTriggers() {
-				r.note("%v: this never happened", trigger)
+				r.report(statusUntested, "not all was tested: `%v` never happened", trigger)
 			}
 		}
 		if s.file == nil {
@@ -150,7 +151,7 @@ func (s *session) checkExpectations(r *result) (verdictIsExpected bool) {
 			r.report(statusFailed, "an expectation does not hold: %s", e.Text)
 		}
 	}
-	return replay.OK()
+	return replay.OK() && replay.OverallResult() != linearize.Linearizable
 }
 
 // replay runs the session again in virtual time, with the expectations of FILE.

@@ -133,7 +133,7 @@ func TestSessionStatus(t *testing.T) {
 		{name: "a line that is too long", console: strings.Repeat("x", 2*maxCommandBytes), puts: 3, want: statusInvalid},
 		{
 			name: "a condition that is never met", console: "when op-arrived of txn drop response", puts: 3,
-			want: statusPassed, finding: "this never happened",
+			want: statusUntested, finding: "never happened",
 		},
 		{
 			name: "expectations hold", args: "FILE", puts: 5, want: statusPassed, finding: "expect value k v: holds",
