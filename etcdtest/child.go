@@ -28,9 +28,9 @@ const taskEnv = "CASTAWAY_ETCDTEST_TASK"
 
 // task tells a child process what to run. Flags select the seed's faults.
 type task struct {
-	// Test is the name of the test, and Call says which of its calls of Run is meant, from 1.
+	// Test is the name of the test, and Call says which of its calls of Run is meant; see identifyCall.
 	Test string
-	Call int
+	Call string
 	Seed uint64
 	// NoSeed makes Run return at once.
 	NoSeed bool

@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"path"
 	"runtime"
 	"slices"
 	"sync"
@@ -41,7 +42,7 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	if config := s.config(); config.Validate() != nil {
 		t.Fatalf("etcdtest: %v", config.Validate())
 	}
-	r := &runner{t: t, test: test, settings: s, call: countCall(t)}
+	r := &runner{t: t, test: test, settings: s, call: identifyCall(t)}
 	if ownTask != nil {
 		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
 			runChild(t, test, &s)
@@ -61,17 +62,26 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	r.summarize()
 }
 
-// calls counts the calls of Run by each test that is running.
+// calls holds the calls of Run by the tests that are running.
 var calls sync.Map
 
-// countCall returns the number of this call of Run among those of t, from 1.
-func countCall(t *testing.T) int {
-	count, known := calls.LoadOrStore(t, new(0))
-	if !known {
-		t.Cleanup(func() { calls.Delete(t) })
+// identifyCall returns the lines that lead to this call of Run, by which a child process recognizes it. Calls in a loop
+// have the same lines, and over a map not even the same order, so the second of them fails the test.
+func identifyCall(t *testing.T) (lines string) {
+	t.Helper()
+	for skip := 2; ; skip++ {
+		_, file, line, ok := runtime.Caller(skip)
+		if !ok {
+			break
+		}
+		lines += fmt.Sprint(path.Base(file), ":", line, " ")
 	}
-	*count.(*int)++
-	return *count.(*int)
+	key := [2]any{t, lines}
+	if _, repeated := calls.LoadOrStore(key, nil); repeated {
+		t.Fatal("etcdtest: Run is called in a loop: give each call a subtest of its own, with t.Run")
+	}
+	t.Cleanup(func() { calls.Delete(key) })
+	return lines
 }
 
 // runner is the state of one call of Run in the parent process.
@@ -79,7 +89,7 @@ type runner struct {
 	t        *testing.T
 	test     func(*testing.T, *Cluster)
 	settings settings
-	call     int
+	call     string
 	// realTimeEnd is when the time for seeds in real time is over.
 	realTimeEnd time.Time
 

@@ -210,6 +210,32 @@ var subjects = map[string]subject{
 			_ = put(t, cluster.Client())
 		},
 	},
+	"loop": {
+		fails: true, want: []string{"called in a loop"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			_ = put(t, cluster.Client())
+		},
+		after: func(t *testing.T) {
+			for range 2 {
+				etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) { _ = put(t, cluster.Client()) }, etcdtest.Seeds(1))
+			}
+		},
+	},
+	"watches-everything": {
+		fails: true, options: []etcdtest.Option{only(faults.Compaction)}, want: []string{"the watch has ended"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			watch := cluster.Client().Watch(t.Context(), "", clientv3.WithPrefix())
+			go func() {
+				for r := range watch {
+					if r.CompactRevision != 0 {
+						t.Error("the watch has ended")
+					} else if key := string(r.Events[0].Kv.Key); key != "k" {
+						panic("a foreign key: " + key)
+					}
+				}
+			}()
+			putForAMinute(t, cluster, func() {})
+		},
+	},
 	"no-requests": {fails: true, want: []string{"nothing was tested"}, test: func(*testing.T, *etcdtest.Cluster) {}},
 	"skips": {fails: true, want: []string{"nothing was tested"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		_ = put(t, cluster.Client())

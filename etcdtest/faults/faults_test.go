@@ -118,7 +118,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 				if f.Begin == "" && (k.kind != Partition || members > 1) {
 					t.Errorf("%d members: no %s", members, k.kind)
 				}
-				for _, command := range append(strings.Split(f.Begin, "; "), f.End) {
+				for _, command := range strings.Split(f.Begin+"; "+f.End, "; ") {
 					if err := c.Exec(command); command != "" && err != nil {
 						t.Errorf("%d members: %s: %v", members, command, err)
 					}

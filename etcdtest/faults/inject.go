@@ -17,7 +17,7 @@ type Fault struct {
 	// Number is the fault's position in the seed's sequence, from 1.
 	Number int
 	Kind   Kind
-	// Begin and End are commands for simserver.Cluster.Exec. Begin can have several, separated by "; ". End is "" if
+	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
 	// none is needed.
 	Begin, End string
 	// Length is the time from Begin to End.
@@ -140,15 +140,23 @@ func (i *injector) run(ctx context.Context, f Fault, enabled bool) bool {
 	if !enabled {
 		return sleep(ctx, f.Length)
 	}
-	end := time.Now().Add(f.Length)
-	for command := range strings.SplitSeq(f.Begin, "; ") {
-		_ = i.cluster.Exec(command) // fails if the client has just left, or the cluster has stopped
-	}
-	if !sleep(ctx, time.Until(end)) {
+	// The last command comes exactly on time, so that later faults don't depend on how long the others take.
+	const leadTime = 200 * time.Millisecond
+	end, commands := time.Now().Add(f.Length), strings.Split(f.End, "; ")
+	last := len(commands) - 1
+	return i.execAt(ctx, time.Now(), strings.Split(f.Begin, "; ")) &&
+		i.execAt(ctx, end.Add(-leadTime), commands[:last]) && i.execAt(ctx, end, commands[last:])
+}
+
+// execAt executes commands at a time. It returns false if ctx ends first.
+func (i *injector) execAt(ctx context.Context, at time.Time, commands []string) bool {
+	if !sleep(ctx, time.Until(at)) {
 		return false
 	}
-	if f.End != "" {
-		_ = i.cluster.Exec(f.End) // fails only if the cluster has stopped
+	for _, command := range commands {
+		if command != "" {
+			_ = i.cluster.Exec(command) // fails if the client has just left, or the cluster has stopped
+		}
 	}
 	return true
 }

@@ -238,9 +238,9 @@ func (g *generator) compaction() Fault {
 		return Fault{}
 	}
 	// A client in another process reconnects under a new name.
-	begin := "partition client " + pick(g, []string{client, client, "all"}) + "; disconnect " + client
-	if !g.WatchesNeighbour { // a program that watches all keys may not expect those of others
-		begin += "; pass-revisions"
+	who, end := pick(g, []string{client, client, "all"}), "pass-revisions; compact; heal"
+	if g.WatchesNeighbour { // such a program may not expect foreign keys, so its own writes must let revisions pass
+		who, end = client, "compact; heal"
 	}
-	return g.lasting(begin+"; compact", "heal")
+	return g.lasting("partition client "+who+"; disconnect "+client, end)
 }

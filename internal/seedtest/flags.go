@@ -66,7 +66,7 @@ func (f *faultNumbers) Set(value string) error {
 	if value == "" {
 		return nil
 	}
-	for field := range strings.SplitSeq(value, ",") {
+	for field := range strings.SplitSeq(strings.Replace(value, "none", "0", 1), ",") {
 		n, err := strconv.Atoi(field)
 		if err != nil {
 			return errors.New("expected numbers separated by commas, such as 2,5")
