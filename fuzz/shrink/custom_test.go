@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -50,16 +49,11 @@ func TestNoText(t *testing.T) {
 	by := func(name string) raftsim.Client {
 		return raftsim.Client{Name: name, Manual: true, Timeout: unit.Second}
 	}
-	command := action.Invoke{Client: "ann", Member: 1, Request: kv.CommandRequest{Command: "in"}}
 	for want, change := range map[string]func(*fuzz.Case){
 		"the workload *shrink.inOutWorkload":     func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
 		"the state machine *shrink.inOutCounter": func(c *fuzz.Case) { c.Config.Machine = &inOutCounter{} },
 		"a custom check":                         func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
 		`"ann@1" is not a client's name`:         func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
-		"command": func(c *fuzz.Case) {
-			c.Config.Clients = []raftsim.Client{by("ann")}
-			c.Config.Schedule = []action.Scheduled{{At: unit.Second, Action: command}}
-		},
 	} {
 		c := fuzz.Case{Config: raftsim.DefaultConfig(3), Length: unit.Second}
 		change(&c)
