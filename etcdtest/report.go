@@ -5,10 +5,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
@@ -142,14 +141,11 @@ func (r *runner) rerun(t task, lists [][]faults.Fault) []*result {
 		t.RealTime = max(time.Until(r.realTimeEnd), time.Second)
 	}
 	results := make([]*result, len(lists))
-	var workers errgroup.Group
+	var workers sync.WaitGroup
 	for i, list := range lists {
-		workers.Go(func() error {
-			results[i] = r.spawn(t, numbers(list))
-			return nil
-		})
+		workers.Go(func() { results[i] = r.spawn(t, numbers(list)) })
 	}
-	_ = workers.Wait() // they return no errors
+	workers.Wait()
 	return results
 }
 

@@ -39,8 +39,8 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	t.Helper()
 	s := applyOptions(t, settings{seeds: seedtest.DefaultSeeds(100), faults: true, inProcess: true}, options)
 	s.members = seedtest.Members(s.members)
-	if config := s.config(); config.Validate() != nil {
-		t.Fatalf("etcdtest: %v", config.Validate())
+	if err := new(s.config()).Validate(); err != nil {
+		t.Fatalf("etcdtest: %v", err)
 	}
 	r := &runner{t: t, test: test, settings: s, call: identifyCall(t)}
 	if ownTask != nil {
@@ -114,9 +114,11 @@ func (r *runner) runIsolated() {
 		if !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
 		}
-		if !r.add(t, x) {
+		if x.isFailure() {
 			queue.StopAt(seed)
 		}
+		r.add(x)
+		endSubtest(t, x)
 	})
 	stalls := r.withOutcome(stalled)
 	if r.failure != nil || len(stalls) == 0 {
@@ -170,7 +172,8 @@ func (r *runner) runInRealTime(seeds []*result) {
 				needed = max(needed, 2*x.elapsed)
 				r.results = slices.DeleteFunc(r.results, func(x *result) bool { return x == old })
 				r.mu.Unlock()
-				r.add(t, x)
+				r.add(x)
+				endSubtest(t, x)
 			})
 			return nil
 		})
@@ -178,23 +181,29 @@ func (r *runner) runInRealTime(seeds []*result) {
 	_ = workers.Wait() // they return no errors
 }
 
-// add records the result of a seed, and gives its subtest t the same status. It returns false if the seed has failed.
-func (r *runner) add(t *testing.T, x *result) (ok bool) {
+// add records the result of a seed.
+func (r *runner) add(x *result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	switch {
+	case !x.isFailure():
+		r.results = append(r.results, x)
+	case r.failure == nil || x.Seed < r.failure.Seed:
+		r.failure = x
+	}
+}
+
+// endSubtest gives the subtest of a seed the status of its result. The output of a failure is left to reportFailure.
+func endSubtest(t *testing.T, x *result) {
 	if x.isFailure() {
-		if t.Fail(); r.failure == nil || x.Seed < r.failure.Seed {
-			r.failure = x
-		}
-		return false
+		t.FailNow()
 	}
 	if testing.Verbose() {
 		fmt.Fprint(t.Output(), x.output) //nolint:errcheck // a log
 	}
-	if r.results = append(r.results, x); x.outcome != passed {
-		defer t.SkipNow()
+	if x.outcome != passed {
+		t.SkipNow()
 	}
-	return true
 }
 
 // withOutcome returns the results with the given outcome, in the order of their seeds.

@@ -138,8 +138,6 @@ var (
 	// logLine matches the start of a message of t.Log or t.Error, and captures its file and line.
 	logLine = regexp.MustCompile(`(?m)^ {4}(\S+\.go:\d+): `)
 	indent  = regexp.MustCompile(`(?m)^ {4}`)
-	// panicLine matches the start of what the runtime prints when it ends a process.
-	panicLine = regexp.MustCompile(`(?m)^(panic|fatal error): `)
 	// goLine matches a file and line.
 	goLine = regexp.MustCompile(`\S+\.go:\d+`)
 )
@@ -159,7 +157,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	case x.outcome == castawayBug:
 	case !ended && panicked:
 		x.interpretPanic(message, dump)
-		inside = inside[:panicLine.FindStringIndex(inside)[0]]
+		inside = stacks.BeforePanic(inside)
 	case !ended:
 		x.outcome, x.text = crashed, fmt.Sprintf("the process has ended during the test (%v)", state)
 	case !x.isFailure() && strings.Contains(inside, "WARNING: DATA RACE"):

@@ -92,24 +92,16 @@ func (c *Cluster) nameConnection(member raft.ID, next func() string) string {
 
 // Join adds the named client to the simulation, so that faults can target it before its first request.
 func (c *Cluster) Join(client string) error {
-	joined := make(chan error, 1)
-	c.submit(input{client: client, schedule: func(unit.Time) {
+	return c.submitAndWait(input{client: client}, func(unit.Time) error {
 		if c.clients[client] != nil {
-			joined <- nil
-			return
+			return nil
 		}
 		number, err := c.acquireSlot(client)
 		if err == nil {
 			c.releaseSlot(client, number)
 		}
-		joined <- err
-	}})
-	select {
-	case err := <-joined:
 		return err
-	case <-c.closing:
-		return errRunEnded
-	}
+	})
 }
 
 // acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client clientName. It adds
@@ -224,5 +216,5 @@ func metadataValue(ctx context.Context, key string) string {
 	return ""
 }
 
-// errRunEnded is returned to clients when the simulation has stopped at a safety violation or has been closed.
+// errRunEnded is returned to clients when the simulation has stopped at a safety violation, or can't read its records.
 var errRunEnded = errors.New("castaway: the run has ended")

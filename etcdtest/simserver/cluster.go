@@ -135,19 +135,25 @@ func (c *Cluster) Observe(f func(*raftsim.World)) {
 // Do executes an action, such as a fault, and waits for it. It returns the errors of raftsim.World.Schedule, or
 // server.ErrStopped.
 func (c *Cluster) Do(a action.Action) error {
-	scheduled := make(chan error, 1)
-	c.submit(input{content: a.String(), schedule: func(at unit.Time) {
-		var err error
+	return c.submitAndWait(input{content: a.String()}, func(at unit.Time) error {
 		for _, part := range c.expandToSlots(a) {
-			if err == nil {
-				err = c.world.Schedule(action.Scheduled{At: at, Action: part})
+			if err := c.world.Schedule(action.Scheduled{At: at, Action: part}); err != nil {
+				return err
 			}
 		}
-		scheduled <- err
-	}})
+		return nil
+	})
+}
+
+// submitAndWait submits in with the given schedule function, and waits until the simulation has executed what that has
+// scheduled for the present. It returns the error of schedule, or server.ErrStopped.
+func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) error {
+	done := make(chan error, 1)
+	in.schedule = func(at unit.Time) { done <- schedule(at) }
+	c.submit(in)
 	select {
-	case err := <-scheduled:
-		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until it has executed the action
+	case err := <-done:
+		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until then
 		return err
 	case <-c.closing:
 		return server.ErrStopped

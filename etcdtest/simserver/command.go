@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
@@ -32,11 +33,9 @@ import (
 // It returns an error if the command is invalid. An action that is impossible at the moment is skipped, which is no
 // error.
 func (c *Cluster) Exec(command string) error {
-	var members []raft.ID
-	c.Observe(func(w *raftsim.World) { members = w.MemberIDs() })
 	switch words := strings.Fields(command); {
 	case len(words) >= 2 && words[0] == "partition" && words[1] == "client":
-		return c.partitionClient(words[2:], members)
+		return c.partitionClient(words[2:], c.memberIDs())
 	case slices.Equal(words, []string{"pass-revisions"}):
 		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
 		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
@@ -45,11 +44,21 @@ func (c *Cluster) Exec(command string) error {
 		c.Compact()
 		return nil
 	}
-	a, err := scenario.ParseAction(command, len(members))
+	a, err := c.ParseAction(command)
 	if err != nil {
 		return err
 	}
 	return c.Do(a)
+}
+
+// ParseAction parses an action of the scenario language, such as "crash S2", as Exec does.
+func (c *Cluster) ParseAction(text string) (action.Action, error) {
+	return scenario.ParseAction(text, len(c.memberIDs()))
+}
+
+func (c *Cluster) memberIDs() (ids []raft.ID) {
+	c.Observe(func(w *raftsim.World) { ids = w.MemberIDs() })
+	return ids
 }
 
 // allClients stands for every real client in a link.
@@ -83,14 +92,12 @@ func (c *Cluster) partitionClient(args []string, members []raft.ID) error {
 		}
 		members, from = chosen, strings.Join(args[1:], " ")
 	}
-	done := make(chan error, 1)
-	c.submit(input{client: client, content: "partition", schedule: func(at unit.Time) {
+	return c.submitAndWait(input{client: client, content: "partition"}, func(at unit.Time) error {
 		subject := client + " is"
 		if client == allClients {
 			subject = "all clients are"
 		} else if !c.hasClient(client) {
-			done <- fmt.Errorf("partition client: there is no client %q", client)
-			return
+			return fmt.Errorf("partition client: there is no client %q", client)
 		}
 		for _, id := range members {
 			c.partitions[link{client, id}] = true
@@ -99,14 +106,8 @@ func (c *Cluster) partitionClient(args []string, members []raft.ID) error {
 			c.updateConn(x)
 		}
 		c.narrative.addText(at, subject+" partitioned from "+from)
-		done <- nil
-	}})
-	select {
-	case err := <-done:
-		return err
-	case <-c.closing:
-		return server.ErrStopped
-	}
+		return nil
+	})
 }
 
 // hasClient reports whether a real client has joined or is connected.

@@ -187,25 +187,18 @@ func (m *Member) MoveLeader(ctx context.Context, member uint64) error {
 // act calls decide with the member's view, in the order of the cluster's inputs, and executes the action that it
 // returns, if any. name orders simultaneous calls.
 func (m *Member) act(ctx context.Context, name string, decide func(membership.View) (action.Action, error)) error {
-	c, done := m.cluster, make(chan error, 1)
 	client, label := identifyClient(ctx)
-	c.submit(input{member: m.id, client: client, label: label, content: name, schedule: func(at unit.Time) {
+	in := input{member: m.id, client: client, label: label, content: name}
+	return m.cluster.submitAndWait(in, func(at unit.Time) error {
 		if !m.up {
-			done <- server.ErrStopped
-			return
+			return server.ErrStopped
 		}
 		a, err := decide(m.view())
-		if a != nil {
-			err = c.world.Schedule(action.Scheduled{At: at, Action: a})
+		if a == nil {
+			return err
 		}
-		done <- err
-	}})
-	select {
-	case err := <-done:
-		return err
-	case <-c.closing:
-		return server.ErrStopped
-	}
+		return m.cluster.world.Schedule(action.Scheduled{At: at, Action: a})
+	})
 }
 
 // await blocks until condition is true. It passes the member's replica, which is nil while a removed member lingers. It

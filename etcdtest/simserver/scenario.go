@@ -178,28 +178,3 @@ func (c *Cluster) ScenarioSince(after unit.Time) (Update, error) {
 // errTooLongToFollow is returned by ScenarioSince if there are too many actions.
 var errTooLongToFollow = fmt.Errorf("the cluster is still running, but the playground can't catch up with "+
 	"more than %d requests or %d MiB at once", scenario.MaxLines, scenario.MaxBytes>>20)
-
-// ParseAction parses text, such as "crash S2", in the context of the run, so that it can refer to the members and
-// clients that were added since the start.
-func (c *Cluster) ParseAction(text string) (action.Action, error) {
-	c.mu.Lock()
-	config := c.world.Config()
-	var changes []action.Scheduled
-	for _, a := range config.Schedule {
-		if _, changesMembers := action.Innermost(a.Action).(action.Reconfigure); changesMembers {
-			changes = append(changes, action.Scheduled{Action: a.Action})
-		}
-	}
-	c.mu.Unlock()
-	config.Schedule = changes
-	run, err := scenario.Parse(scenario.Describe(&config, unit.Second, ""))
-	if err == nil {
-		run, err = run.WithAction(unit.Second, text)
-	}
-	if problem, ok := errors.AsType[*scenario.Error](err); ok {
-		return nil, errors.New(problem.Text) // omit the line number, because text is a single line
-	} else if err != nil {
-		return nil, err
-	}
-	return run.Config().Schedule[len(changes)].Action, nil
-}

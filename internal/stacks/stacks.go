@@ -119,6 +119,9 @@ func All() []byte {
 // panicLine matches the start of the Go runtime's message for a panic or fatal error.
 var panicLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): `)
 
+// BeforePanic returns the output of a process up to its first panic, or all of it if there is none.
+func BeforePanic(text string) string { return panicLine.Split(text, 2)[0] }
+
 // LastPanic finds the last panic in text, a process's output, and returns its message and the stack traces that
 // follow. ok is false if there is no panic.
 func LastPanic(text string) (message, stacks string, ok bool) {

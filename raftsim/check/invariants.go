@@ -48,9 +48,9 @@ type invariantChecker struct {
 	owners map[trace.Claim]int
 	// knownLeases holds the leases that exist, or have a keep-alive in flight.
 	knownLeases map[kv.LeaseID]*leaseState
-	// clocksChange is set if the first actionsSeen actions of the run's schedule include a fault of a clock.
+	// clocksChange is set if scheduleSeen, the run's schedule at some time, includes a fault of a clock.
 	clocksChange bool
-	actionsSeen  int
+	scheduleSeen []action.Scheduled
 	// numExpirations counts the lease expirations checked so far.
 	numExpirations int
 }
@@ -237,10 +237,7 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 // processExpiration records a lease's expiry, and checks that it did not come too soon after a keep-alive
 // (LeaseIsKept).
 func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, expiry record.LeaseExpiry) {
-	if n := len(w.Config().Schedule); n != v.actionsSeen {
-		v.clocksChange, v.actionsSeen = !clocksWithinDrift(w), n
-	}
-	if v.clocksChange || !v.leases.countCheck(logicalTime) {
+	if v.hasClockFault(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
 	l := v.lease(expiry.Lease)
@@ -300,3 +297,13 @@ const (
 	// LeaseIsKept: no lease expires before its TTL has passed since the last acknowledged keep-alive.
 	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
 )
+
+// hasClockFault is the opposite of clocksWithinDrift, but searches a long schedule only when it has changed. Its length
+// alone does not show that, because World.ForgetActions replaces it by a shorter one.
+func (v *invariantChecker) hasClockFault(w *raftsim.World) bool {
+	s := w.Config().Schedule
+	if len(s) != len(v.scheduleSeen) || len(s) > 0 && &s[0] != &v.scheduleSeen[0] {
+		v.clocksChange, v.scheduleSeen = !clocksWithinDrift(w), s
+	}
+	return v.clocksChange
+}

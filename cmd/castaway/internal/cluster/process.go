@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 // gracePeriod is how long processes get to exit after SIGINT, and again after SIGTERM.
@@ -79,38 +81,21 @@ func awaitBriefly(done <-chan struct{}) bool {
 // maxOutputBytes limits how much of a command's output is kept.
 const maxOutputBytes = 1 << 20
 
-// tailBuffer is an io.Writer that keeps the last maxOutputBytes.
-type tailBuffer struct {
-	data    []byte
-	omitted int64
-}
-
-func (t *tailBuffer) Write(b []byte) (int, error) {
-	if t.data = append(t.data, b...); len(t.data) > 2*maxOutputBytes {
-		t.trim()
+// formatOutput returns the end of a command's output, and says how much is missing.
+func formatOutput(output *tail.Buffer) string {
+	if n := output.Omitted(); n > 0 {
+		return fmt.Sprintf("… %d bytes are omitted\n%s", n, output.Bytes())
 	}
-	return len(b), nil
-}
-
-func (t *tailBuffer) trim() {
-	n := max(0, len(t.data)-maxOutputBytes)
-	t.data, t.omitted = append(t.data[:0], t.data[n:]...), t.omitted+int64(n)
-}
-
-func (t *tailBuffer) String() string {
-	if t.trim(); t.omitted > 0 {
-		return fmt.Sprintf("… %d bytes are omitted\n%s", t.omitted, t.data)
-	}
-	return string(t.data)
+	return string(output.Bytes())
 }
 
 // lastLines returns the last n lines of text, but at most 200 bytes per line on average.
 func lastLines(text string, n int) string {
 	text = strings.TrimRight(text, "\n")
 	lines := strings.Split(text[max(0, len(text)-200*n):], "\n")
-	tail := strings.Join(lines[max(0, len(lines)-n):], "\n")
-	if len(tail) < len(text) {
-		return "…\n" + strings.ToValidUTF8(tail, "\uFFFD")
+	end := strings.Join(lines[max(0, len(lines)-n):], "\n")
+	if len(end) < len(text) {
+		return "…\n" + strings.ToValidUTF8(end, "\uFFFD")
 	}
 	return text
 }

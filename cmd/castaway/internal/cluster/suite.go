@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -198,10 +199,10 @@ func unlessCanceled(ctx context.Context, err error) error {
 
 // runProgram runs s.program, ends the session, and returns the result of both, or nil if ctx ends first.
 func (s *suite) runProgram(ctx context.Context, session *session, label string) (r *result, output string, err error) {
-	var tail tailBuffer
-	var out io.Writer = &tail
+	kept := &tail.Buffer{Limit: maxOutputBytes}
+	var out io.Writer = kept
 	if s.streamsOutput(session.trial) {
-		out = io.MultiWriter(&tail, s.printer)
+		out = io.MultiWriter(kept, s.printer)
 	} else {
 		defer s.printer.showStatus(func() string {
 			return fmt.Sprintf("%s: %s, %s", label, count(session.cluster.Summary().Requests, "request"),
@@ -225,7 +226,7 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	}
 	r = session.check(failure)
 	r.elapsed = elapsed
-	return r, tail.String(), nil
+	return r, formatOutput(kept), nil
 }
 
 // awaitLeader waits for the first election, but not for ever, because FILE may prevent it.

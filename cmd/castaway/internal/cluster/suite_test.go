@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 // suiteOutcome is what a user gets from a suite.
@@ -240,13 +241,13 @@ func resultWith(faults, failure string) *result {
 }
 
 func TestOutputIsBounded(t *testing.T) {
-	var tail tailBuffer
+	kept := &tail.Buffer{Limit: maxOutputBytes}
 	for i := range 50 {
-		printf(&tail, "%s%d\n", strings.Repeat("x", 100_000), i)
+		printf(kept, "%s%d\n", strings.Repeat("x", 100_000), i)
 	}
-	text := tail.String()
-	if last := lastLines(text, 3); cap(tail.data) > 3*maxOutputBytes || len(last) > 1000 ||
+	text := formatOutput(kept)
+	if last := lastLines(text, 3); cap(kept.Bytes()) > 3*maxOutputBytes || len(last) > 1000 ||
 		!strings.HasSuffix(last, "x49") || !strings.HasPrefix(text, fmt.Sprint("… ", 5_000_140-maxOutputBytes, " bytes")) {
-		t.Errorf("it keeps %d bytes, from %.30q to %q", cap(tail.data), text, last)
+		t.Errorf("it keeps %d bytes, from %.30q to %q", cap(kept.Bytes()), text, last)
 	}
 }
