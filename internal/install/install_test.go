@@ -5,6 +5,7 @@
 package install
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -63,18 +64,21 @@ func TestFromClone(t *testing.T) {
 	})
 }
 
-// With a new module cache, all dependencies must be compiled again. So -short only resolves and downloads them.
+var buildsRelease = flag.Bool("release", false, "also compile and run the guides with a published module")
+
+// With a new module cache, all dependencies must be compiled again. So without -release, this only downloads and
+// resolves them. TestFromClone runs the same code.
 func TestPublished(t *testing.T) {
 	shell{dir: root}.succeed(t, "go mod download")
 	env := publish(t)
 	for _, g := range guides {
 		t.Run(g.page, func(t *testing.T) {
-			if user := g.setUp(t, env, codeBlock(t, g.page, "sh", "go get ")); !testing.Short() {
+			if user := g.setUp(t, env, codeBlock(t, g.page, "sh", "go get ")); *buildsRelease {
 				g.run(t, user)
 			}
 		})
 	}
-	if testing.Short() {
+	if !*buildsRelease {
 		return
 	}
 	t.Run("teach/grading.md", func(t *testing.T) { grade(t, env, "@latest") })

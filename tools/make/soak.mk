@@ -15,6 +15,9 @@ soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin
 soak-go-fuzz: ## Run each native Go fuzz target for FUZZTIME.
 	tools/scripts/fuzz $(FUZZTIME)
 
+soak-release: ## Publish the module to a local proxy, and follow the guides with go get and go install.
+	$(SOAK_TEST) ./internal/install -run '^TestPublished$$' -release
+
 soak-stress: ## Run 20,000 simulations with all kinds of faults.
 	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' -seeds $(or $(RUNS),20000)
 
