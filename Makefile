@@ -23,7 +23,7 @@ BENCHSTAT := bin/tools/benchstat
 NEED := tools/scripts/need
 PAGE := web/dist/index.html
 WASM := web/engine/castaway.wasm web/engine/tasks.wasm web/engine/terminal.wasm web/engine/wasm_exec.js
-# What is linted for js/wasm too. For the two packages that are omitted, the linter would compile gRPC once more.
+# What is linted for js/wasm too. Two packages are only vetted, because the linter would analyze gRPC once more.
 JS_PACKAGES = $$(GOOS=js GOARCH=wasm go list -f '{{.Dir}}' ./wasm/... | grep -Ev '/(etcd|etcdhost)$$')
 BUG_PAGES := web/engine/bugs
 
@@ -44,6 +44,11 @@ endif
 # Debug information is slow to compile. All targets omit it, so that they share the build cache.
 # Stack traces and profiles do not need it; for a debugger, use go build.
 export GOFLAGS := -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
+
+# With fewer garbage collections, the compiler, the linter and the tests need up to a third less CPU time. Benchmarks
+# and servers keep the default.
+build install test lint: export GOGC := 400
+lint: export GOMEMLIMIT := 4GiB
 
 # Git refuses to read a checkout that belongs to somebody else, such as one mounted into a
 # container. Without git, a build has no version, but it succeeds.
@@ -104,7 +109,8 @@ test: test-$(or $(PART),all) ## Run the tests (COMPLETE=1: in full depth, as CI 
 lint: $(LINT) $(VET) $(NODE_MODULES) ## Check formatting, run the linters and go vet, and check that go.mod is tidy.
 	go mod tidy -diff
 	$(LINT) run ./...
-	GOOS=js GOARCH=wasm $(LINT) run ./server/internal/files $(JS_PACKAGES)
+	GOOS=js GOARCH=wasm GOFLAGS="$$(tools/scripts/go-wasm env GOFLAGS)" $(LINT) run ./server/internal/files $(JS_PACKAGES)
+	GOOS=js GOARCH=wasm $(VET) ./wasm/etcd ./wasm/internal/etcdhost
 	GOOS=windows $(VET) ./...
 	GOOS=darwin $(VET) ./...
 	cd tools/compat && go mod tidy -diff && ../../$(LINT) run ./...

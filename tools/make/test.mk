@@ -4,8 +4,8 @@ test-all:
 	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" tools/scripts/test
 
 # Property tests get a fixed seed, so that a commit passes every time or never; go test ./... generates new cases.
-# Most tests have small heaps, and a higher GOGC saves them many collections. The timeout only ends a test that hangs.
-GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m -exec 'env GOGC=400'
+# The timeout only ends a test that hangs.
+GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m
 
 # $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
 quick = $(if $(COMPLETE),,$(1))
