@@ -1,13 +1,12 @@
 package server
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 
@@ -21,12 +20,9 @@ type Identity struct {
 	Member  uint64 `json:"member_id,string"`
 }
 
-// newIdentity returns random, nonzero cluster and member IDs.
-func newIdentity() Identity {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	return Identity{binary.LittleEndian.Uint64(b[:]) | 1, binary.LittleEndian.Uint64(b[8:]) | 1}
-}
+// newIdentity returns random, nonzero cluster and member IDs. They are not secret, and crypto/rand would enlarge the
+// WebAssembly module.
+func newIdentity() Identity { return Identity{rand.Uint64() | 1, rand.Uint64() | 1} }
 
 // savedIdentity is the content of files.IdentityFile. Without the checksum, a flipped bit would silently change an ID.
 type savedIdentity struct {

@@ -109,9 +109,11 @@ func (d descriptor) flock() error {
 	}
 }
 
+var hasStatfs = hostFS.Get("statfsSync").Truthy()
+
 // Free returns how many bytes can still be written to the directory, or math.MaxInt64 if that is unknown.
 func (d *Dir) Free() int64 {
-	if hostFS.Get("statfsSync").IsUndefined() {
+	if !hasStatfs {
 		return math.MaxInt64
 	}
 	s, err := call(hostFS, "statfsSync", d.path)

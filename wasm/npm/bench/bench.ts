@@ -21,9 +21,9 @@ type StoreName = (typeof STORES)[number];
 const WORKLOADS = [
   { name: "puts, 64 at a time", operation: "put", concurrency: 64, count: 6400 },
   { name: "gets, 64 at a time", operation: "get", concurrency: 64, count: 9600 },
-  { name: "puts, one at a time", operation: "put", concurrency: 1, count: 400 },
-  { name: "gets, one at a time", operation: "get", concurrency: 1, count: 1000 },
-  { name: "CAS, one at a time", operation: "cas", concurrency: 1, count: 300 },
+  { name: "puts, one at a time", operation: "put", concurrency: 1, count: 2000 },
+  { name: "gets, one at a time", operation: "get", concurrency: 1, count: 4000 },
+  { name: "CAS, one at a time", operation: "cas", concurrency: 1, count: 1500 },
 ];
 
 const FIRST_PUT = "first put";

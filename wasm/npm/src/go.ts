@@ -39,6 +39,19 @@ export interface GoProgram {
 /** The limit for the output that is kept for a crash report, in characters. */
 const MAX_OUTPUT = 8192;
 
+/** Go passes a property's name for each access to an object. In browsers, decoding that natively costs far more. */
+class NameDecoder extends TextDecoder {
+  override decode(view: DataView<ArrayBuffer>): string {
+    if (!(view instanceof DataView) || view.byteLength > 16) return super.decode(view);
+    let text = "";
+    for (let i = 0; i < view.byteLength; i++) {
+      if (view.getUint8(i) > 127) return super.decode(view);
+      text += String.fromCharCode(view.getUint8(i));
+    }
+    return text;
+  }
+}
+
 /** Starts an instance of a module that Go has compiled, with a global object of its own. */
 export async function startGo(module: WebAssembly.Module, options: GoOptions): Promise<GoProgram> {
   const environment = options.environment ?? realEnvironment;
@@ -56,7 +69,7 @@ export async function startGo(module: WebAssembly.Module, options: GoOptions): P
     options.onExit(new Error(`${reason}\n${output}`.trim(), { cause }));
   };
   const scope: Record<string, unknown> = {
-    ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder },
+    ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder },
     ...environment,
     setTimeout(callback: () => void, milliseconds: number) {
       const timer = environment.setTimeout(() => {
