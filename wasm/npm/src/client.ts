@@ -1,6 +1,6 @@
-import type { Connect, Connection } from "./connection.ts";
+import { type Connect, type Connection, nextId } from "./connection.ts";
 import { isWatchResponse } from "./decode.ts";
-import { type Call, CallKind } from "./encode.ts";
+import { CANCEL, type Call, NEXT } from "./encode.ts";
 import { OutcomeUnknownError, UnavailableError } from "./errors.ts";
 
 /** Receives the replies to a watch. */
@@ -23,10 +23,6 @@ interface PendingCall extends Call {
   resolve(reply: Uint8Array): void;
   reject(error: unknown): void;
 }
-
-const NEXT = Uint8Array.of(CallKind.next);
-const CANCEL = Uint8Array.of(CallKind.cancel);
-const MAX_ID = 2 ** 32 - 1;
 
 /** Matches replies with calls, and decides what becomes of a call whose reply is lost. */
 export class Client {
@@ -100,7 +96,7 @@ export class Client {
   }
 
   #newId(): number {
-    do this.#lastId = (this.#lastId % MAX_ID) + 1;
+    do this.#lastId = nextId(this.#lastId);
     while (this.#calls.has(this.#lastId) || this.#watches.has(this.#lastId));
     return this.#lastId;
   }

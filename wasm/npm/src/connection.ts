@@ -21,3 +21,8 @@ export interface Listener {
 }
 
 export type Connect = (listener: Listener) => Promise<Connection>;
+
+/** Returns the call ID that follows `id`. After the largest comes 1. */
+export function nextId(id: number): number {
+  return (id % (2 ** 32 - 1)) + 1;
+}

@@ -14,6 +14,10 @@ export const CallKind = {
   close: 8,
 } as const;
 
+/** The calls that acknowledge one response of a watch, and that end a watch. */
+export const NEXT = Uint8Array.of(CallKind.next);
+export const CANCEL = Uint8Array.of(CallKind.cancel);
+
 const RequestKind = {
   range: 1,
   put: 2,

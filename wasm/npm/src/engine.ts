@@ -2,6 +2,7 @@ import type { Connection, Listener } from "./connection.ts";
 import { decodeError } from "./decode.ts";
 import { CallKind, checkFields, checkInteger, invalidArgument } from "./encode.ts";
 import { UnavailableError } from "./errors.ts";
+import { HEADER_BYTES, writeMessage } from "./framing.ts";
 import { type Environment, type GoProgram, realEnvironment, startGo } from "./go.ts";
 import type { OpenOptions } from "./types.ts";
 
@@ -47,9 +48,6 @@ export interface EngineOptions {
 
 /** The ID of the replies which say that the node has opened, and that it has stopped. */
 const LIFECYCLE_ID = 0;
-
-/** The size of the ID and the length that precede a call in the module's input. */
-const HEADER_BYTES = 8;
 
 /**
  * A reply can come without a turn of the event loop, so a caller that polls would starve all timers and I/O. One batch
@@ -145,12 +143,7 @@ class Engine implements Connection {
   #writeCalls(memory: ArrayBuffer, address: number): void {
     const [bytes, view] = [new Uint8Array(memory, address), new DataView(memory, address)];
     let offset = 0;
-    for (const [id, call] of this.#calls.splice(0)) {
-      view.setUint32(offset, id, true);
-      view.setUint32(offset + 4, call.length, true);
-      bytes.set(call, offset + HEADER_BYTES);
-      offset += HEADER_BYTES + call.length;
-    }
+    for (const [id, call] of this.#calls.splice(0)) offset = writeMessage(bytes, view, offset, id, call);
   }
 
   #deliverReplies(): void {

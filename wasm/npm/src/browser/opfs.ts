@@ -1,4 +1,5 @@
 // The calls of Node's `fs` that Go's os package makes for a data directory, on the origin private file system.
+import { withCallback } from "../callback.ts";
 import {
   type AccessHandle,
   errorName,
@@ -331,24 +332,6 @@ function toSystemError(error: unknown): SystemError {
   return new SystemError("EIO");
 }
 
-type Callback = (error: SystemError | null, result?: unknown) => void;
-
-/** Turns a function that returns a value or a promise into one whose last argument is a callback. */
-function withCallback(call: (...args: never[]) => unknown) {
-  return (...args: unknown[]) => {
-    const callback = args.pop() as Callback;
-    const fail = (error: unknown) => callback(toSystemError(error));
-    let result: unknown;
-    try {
-      result = call(...(args as never[]));
-    } catch (error) {
-      return fail(error);
-    }
-    if (result instanceof Promise) result.then((value) => callback(null, value), fail);
-    else callback(null, result);
-  };
-}
-
 /** Returns `fs`, an object like Node's, whose root is a directory. The caller must have locked that. */
 export async function openFileSystem(root: FileSystemDirectoryHandle, afterFlush: AfterFlush) {
   const [tree, reserve] = await Promise.all([readTree(root), Reserve.open(root)]);
@@ -357,7 +340,9 @@ export async function openFileSystem(root: FileSystemDirectoryHandle, afterFlush
     ...(["open", "close", "read", "write", "fsync", "ftruncate", "truncate", "fstat", "stat"] as const),
     ...(["readdir", "mkdir", "rename", "unlink", "rmdir"] as const),
   ];
-  const calls = Object.fromEntries(names.map((name) => [name, withCallback(files[name].bind(files))]));
+  const calls = Object.fromEntries(
+    names.map((name) => [name, withCallback(files[name].bind(files), toSystemError)]),
+  );
   const fs = { ...calls, lstat: calls.stat, statfsSync: () => files.statfs(), constants };
   return { fs, endStart: () => files.endStart() };
 }

@@ -1,13 +1,13 @@
-import type { Connection } from "../connection.ts";
+import { type Connection, nextId } from "../connection.ts";
 import { isWatchResponse } from "../decode.ts";
-import { CallKind } from "../encode.ts";
+import { CANCEL, CallKind } from "../encode.ts";
+import { readMessages } from "../framing.ts";
 import {
   type Batch,
   BatchWriter,
   clientName,
   type Join,
   PROTOCOL_VERSION,
-  readBatch,
   type ToClient,
 } from "./protocol.ts";
 
@@ -22,9 +22,6 @@ interface Session {
   /** Maps the client's ID of each watch to the node's. */
   watches: Map<number, number>;
 }
-
-const CANCEL = Uint8Array.of(CallKind.cancel);
-const MAX_ID = 2 ** 32 - 1;
 
 /** Serves the clients of all tabs on one connection to the node. */
 export class Owner {
@@ -72,7 +69,7 @@ export class Owner {
     const session = this.#clients.get(client)?.session;
     if (session?.id !== batch.session) return;
     this.#lastBatchOverlapped = batch.overlaps === true;
-    readBatch(batch, (id, call) => this.#forward(session, id, call));
+    readMessages(batch.messages, (id, call) => this.#forward(session, id, call));
   }
 
   /** Passes a reply of the node to its client. */
@@ -97,7 +94,7 @@ export class Owner {
       if (nodeId !== undefined) this.#node.send(nodeId, call);
       return;
     }
-    do this.#lastId = (this.#lastId % MAX_ID) + 1;
+    do this.#lastId = nextId(this.#lastId);
     while (this.#routes.has(this.#lastId));
     this.#routes.set(this.#lastId, { session, id });
     if (call[0] === CallKind.watch) session.watches.set(id, this.#lastId);

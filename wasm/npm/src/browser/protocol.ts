@@ -7,6 +7,7 @@
 // owner welcomes it to a new session on the client's own channel, which then carries calls and replies. Each batch
 // names its session, so a call that was meant for a dead owner is never executed by the next one.
 import type { NodeOptions } from "../engine.ts";
+import { HEADER_BYTES, writeMessage } from "../framing.ts";
 
 /** Tabs may run different releases of the package. Increase this when these messages or nodewire's change. */
 export const PROTOCOL_VERSION = 1;
@@ -44,7 +45,7 @@ export type Announcement = Join | { type: "elected" } | { type: "restart" };
 export interface Batch {
   type: "batch";
   session: string;
-  /** For each call or reply: its ID and its length as 32-bit integers, and its bytes. */
+  /** Calls or replies, as framing.ts defines. */
   messages: Uint8Array;
   /** Set if the client has sent these calls without waiting for the replies to earlier ones. */
   overlaps?: boolean;
@@ -75,8 +76,6 @@ export interface Stopped {
 /** "recovering" says that the files are open, and the node is being started. */
 export type FromWorker = ToClient | Stopped | { type: "recovering" };
 
-const HEADER_BYTES = 8;
-
 /** Collects messages in one buffer, which is much cheaper to post than an array of small ones. */
 export class BatchWriter {
   #bytes = new Uint8Array(4096);
@@ -93,9 +92,7 @@ export class BatchWriter {
     const start = this.#length;
     this.#length += HEADER_BYTES + message.length;
     if (this.#length > this.#bytes.length) this.#resize(2 * this.#length, start);
-    this.#view.setUint32(start, id, true);
-    this.#view.setUint32(start + 4, message.length, true);
-    this.#bytes.set(message, start + HEADER_BYTES);
+    writeMessage(this.#bytes, this.#view, start, id, message);
     if (start === 0) void Promise.resolve().then(this.#flush);
   }
 
@@ -110,15 +107,5 @@ export class BatchWriter {
     const bytes = new Uint8Array(size);
     bytes.set(this.#bytes.subarray(0, bytesToKeep));
     [this.#bytes, this.#view] = [bytes, new DataView(bytes.buffer)];
-  }
-}
-
-/** Calls `receive` for each message of a batch. */
-export function readBatch({ messages }: Batch, receive: (id: number, message: Uint8Array) => void): void {
-  const view = new DataView(messages.buffer, messages.byteOffset);
-  for (let start = 0; start < messages.length; ) {
-    const end = start + HEADER_BYTES + view.getUint32(start + 4, true);
-    receive(view.getUint32(start, true), messages.subarray(start + HEADER_BYTES, end));
-    start = end;
   }
 }

@@ -2,6 +2,7 @@ import type { Connection, Listener } from "../connection.ts";
 import { CallKind } from "../encode.ts";
 import type { NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
+import { readMessages } from "../framing.ts";
 import { Candidate } from "./candidate.ts";
 import { checkStorage, storageDenied } from "./errors.ts";
 import { errorName, storesDirectory, whenClosed } from "./handles.ts";
@@ -12,7 +13,6 @@ import {
   clientName,
   type Join,
   PROTOCOL_VERSION,
-  readBatch,
   storeNames,
   type ToClient,
 } from "./protocol.ts";
@@ -226,7 +226,7 @@ export class SharedConnection implements Connection {
     if (message.type === "batch") {
       if (message.session !== this.#session?.id) return;
       this.#silentSeconds = 0;
-      readBatch(message, (id, reply) => {
+      readMessages(message.messages, (id, reply) => {
         this.#unanswered.delete(id);
         if (id !== PROBE_ID) this.#listener.reply(id, reply);
       });

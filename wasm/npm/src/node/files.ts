@@ -1,20 +1,5 @@
 import fs from "node:fs";
-
-type Callback = (error: unknown, result?: unknown) => void;
-
-/** Turns a synchronous function into one that passes its outcome to a callback, its last argument. */
-function withCallback(run: (...args: never[]) => unknown) {
-  return (...args: unknown[]) => {
-    const done = args.pop() as Callback;
-    let result: unknown;
-    try {
-      result = run(...(args as never[]));
-    } catch (error) {
-      return done(error);
-    }
-    done(null, result);
-  };
-}
+import { withCallback } from "../callback.ts";
 
 /** Node's files for one instance of a module. `closeAll` releases what a crashed one has left open, and so its lock. */
 export function nodeFiles(): { fs: object; closeAll(): void } {
