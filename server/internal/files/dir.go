@@ -128,13 +128,23 @@ func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
 func (d *Dir) mutate(opName string, f func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if err := d.checkWritable(opName); err != nil {
+		return err
+	}
+	return d.recordError(opName, f())
+}
+
+// checkWritable returns an error if the directory is closed, has failed, or has lost its lock. The caller must hold
+// d.mu.
+func (d *Dir) checkWritable(opName string) error {
 	if d.err != nil {
 		return d.err
 	}
-	err := d.lock.check()
-	if err == nil {
-		err = f()
-	}
+	return d.recordError(opName, d.lock.check())
+}
+
+// recordError makes err permanent unless it is nil, and returns d.err. The caller must hold d.mu.
+func (d *Dir) recordError(opName string, err error) error {
 	if err != nil {
 		d.err = fmt.Errorf("files: %s: %w; open the directory again, to recover what is on the disk", opName, err)
 	}

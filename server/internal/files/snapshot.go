@@ -20,7 +20,10 @@ const partSuffix = ".part"
 // run at the same time as all other methods except SaveSnapshot itself. If the disk is full, or save returns
 // ErrAborted, the error matches ErrAborted and the directory remains usable.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
-	if err := d.mutate("saving a snapshot", func() error { return nil }); err != nil {
+	d.mu.Lock()
+	err := d.checkWritable("saving a snapshot")
+	d.mu.Unlock()
+	if err != nil {
 		return err
 	}
 	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)

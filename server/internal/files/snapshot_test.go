@@ -67,6 +67,22 @@ func TestSnapshots(t *testing.T) {
 	_ = d.Close()
 }
 
+// Without the lock, a snapshot could overwrite the one that the directory's next opener is writing.
+func TestSnapshotWithoutLock(t *testing.T) {
+	if onWindows {
+		t.Skip("nobody can remove the lock file")
+	}
+	path := t.TempDir()
+	d, err := Open(path)
+	if err := errors.Join(err, os.Remove(filepath.Join(path, "lock"))); err != nil {
+		t.Fatal(err)
+	}
+	if err := d.SaveSnapshot(saveFunc("1", "one")); err == nil || snapshots(t, d) != "" {
+		t.Errorf("the error is %v, and the snapshots are %q", err, snapshots(t, d))
+	}
+	_ = d.Close()
+}
+
 // A snapshot is either complete or absent, at whichever step the process is killed.
 func TestSnapshotKilled(t *testing.T) {
 	killed := errors.New("killed")
