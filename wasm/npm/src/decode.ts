@@ -16,6 +16,9 @@ import type { Data, KeyValue, OperationResult, WatchEvent } from "./types.ts";
 
 const ReplyKind = { error: 1, watch: 2, range: 4, put: 5, delete: 6, txn: 7 } as const;
 
+/** Part of the message of a NoSpaceError. A put needs three blocks of browser/reserve.ts, and 1 MiB for the log. */
+export const MIN_BROWSER_SPACE = "in a browser, even an empty store needs 14 MiB of the origin's quota";
+
 /** Reports whether more replies with the same ID will follow this one. */
 export function isWatchResponse(reply: Uint8Array): boolean {
   return reply[0] === ReplyKind.watch;
@@ -139,7 +142,8 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   (message, revision) => new CompactedError(`${message}; the oldest one is ${revision}`, revision),
   (message) => new FutureRevisionError(message),
   (message) => new LeaseNotFoundError(message),
-  (message) => new NoSpaceError(`${message}: delete keys, and then call reclaimSpace()`),
+  (message) =>
+    new NoSpaceError(`${message}: delete keys, and then call reclaimSpace(); ${MIN_BROWSER_SPACE}`),
   (message) => new LockedError(message),
   (message) => new DamagedError(message),
   (message) => new UnavailableError(message.replace("AllowUnlocked", "allowUnlocked")),

@@ -1,5 +1,6 @@
 // The worker in which the owner runs the node. It is idle until its tab has the store's lock.
 import type { Connection } from "../connection.ts";
+import { MIN_BROWSER_SPACE } from "../decode.ts";
 import { startEngine } from "../engine.ts";
 import { NoSpaceError } from "../errors.ts";
 import { storageDenied } from "./errors.ts";
@@ -102,7 +103,7 @@ function lacksSpace(error: unknown): boolean {
 function explain(cause: unknown): Error {
   if (lacksSpace(cause)) {
     return new NoSpaceError(
-      `the origin's quota or the disk is full: free some space, and open again (${cause})`,
+      `the origin's quota or the disk is full: free some space, and open again; ${MIN_BROWSER_SPACE} (${cause})`,
     );
   }
   if (errorName(cause) === "SecurityError") return storageDenied(cause);

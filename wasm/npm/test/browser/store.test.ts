@@ -337,3 +337,20 @@ test.runIf(!isFirefox)("a store stays readable if the quota shrinks by more than
   await openStore(page, "shrinking");
   expect([await get(page, "k"), await tryPut()]).toEqual(["v", "no error"]);
 });
+
+test.runIf(!isFirefox)("if the quota is too small, the error names one that is enough", async () => {
+  const url = `http://small.localhost:${ports.built}`;
+  const page = await newTab(browser, url);
+  const session = await page.createCDPSession();
+  const putWithQuota = async (quotaSize: number) => {
+    await session.send("Storage.overrideQuotaForOrigin", { origin: url, quotaSize });
+    return page.evaluate(() =>
+      errorOf(castaway.open("small").then((db) => db.put("k", "v").finally(() => db.close()))),
+    );
+  };
+  expect(await putWithQuota(1)).toMatch(/^NoSpaceError.*open again.*14 MiB/);
+  expect(await putWithQuota(12 << 20)).toMatch(/^NoSpaceError.*14 MiB/);
+  await page.evaluate(() => castaway.destroy("small"));
+  expect(await putWithQuota(14 << 20)).toBe("no error");
+  await page.close();
+});
