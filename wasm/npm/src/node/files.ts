@@ -1,5 +1,26 @@
 import fs from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { withCallback } from "../callback.ts";
+
+/** A call waits 10 seconds for a free descriptor. */
+const RETRY_MS = 20;
+const MAX_RETRIES = 500;
+
+/**
+ * Repeats a call while the process or the system has no free descriptor. Such a call has had no effect, but its error
+ * would stop the node. Unlike `castaway serve`, the store can't keep the rest of its process from using them all.
+ */
+function awaitDescriptor<T>(call: () => T, signal: AbortSignal, retriesLeft = MAX_RETRIES): T | Promise<T> {
+  try {
+    return call();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if ((code !== "EMFILE" && code !== "ENFILE") || retriesLeft === 0) throw error;
+    return sleep(RETRY_MS, undefined, { signal, ref: false }).then(() =>
+      awaitDescriptor(call, signal, retriesLeft - 1),
+    );
+  }
+}
 
 /** Node's files for one instance of a module. `closeAll` releases what a crashed one has left open, and so its lock. */
 export function nodeFiles(): { fs: object; closeAll(): void } {
@@ -10,6 +31,10 @@ export function nodeFiles(): { fs: object; closeAll(): void } {
     return fd;
   };
   const closeSync = (fd: number) => descriptors.delete(fd) && fs.closeSync(fd);
+  // Once the lock is released, a call that is still waiting must not create or truncate a file.
+  const closed = new AbortController();
+  const needingDescriptor = (call: (...args: never[]) => unknown) =>
+    withCallback((...args) => awaitDescriptor(() => call(...args), closed.signal));
   return {
     fs: {
       ...fs,
@@ -18,11 +43,15 @@ export function nodeFiles(): { fs: object; closeAll(): void } {
       openSync,
       closeSync,
       // These reach only the page cache, so a trip to the thread pool would cost more than it saves.
-      open: withCallback(openSync),
+      open: needingDescriptor(openSync),
+      readdir: needingDescriptor(fs.readdirSync),
       close: withCallback(closeSync),
       stat: withCallback(fs.statSync),
       write: withCallback(fs.writeSync),
     },
-    closeAll: () => descriptors.forEach(closeSync),
+    closeAll() {
+      closed.abort();
+      descriptors.forEach(closeSync);
+    },
   };
 }

@@ -98,6 +98,26 @@ test("a failed sync leaves the write unknown, stops the store, and unlocks the d
   expect(project.evaluate(script)).toBe("OutcomeUnknownError\nUnavailableError\nUnavailableError\ntrue\n1\n");
 });
 
+test("an open store waits for a free file descriptor, but not forever", () => {
+  const script = `const fs = require("fs"), timers = require("timers/promises"), taken = [];
+    const takeAll = () => { try { for (;;) taken.push(fs.openSync("package.json")); } catch {} };
+    // Each pause of the store frees one descriptor at first, and none later. Listing a directory takes two.
+    let frees = true;
+    timers.setTimeout = async () => void (frees && fs.closeSync(taken.pop()));
+    require("castaway").open("descriptors").then(async (db) => {
+      takeAll();
+      const before = taken.length;
+      await db.put("k", new Uint8Array(1 << 20)); // fills a file of the log
+      await db.reclaimSpace();
+      console.log(taken.length < before);
+      frees = false;
+      takeAll();
+      await db.put("k", new Uint8Array(1 << 20)).then(() => db.reclaimSpace()).catch((error) => console.log(error.message));
+    });`;
+  const output = project.run("sh", "-c", 'ulimit -n 200 && exec node -e "$0"', script);
+  expect(output).toMatch(/^true\n.*Too many open files.*open the directory again/);
+});
+
 test("writes keep their order when large ones must wait, and reads overtake them", async () => {
   const db = await open(project.path("ordered"), { durability: "relaxed" });
   const large = new Uint8Array(1 << 20);
