@@ -130,7 +130,7 @@ soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
 	rm -rf bin/{bench,compat,dist,installed,parts,site,slim,castaway*,tasks*} web/dist web/dist-single $(WASM) $(BUG_PAGES)
-	rm -rf bin/*.wasm wasm/npm/{dist,LICENSE,modules/*.wasm*,modules/go.js}
+	rm -rf bin/*.wasm wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt,modules/*.wasm*,modules/go.js}
 
 install-deps: $(LINT) $(NODE_MODULES) ## Install the linter, npm packages and Debian packages ahead of time.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
@@ -160,6 +160,7 @@ $(BUG_PAGES): web/engine/castaway.wasm $(wildcard examples/bugs/* wasm/bugpage/*
 $(PAGE): $(WASM) $(STORE_MODULES) $(BUG_PAGES) $(NODE_MODULES) $(PAGE_SOURCES)
 	@echo "build web/dist"
 	$(Q)$(NPM) run --silent build -- --logLevel warn
+	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt
 	@touch $@
 
 # The go command knows best whether anything changed; a file is replaced only

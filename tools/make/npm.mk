@@ -15,6 +15,7 @@ pack-npm: $(STORE_MODULES) $(PACKAGE_NODE_MODULES) FORCE
 	$(Q)rm -rf wasm/npm/dist
 	$(Q)$(PACKAGE_NPM) run --silent build
 	$(Q)cp LICENSE wasm/npm
+	$(Q)node tools/scripts/notices.mjs npm >wasm/npm/THIRD_PARTY_NOTICES.txt
 	$(Q)cd wasm/npm && echo "write bin/$$(npm pack --silent --pack-destination ../../bin)"
 
 wasm/npm/modules/%.wasm: bin/slim FORCE

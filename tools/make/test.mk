@@ -26,9 +26,13 @@ test-campaign: ## 20,000 fuzz runs with a fixed seed.
 test-fuzz: ## The fuzzer and the shrinker.
 	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') $$(go list ./fuzz/... | grep -v /simtest)
 
-test-install: ## make install, into bin/installed.
+test-install: ## make install, into bin/installed, and the licence notices for that program and its site.
 	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
 	$(Q)bin/installed/castaway --help | grep '^  play '
+	$(Q)grep -q '^preact ' web/dist/THIRD_PARTY_NOTICES.txt
+	$(Q)node tools/scripts/notices.mjs "$$(go env GOOS)/$$(go env GOARCH)" >bin/installed/notices
+	$(Q)go version -m bin/installed/castaway | awk 'NR == FNR { listed[$$0]; next } \
+		$$1 == "dep" && !($$2 " " $$3 in listed) { print "no licence notice for " $$2; exit 1 }' bin/installed/notices -
 
 # The skipped tests are slow and use only one goroutine.
 test-race: ## The concurrent packages, with the race detector.

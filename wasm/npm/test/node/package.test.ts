@@ -21,6 +21,14 @@ test("the guide's examples compile and print what it says", () => {
   expect(project.run("node", "guide.js")).toBe(printed.join(""));
 });
 
+test("the package has the licences of what is compiled into it, and no others", () => {
+  const notices = readFileSync(project.path("node_modules/castaway/THIRD_PARTY_NOTICES.txt"), "utf8");
+  expect(notices).toMatch(/^Go's runtime/m);
+  expect(notices).toMatch(/^github.com\/tidwall\/wal v[^=]*=+\n[^=]*Copyright .* Baker/m);
+  expect(notices).toMatch(/^google.golang.org\/grpc v/m);
+  expect(notices).not.toMatch(/progressbar|preact/);
+});
+
 test("an open store keeps the process alive only while something waits for it", () => {
   expect(project.evaluate(`await (await open("idle")).put("k", "v")`)).toBe("");
   const expiry = `const db = await open("idle");
