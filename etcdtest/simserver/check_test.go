@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"runtime"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
@@ -128,6 +130,36 @@ func TestCheckReportsBug(t *testing.T) {
 			must(t, c.WriteScenario(&text))
 			if check.Run(replay(t, text.String())).Err() == nil {
 				t.Errorf("%s: the replay has no violation", when)
+			}
+		})
+	}
+}
+
+// The TTL of a keep-alive is checked too, whatever the length of the run.
+func TestCheckReportsWrongTTL(t *testing.T) {
+	for _, long := range []bool{false, true} {
+		runScenario(t, "", func(t *testing.T, c *Cluster) {
+			_, err := c.Member(1).Do(t.Context(), kv.LeaseGrantRequest{ID: 1, TTL: 1000})
+			if must(t, err); long {
+				fill(t, c, 1)
+			}
+			renew := func() {
+				_, err := c.Member(1).Do(t.Context(), kv.LeaseKeepAliveRequest{ID: 1})
+				must(t, err)
+			}
+			renew()
+			must(t, c.Check())
+			c.Observe(func(*raftsim.World) { c.nextCheck = math.MaxInt64 }) // so that it sees only the changed response
+			renew()
+			c.Observe(func(w *raftsim.World) {
+				op := w.Op(w.NumOps() - 1)
+				response := op.Response.(kv.LeaseKeepAliveResponse)
+				response.TTL++
+				op.Response = response
+				w.Record().SetOp(w.NumOps()-1, op)
+			})
+			if err := c.Check(); !errors.Is(err, ErrBug) || !strings.Contains(err.Error(), "keep-alive") {
+				t.Errorf("long %v: error = %v, want the keep-alive", long, err)
 			}
 		})
 	}

@@ -34,6 +34,8 @@ type Incremental struct {
 	forgottenAt int
 	// compactions lists the latest compactions in the log, oldest first.
 	compactions []compaction
+	// grants has the TTL of each lease that exists, or has ended within recent.
+	grants leaseGrants
 	// archive has the revisions before baseRevision, and staleArchives those that were compacted long ago, by member.
 	archive       *archive
 	staleArchives map[uint64]*archive
@@ -65,6 +67,8 @@ type recentEntry struct {
 	request  kv.Request
 	mark     int
 	revision kv.Revision
+	// succeeded is set if the request was not refused.
+	succeeded bool
 }
 
 // compaction is a successful compaction up to revision. It is log entry number entry, and was applied while the store
@@ -121,6 +125,7 @@ func NewIncremental() *Incremental {
 	return &Incremental{
 		store:             spec.New(spec.Options{KeepPast: true, Journal: true}),
 		baseRevision:      1,
+		grants:            leaseGrants{},
 		archive:           newArchive(),
 		staleArchives:     map[uint64]*archive{},
 		inFlight:          map[int]*inFlightOp{},
@@ -155,7 +160,10 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	inc.servedBy = 0
 	err := inc.store.ApplyLogged(a.Request)
 	inc.entries++
-	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision()})
+	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision(), err == nil})
+	if grant, ok := a.Request.(kv.LeaseGrantRequest); ok && err == nil {
+		inc.grants[grant.ID] = append(inc.grants[grant.ID], leaseGrant{entry: inc.entries, ttl: grant.TTL})
+	}
 	changed := inc.store.Revision() != before
 	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != inc.store.Revision() {
 		inc.suspectf("log entry %d claims to have created revision %d, but by the specification it creates %s",
@@ -231,6 +239,11 @@ func (inc *Incremental) dropOldEntries() {
 	inc.baseRevision = inc.recent[n-1].revision
 	from := inc.recent[n].mark
 	inc.store.TrimJournal(from)
+	for _, e := range inc.recent[:n] {
+		if revoke, ok := e.request.(kv.LeaseRevokeRequest); ok && e.succeeded {
+			inc.grants.dropOldest(revoke.ID)
+		}
+	}
 	inc.recent = slices.Delete(inc.recent, 0, n)
 	for i := range inc.recent {
 		inc.recent[i].mark -= from
@@ -325,7 +338,8 @@ func (inc *Incremental) mayRefuse(callRecord *inFlightOp, o *linearize.Operation
 func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operation) position {
 	for _, e := range callRecord.entries {
 		at := position(2 * e.number)
-		if at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) {
+		if at > callRecord.minPosition && e.expected != nil && e.expected.Matches(o.Response) &&
+			inc.grants.observe(e.number, o.Response) {
 			return at
 		}
 	}
@@ -357,7 +371,7 @@ func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at pos
 	}
 	for ; ; n++ {
 		if mark := s.Mark(); at == 0 && s.Revision() == o.Response.At() {
-			if s.ApplyLease(o.Request, o.Response) {
+			if s.ApplyLease(o.Request, o.Response) && inc.grants.observe(inc.droppedEntries()+n, o.Response) {
 				at = position(2*(inc.droppedEntries()+n) + 1)
 			}
 			s.Undo(mark)

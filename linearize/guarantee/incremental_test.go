@@ -2,6 +2,7 @@ package guarantee
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -137,5 +138,71 @@ func TestIncrementalReplaysLogOncePerMember(t *testing.T) {
 	}
 	if r.SuspectedViolation() != "" || r.replayed > 2*last || len(r.archive.history.events) > 3000 {
 		t.Errorf("suspicion %q, %d entries replayed, %d kept", r.SuspectedViolation(), r.replayed, len(r.archive.history.events))
+	}
+}
+
+// Every response must have the TTL with which its lease was granted, however long ago that was.
+func TestIncrementalChecksTTL(t *testing.T) {
+	grant := func(r *counterRun, requested kv.TTL) func(kv.TTL) {
+		done, header := r.write(kv.LeaseGrantRequest{ID: 7, TTL: requested}, false), kvtest.Header(r.store.Revision())
+		return func(ttl kv.TTL) { done(1, kv.LeaseGrantResponse{Header: header, ID: 7, TTL: ttl}) }
+	}
+	renew := func(r *counterRun) func(kv.TTL) {
+		done, header := r.call(kv.LeaseKeepAliveRequest{ID: 7}), kvtest.Header(r.store.Revision())
+		return func(ttl kv.TTL) { done(1, kv.LeaseKeepAliveResponse{Header: header, ID: 7, TTL: ttl}) }
+	}
+	revoke := func(r *counterRun) { r.write(kv.LeaseRevokeRequest{ID: 7}, false) }
+	for name, test := range map[string]struct {
+		// run returns the function that completes the last operation.
+		run          func(*counterRun) func(kv.TTL)
+		right, wrong []kv.TTL
+	}{
+		"raised to the minimum": {func(r *counterRun) func(kv.TTL) {
+			grant(r, 1)(2)
+			return renew(r)
+		}, []kv.TTL{2}, []kv.TTL{1, 3}},
+		"time to live": {func(r *counterRun) func(kv.TTL) {
+			grant(r, 5)(5)
+			done := r.call(kv.LeaseTimeToLiveRequest{ID: 7})
+			return func(ttl kv.TTL) {
+				done(1, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(1), ID: 7, TTL: 1, Granted: ttl})
+			}
+		}, []kv.TTL{5}, []kv.TTL{4, 6}},
+		"the grant has no response": {func(r *counterRun) func(kv.TTL) {
+			grant(r, 5)
+			return renew(r)
+		}, []kv.TTL{5, 6}, []kv.TTL{4}},
+		"the grant responds last": {func(r *counterRun) func(kv.TTL) {
+			done := grant(r, 5)
+			renew(r)(6)
+			return done
+		}, []kv.TTL{6}, []kv.TTL{5, 7}},
+		"concurrent with the reuse of its ID": {func(r *counterRun) func(kv.TTL) {
+			grant(r, 5)(5)
+			done := renew(r)
+			revoke(r)
+			grant(r, 9)(9)
+			return done
+		}, []kv.TTL{5, 9}, []kv.TTL{7}},
+		"long after the reuse of its ID": {func(r *counterRun) func(kv.TTL) {
+			grant(r, 5)(5)
+			r.write(kv.LeaseRevokeRequest{ID: 7}, false)(1, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
+			grant(r, 9)(9)
+			if r.runTo(3 * minRecentEntries); len(r.grants[7]) != 1 {
+				t.Errorf("the checker still keeps %v", r.grants)
+			}
+			return renew(r)
+		}, []kv.TTL{9}, []kv.TTL{5}},
+	} {
+		for _, ttl := range slices.Concat(test.right, test.wrong) {
+			r := newCounterRun()
+			done := test.run(r)
+			if got := r.SuspectedViolation(); got != "" {
+				t.Fatalf("%s: before the last response: %s", name, got)
+			}
+			if done(ttl); (r.SuspectedViolation() == "") != slices.Contains(test.right, ttl) {
+				t.Errorf("%s: TTL %d: the suspicion is %q", name, ttl, r.SuspectedViolation())
+			}
+		}
 	}
 }
