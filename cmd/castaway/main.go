@@ -38,6 +38,7 @@ Exit status, unless the command says otherwise:
        for example because a port is in use
   2    invalid input
   3    a check ended undecided
+  4    Castaway has a bug
   130  an interrupt (Ctrl-C) ended the command
   143  SIGTERM ended the command`,
 		Args: cli.ArgCount(0, 0),

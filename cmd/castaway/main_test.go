@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,14 +18,34 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/web"
 )
 
 func TestMain(m *testing.M) {
 	cli.ProgressDelay = 0
-	testscript.Main(m, map[string]func(){"castaway": main})
+	testscript.Main(m, map[string]func(){"castaway": main, "buggy-castaway": mainWithBug})
+}
+
+// mainWithBug is main, with a panic at the place that $BUG names.
+func mainWithBug() {
+	root := newRootCommand()
+	root.PersistentPreRun = func(*cobra.Command, []string) {
+		switch os.Getenv("BUG") {
+		case "goroutine":
+			go func() { panic("injected") }()
+			select {}
+		case "handler":
+			handler := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("injected") })
+			_, _ = http.Get(httptest.NewServer(api.CrashOnPanic(handler)).URL) //nolint:noctx,bodyclose // it crashes
+		default:
+			panic("injected")
+		}
+	}
+	cli.Main(root)
 }
 
 func TestScripts(t *testing.T) {

@@ -95,7 +95,8 @@ func (p *Ports) add(m *Member) {
 // open serves m on the port with the given number.
 func (p *Ports) open(m *Member, number int) error {
 	server, err := api.New(m, api.Config{
-		Name: raft.Name(m.id), Quota: cmp.Or(p.cluster.config.Quota, machine.DefaultQuota), Unlimited: true,
+		Name: raft.Name(m.id), Quota: cmp.Or(p.cluster.config.Quota, machine.DefaultQuota),
+		Unlimited: true, CrashOnPanic: true,
 	})
 	if err != nil {
 		return err

@@ -62,6 +62,8 @@ type Config struct {
 	// Unlimited lifts the limits on connections, calls and memory. It is for simulated members, which may leave any
 	// number of requests without a response.
 	Unlimited bool
+	// CrashOnPanic applies the function of that name to the HTTP handlers.
+	CrashOnPanic bool
 	// Log receives warnings about rejected clients. It may be nil.
 	Log *slog.Logger
 	// Profile serves profiles of the process under /debug/pprof/.

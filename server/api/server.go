@@ -5,11 +5,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"log"
 	"log/slog"
 	"math"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -169,6 +171,9 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	if s.config.V2 != nil {
 		headerLimit = http.DefaultMaxHeaderBytes // clients of v2 put values into URLs
 	}
+	if s.config.CrashOnPanic {
+		handler = CrashOnPanic(handler)
+	}
 	return &http.Server{
 		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
 		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerLimit,
@@ -188,6 +193,23 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 			}
 		},
 	}
+}
+
+// CrashOnPanic returns a handler whose panics end the process, as those of a gRPC handler do. net/http would only close
+// the connection, for which a test would blame the client.
+func CrashOnPanic(handler http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer func() {
+			if p := recover(); p == http.ErrAbortHandler { //nolint:errorlint // as in net/http
+				panic(p)
+			} else if p != nil {
+				text := fmt.Sprintf("%v\n\n%s", p, debug.Stack())
+				go func() { panic(text) }()
+				select {}
+			}
+		}()
+		handler.ServeHTTP(w, r)
+	})
 }
 
 // httpErrorLog returns the log for net/http, whose messages any client can provoke.

@@ -20,7 +20,13 @@ const (
 	StatusBadInput = 2
 	// StatusUndecided is the exit status when a checker gives up without a verdict, for example on a timeout.
 	StatusUndecided = 3
+	// StatusBug means that Castaway itself is to blame, for example after a panic.
+	StatusBug = 4
 )
+
+// Supervised is the annotation of a command that must exit with StatusBug after a crash in any goroutine. The Go
+// runtime always exits with 2 then, so on Unix such a command runs in a child process.
+const Supervised = "supervised"
 
 // ExitStatus is an error that only selects the exit status, after the command has printed its result. If a signal
 // cancels a command's context, its cause wraps the status for that signal.
@@ -55,7 +61,13 @@ func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
 func Main(root *cobra.Command) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	out := &Output{dst: os.Stdout}
-	exitOnSignal(cancel, out)
+	signals := notifySignals()
+	if cmd, _, err := root.Find(os.Args[1:]); err == nil {
+		if _, ok := cmd.Annotations[Supervised]; ok {
+			signals = supervise(signals)
+		}
+	}
+	exitOnSignal(signals, cancel, out)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
 }
 
@@ -86,17 +98,22 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	return StatusBadInput
 }
 
-// executeAndRecover runs root and converts a panic to a Failure. An unrecovered panic would exit with status 2, which
+// executeAndRecover runs root and converts a panic to StatusBug. An unrecovered panic would exit with status 2, which
 // castaway reserves for invalid input.
 func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = Failure(fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: "+
-				"please report it with the command and its input",
-				p, debug.Stack(), Version()))
+			root.PrintErrf("panic: %v\n\n%s%s", p, debug.Stack(), bugNotice())
+			err = ExitStatus(StatusBug)
 		}
 	}()
 	return root.ExecuteContext(ctx)
+}
+
+// bugNotice follows the stack trace of a crash.
+func bugNotice() string {
+	return fmt.Sprintf("\nCastaway has a bug: please report it with the command, its input and the version, %s\n",
+		Version())
 }
 
 // Version returns the main module's version from the build information, or "(devel)" if there is none.

@@ -7,4 +7,6 @@
 // Simulations and blocking reads can't be canceled, so by default a signal exits the process. It first waits
 // briefly for [Output], [WriteFile] and [WriteFileAtomic], to avoid partial lines and files. Commands that have
 // state to save call [SetGracefulShutdown] and watch their context instead.
+//
+// A panic exits with [StatusBug] if it is in the command's own goroutine, or if the command is [Supervised].
 package cli

@@ -83,7 +83,7 @@ Exit status:
   2    invalid input: a flag, FILE, or a command to the console or the API
   3    nothing was tested: no request arrived, the run ended before its faults,
        or the check of the cluster's history is undecided
-  4    Castaway has a bug: the simulated cluster violated a guarantee of etcd
+  4    Castaway has a bug: it crashed, or its cluster violated a guarantee of etcd
   5    the cluster or COMMAND can't start, or a file can't be written
   130  Ctrl-C interrupted COMMAND (143 for SIGTERM)`
 
@@ -102,6 +102,7 @@ func NewCommand() *cobra.Command {
 			cli.SetGracefulShutdown(true)
 			return o.run(cmd)
 		},
+		Annotations:           map[string]string{cli.Supervised: ""},
 		DisableFlagsInUseLine: true,
 	}
 	o.addFlags(cmd.Flags())

@@ -14,6 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // maxCommandBytes limits a command of the console or the control API.
@@ -69,7 +70,7 @@ func (c *controlServer) handler() http.Handler {
 	if c.site != nil {
 		mux.Handle("GET /", c.site)
 	}
-	return play.RequireLocalHost(mux)
+	return api.CrashOnPanic(play.RequireLocalHost(mux))
 }
 
 // authorize wraps handle to reject cross-site requests and requests without the bearer token. An error from handle

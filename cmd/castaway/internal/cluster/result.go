@@ -23,7 +23,7 @@ const (
 	statusFailed      cli.ExitStatus = cli.StatusFailed
 	statusInvalid     cli.ExitStatus = cli.StatusBadInput
 	statusUntested    cli.ExitStatus = cli.StatusUndecided
-	statusBug         cli.ExitStatus = 4
+	statusBug         cli.ExitStatus = cli.StatusBug
 	statusEnvironment cli.ExitStatus = 5
 )
 

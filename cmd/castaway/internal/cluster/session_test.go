@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"context"
+	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -189,6 +191,26 @@ func TestHealthCheckIsNoClient(t *testing.T) {
 	s.end()
 	if r := s.check(""); r.status != statusUntested {
 		t.Errorf("status %d: %v", r.status, r.summary)
+	}
+}
+
+// Only with --addr are the members reachable at another address, and the control API never is.
+func TestListenAddress(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has the address 127.0.0.2")
+	}
+	isReachable := func(url string) bool {
+		conn, err := net.Dial("tcp", strings.Replace(url, "http://127.0.0.1", "127.0.0.2", 1)) //nolint:noctx // loopback
+		return err == nil && conn.Close() == nil
+	}
+	for flags, want := range map[string]bool{"": false, "--addr 0.0.0.0": true} {
+		s := startSession(t, "--port 0 "+flags, "")
+		if err := s.listen(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if member, control := isReachable(s.ports.URLs()[0]), isReachable(s.control.url); member != want || control {
+			t.Errorf("%q: the member is reachable: %v; the control API: %v", flags, member, control)
+		}
 	}
 }
 
