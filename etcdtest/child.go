@@ -82,6 +82,8 @@ type record struct {
 	Fault     *faults.Fault      `json:",omitempty"`
 	Narrative string             `json:",omitempty"`
 	Summary   *simserver.Summary `json:",omitempty"`
+	// Missed is the result of Cluster.missedFaults. It comes with Summary.
+	Missed string `json:",omitempty"`
 }
 
 // The child prints these lines before and after the seed, and soon after the test has failed. They let the parent find
@@ -99,7 +101,7 @@ type child struct {
 	cluster atomic.Pointer[Cluster]
 	// virtualTime is the time of the simulation's last event.
 	virtualTime atomic.Int64
-	// faultsEnd is when the last fault so far ends.
+	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
 	markFailed func()
 	// ended is set once the outcome is recorded, and returned once Run returns.
@@ -114,6 +116,7 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	}
 	c := &child{task: ownTask, records: records, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
 	s.seed, s.timeout = c.Seed, cmp.Or(s.timeout, c.Timeout)
+	c.faultsEnd.Store(new(time.Now()))
 	seedRandomSources(t, c.Seed)
 	c.write(record{Outcome: crashed})
 	fmt.Print(beginMarker)
@@ -131,13 +134,19 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	fmt.Print(endMarker)
 }
 
-// onRealTimeOver aborts a seed in real time. It is a hang only if the program has had a minute without faults.
+// onRealTimeOver aborts a seed in real time.
 func (c *child) onRealTimeOver() {
-	o := hung
-	if end := c.faultsEnd.Load(); end != nil && time.Since(*end) < time.Minute {
-		o = stalled
+	limit := fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))
+	c.abort(unfinishedOutcome(time.Since(*c.faultsEnd.Load())), describeHang(limit))
+}
+
+// unfinishedOutcome returns the outcome of a seed whose real time is over, given how long it has had no fault. Within
+// a minute, the program may still be working or recovering.
+func unfinishedOutcome(withoutFaults time.Duration) outcome {
+	if withoutFaults < time.Minute {
+		return stalled
 	}
-	c.abort(o, describeHang(fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))))
+	return hung
 }
 
 // seedRandomSources makes math/rand and crypto/rand depend on the seed. math/rand/v2 can't be seeded.
@@ -216,6 +225,7 @@ func (c *child) finish(o outcome, text string) {
 	r := record{Outcome: o, Text: text}
 	if cluster := c.cluster.Load(); cluster != nil && o != stalled {
 		r.Narrative, r.Summary = cluster.sim.Narrative(), new(cluster.sim.Summary())
+		r.Missed = cluster.missedFaults()
 		if o != passed && o != untested || c.Save {
 			c.save(cluster)
 		}

@@ -21,6 +21,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/server/api"
 )
@@ -44,6 +46,14 @@ type Cluster struct {
 	serving       sync.WaitGroup
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
+	// wantsRandomFaults is set if the test expects random faults, and hasRandomFaults once one has begun.
+	// hasChosenFaults is set if the test has asked for a certain fault.
+	wantsRandomFaults, hasRandomFaults, hasChosenFaults atomic.Bool
+	// schedule holds the actions of the option Scenario.
+	schedule []action.Scheduled
+	// refusedFault describes the first fault that was skipped because it is outside the fault model. It is guarded by
+	// the lock of sim.
+	refusedFault string
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[error]
 
@@ -85,12 +95,20 @@ func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluste
 	}
 	now := time.Now()
 	c := &Cluster{
-		t: t, sim: simserver.Start(world, observe), members: config.Members, seed: s.seed,
+		t: t, members: config.Members, seed: s.seed, schedule: config.Schedule,
 		// Libraries may keep clients by address, so addresses are not reused.
 		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
 		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
 		clients:   map[string]*client{}, servers: map[raft.ID]*grpc.Server{}, locks: map[string]*Lock{},
 	}
+	c.sim = simserver.Start(world, func(e *trace.Event) {
+		if e.Cause == trace.CauseBeyondModel && c.refusedFault == "" {
+			c.refusedFault, _ = scenario.FormatEvent(e)
+		}
+		if observe != nil {
+			observe(e)
+		}
+	})
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.sim.WatchNarrative(c.hasFailed, nil)
 	c.sim.Advertise(c.memberURL)
@@ -106,12 +124,16 @@ func (c *Cluster) startInjecting(s *settings, onFault func(faults.Fault)) {
 	if c.stopInjecting = cancel; !s.faults {
 		return
 	}
+	isAllowed := func(k faults.Kind) bool { return !slices.Contains(s.skip, k) }
+	c.wantsRandomFaults.Store(!seedtest.FaultsDisabled(s.seed) && slices.ContainsFunc(faults.Kinds(), isAllowed))
 	config := faults.Config{Seed: s.seed, Length: faults.PhaseLength, Skip: s.skip, Before: func(f faults.Fault) bool {
-		enabled := seedtest.FaultEnabled(s.seed, f.Number)
-		if enabled && onFault != nil {
+		if !seedtest.FaultEnabled(s.seed, f.Number) {
+			return false
+		}
+		if c.hasRandomFaults.Store(true); onFault != nil {
 			onFault(f)
 		}
-		return enabled
+		return true
 	}}
 	c.injecting.Go(func() {
 		faults.Inject(ctx, c.sim, config)

@@ -28,9 +28,7 @@ func (idleRaft) Stop()                                      {}
 func TestSharedFlags(t *testing.T) {
 	if *allRunners {
 		t.Run("simtest", func(t *testing.T) { simtest.Run(t, func(uint64) raftsim.Config { return raftsim.DefaultConfig(3) }) })
-		t.Run("etcdtest", func(t *testing.T) {
-			etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) { _ = put(t, cluster.Client()) })
-		})
+		t.Run("etcdtest", func(t *testing.T) { etcdtest.Run(t, putWithoutFaults) })
 		t.Run("rafttest", func(t *testing.T) { rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { return idleRaft{} }) })
 		return
 	}

@@ -119,7 +119,8 @@ func Timeout(d time.Duration) Option {
 }
 
 // Scenario configures the cluster from a scenario (docs/reference/scenario.md), including its scheduled faults. The
-// scenario's clients run alongside the program. Without a timing statement, the timing is etcd's. Members is ignored.
+// scenario's clients run alongside the program. Without a timing statement, the timing is etcd's. Members is ignored,
+// and so are the scenario's expect statements.
 func Scenario(text string) Option {
 	return func(s *settings) (err error) {
 		s.scenario, err = scenario.Parse(text)

@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -169,25 +170,51 @@ func actionLines(text string) []string {
 // summarize logs what the seeds have tested, and fails the test if that is nothing.
 func (r *runner) summarize() {
 	r.t.Helper()
+	if r.t.Failed() || len(r.results) == 0 { // -run can exclude all seeds
+		return
+	}
+	if text, err := r.conclude(); err != nil {
+		r.t.Errorf("etcdtest: %v", err)
+	} else {
+		r.t.Log("etcdtest: " + text)
+	}
+}
+
+// conclude describes the seeds, none of which has failed. It returns an error if they have tested nothing.
+func (r *runner) conclude() (string, error) {
 	tested, stalls := r.withOutcome(passed), r.withOutcome(stalled)
 	inRealTime := func(x *result) bool { return x.RealTime > 0 }
+	missed := slices.DeleteFunc(slices.Clone(tested), func(x *result) bool { return x.missed == "" })
 	switch {
-	case r.t.Failed(), len(r.results) == 0: // -run can exclude all seeds
 	case len(stalls) > 0 && !slices.ContainsFunc(tested, inRealTime): // the stall may be where the bug is
-		r.t.Errorf("etcdtest: nothing was tested in the seeds that need real time: "+
+		return "", fmt.Errorf("nothing was tested in the seeds that need real time: "+
 			"raise -timeout or -castaway.realtime. In seed %d, %s", stalls[0].Seed, stalls[0].text)
 	case len(tested) == 0:
-		r.t.Error("etcdtest: nothing was tested: each seed was skipped, or no client sent a request to its cluster")
-	default:
-		text := formatSummary(tested)
-		if n := len(r.withOutcome(untested)); n > 0 {
-			text += fmt.Sprintf("\nNot tested: %s, skipped or without requests.", formatCount(n, "seed"))
-		}
-		if n := len(stalls); n > 0 {
-			text += fmt.Sprintf("\nNot tested: %s, for lack of real time (-castaway.realtime).", formatCount(n, "seed"))
-		}
-		r.t.Log(text)
+		return "", errors.New("nothing was tested: each seed was skipped, or no client sent a request to its cluster")
+	case len(missed) == len(tested):
+		return "", fmt.Errorf("nothing was tested: no seed had its faults. In seed %d, %s",
+			missed[0].Seed, missed[0].missed)
 	}
+	var total faults.Tally
+	for _, x := range tested {
+		total.Add(x.summary, len(x.faults))
+	}
+	text := total.String()
+	if n := len(missed); n > 0 {
+		text += fmt.Sprintf("\nPassed without their faults: %s.", formatCount(n, "seed"))
+	}
+	if n := len(r.withOutcome(untested)); n > 0 {
+		text += fmt.Sprintf("\nNot tested: %s, skipped or without requests.", formatCount(n, "seed"))
+	}
+	cutOff := slices.DeleteFunc(slices.Clone(stalls), func(x *result) bool { return !inRealTime(x) })
+	if n := len(stalls) - len(cutOff); n > 0 {
+		text += fmt.Sprintf("\nNot tested: %s, for lack of real time (-castaway.realtime).", formatCount(n, "seed"))
+	}
+	if n := len(cutOff); n > 0 {
+		text += fmt.Sprintf("\nNot tested: %s, cut off too early to tell a hang. In seed %d, %s",
+			formatCount(n, "seed"), cutOff[0].Seed, cutOff[0].text)
+	}
+	return text, nil
 }
 
 func formatCount(n int, noun string) string {
@@ -195,16 +222,4 @@ func formatCount(n int, noun string) string {
 		noun += "s"
 	}
 	return fmt.Sprint(n, " ", noun)
-}
-
-// formatSummary says what the program has experienced in seeds that have passed.
-func formatSummary(results []*result) string {
-	var total faults.Tally
-	for _, x := range results {
-		total.Add(x.summary, len(x.faults))
-	}
-	if total.Faults == 0 {
-		return fmt.Sprintf("etcdtest: %v To test faults, let the test take longer, or call WaitForFaults.", &total)
-	}
-	return fmt.Sprint("etcdtest: ", &total)
 }

@@ -27,7 +27,8 @@ var (
 
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
 // with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports
-// the lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything.
+// the lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything,
+// or none has had a fault. For a test without faults, call EndFaults before you create a client.
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
@@ -124,7 +125,7 @@ func (r *runner) runIsolated() {
 	if r.failure != nil || len(stalls) == 0 {
 		return
 	}
-	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds run in real time. In seed %d, %s.",
+	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds need real time. In seed %d, %s.",
 		len(stalls), stalls[0].Seed, stalls[0].text)
 	r.runInRealTime(stalls)
 }
@@ -253,7 +254,7 @@ func (r *runner) runInThisProcess() {
 				if x.outcome, x.text = cluster.outcome(t.Skipped()); x.text != "" {
 					t.Errorf("etcdtest: %s", x.text)
 				}
-				x.summary = cluster.sim.Summary()
+				x.summary, x.missed = cluster.sim.Summary(), cluster.missedFaults()
 				cluster.finish(seedtest.Command(r.t.Name(), seedtest.SeedFlag(seed)))
 			})
 			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })

@@ -23,6 +23,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
@@ -54,6 +55,23 @@ func put(t *testing.T, client *clientv3.Client) error {
 	return err
 }
 
+// putOnce ends long before the first fault.
+func putOnce(t *testing.T, cluster *etcdtest.Cluster) { _ = put(t, cluster.Client()) }
+
+// putWithoutFaults asks for no random faults, and sends one put.
+func putWithoutFaults(t *testing.T, cluster *etcdtest.Cluster) {
+	cluster.EndFaults()
+	putOnce(t, cluster)
+}
+
+// putAfter returns a test that executes a command, and sends one put.
+func putAfter(command string) func(*testing.T, *etcdtest.Cluster) {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.Do(command)
+		putOnce(t, cluster)
+	}
+}
+
 // putForAMinute calls onError after each put that fails.
 func putForAMinute(t *testing.T, cluster *etcdtest.Cluster, onError func()) {
 	for client, end := cluster.Client(), time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
@@ -82,6 +100,7 @@ func putUnderMutex(t *testing.T, cluster *etcdtest.Cluster) {
 var subjects = map[string]subject{
 	"leaks": {want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		atExit.Add(1)
+		cluster.EndFaults()
 		client, _ := clientv3.New(clientv3.Config{Endpoints: cluster.Endpoints()})
 		go func() {
 			for range client.Watch(context.Background(), "k") {
@@ -99,13 +118,14 @@ var subjects = map[string]subject{
 					<-ctx.Done()
 				}
 			}()
-			_ = put(t, cluster.Client())
+			putWithoutFaults(t, cluster)
 		},
 	},
 	"counts-seeds": {
 		want: []string{"so they do that too", "3 seeds passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			_, _ = seedsSeen.Add(1), put(t, cluster.Client())
+			seedsSeen.Add(1)
+			putWithoutFaults(t, cluster)
 		},
 		after: func(t *testing.T) {
 			if seedsSeen.Load() == 0 {
@@ -115,7 +135,10 @@ var subjects = map[string]subject{
 	},
 	"fails-afterwards": {
 		fails: true, want: []string{"some seed has run"},
-		test: func(t *testing.T, cluster *etcdtest.Cluster) { _, _ = seedsSeen.Add(1), put(t, cluster.Client()) },
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			seedsSeen.Add(1)
+			putWithoutFaults(t, cluster)
+		},
 		after: func(t *testing.T) {
 			if seedsSeen.Load() > 0 {
 				t.Error("some seed has run")
@@ -137,7 +160,7 @@ var subjects = map[string]subject{
 		want: []string{"channel that was made outside the test at run_test.go", "1 seed passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			go func() { <-initChannel }()
-			_ = put(t, cluster.Client())
+			putWithoutFaults(t, cluster)
 		},
 	},
 	"panics": {
@@ -210,13 +233,65 @@ var subjects = map[string]subject{
 			_ = put(t, cluster.Client())
 		},
 	},
-	"loop": {
-		fails: true, want: []string{"called in a loop"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			_ = put(t, cluster.Client())
+	// It is no hang, because the program has not had a minute.
+	"cut-off": {
+		fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"nothing was tested in the seeds"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			if strings.Contains(t.Name(), "seed=1") {
+				putUnderMutex(t, cluster)
+				time.Sleep(time.Hour)
+			}
+			putWithoutFaults(t, cluster)
 		},
+	},
+	"ends-before-faults": {fails: true, test: putOnce, want: []string{"nothing was tested: .*before the first fault"}},
+	"ends-before-faults-in-process": {
+		fails: true, test: putOnce, flags: []string{"-castaway.isolate=false"}, want: []string{"before the first fault"},
+	},
+	"ends-faults-early": {
+		fails: true, want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putOnce(t, cluster)
+			cluster.EndFaults()
+			time.Sleep(10 * time.Second)
+		},
+	},
+	"one-seed-has-faults": {
+		want: []string{"3 seeds passed", "without their faults: 2 seeds"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			if putOnce(t, cluster); strings.HasSuffix(t.Name(), "seed=1") {
+				time.Sleep(4 * time.Second)
+			}
+		},
+	},
+	"faults-off-by-flag": {
+		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 seed passed"},
+	},
+	"faults-off-by-option": {
+		test: putOnce, options: []etcdtest.Option{etcdtest.Without(faults.Kinds()...)}, want: []string{"3 seeds passed"},
+	},
+	"chosen-fault": {test: putAfter("disk S1 slow 2"), want: []string{"3 seeds passed"}},
+	"chosen-fault-never-happens": {
+		fails: true, test: putAfter("when op-arrived of txn drop response"), want: []string{"drop response` never happened"},
+	},
+	"chosen-fault-is-refused": {
+		fails: true, want: []string{"nothing was tested: .*beyond-model"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putOnce(t, cluster)
+			cluster.Do("disk S2 corrupt-value k")
+		},
+	},
+	"scheduled-fault": {
+		test: putOnce, want: []string{"3 seeds passed"},
+		options: []etcdtest.Option{etcdtest.Scenario("castaway 1\nat 1ms crash S3\nrun 1s")},
+	},
+	"scheduled-fault-is-late": {
+		fails: true, test: putOnce, want: []string{"ended before `at 50s crash S3`"},
+		options: []etcdtest.Option{etcdtest.Scenario("castaway 1\nat 50s crash S3\nrun 60s")},
+	},
+	"loop": {
+		fails: true, want: []string{"called in a loop"}, test: putWithoutFaults,
 		after: func(t *testing.T) {
 			for range 2 {
-				etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) { _ = put(t, cluster.Client()) }, etcdtest.Seeds(1))
+				etcdtest.Run(t, putWithoutFaults, etcdtest.Seeds(1))
 			}
 		},
 	},
@@ -274,6 +349,14 @@ var subjects = map[string]subject{
 			if os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
 				t.Error("it fails the first time")
 			}
+		},
+	},
+	"castaway-panics": {
+		fails: true, want: []string{"says nothing about the program", "Castaway has a bug: panic"},
+		options: []etcdtest.Option{etcdtest.Seeds(1)},
+		test: func(*testing.T, *etcdtest.Cluster) {
+			go new(simserver.Cluster).Compact() // it has no simulation
+			time.Sleep(time.Second)
 		},
 	},
 	"castaway-bug": {

@@ -34,6 +34,8 @@ type result struct {
 	faults    []faults.Fault
 	narrative string
 	summary   simserver.Summary
+	// missed is the result of Cluster.missedFaults.
+	missed string
 	// scenario is "" if the run was not saved.
 	scenario string
 	// output is what the seed has printed and logged. outsideOutput is what the process has printed besides.
@@ -125,7 +127,7 @@ func (x *result) readRecords() {
 			x.faults = append(x.faults, *r.Fault)
 		}
 		if r.Summary != nil {
-			x.summary = *r.Summary
+			x.summary, x.missed = *r.Summary, r.Missed
 		}
 	}
 	text, _ = os.ReadFile(filepath.Join(x.Dir, scenarioFile))

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -85,6 +86,25 @@ func TestLength(t *testing.T) {
 		if skip == nil && outages < seeds/4 || skip != nil && outages > 0 {
 			t.Errorf("without %v, %d of %d seeds have an outage", skip, outages, seeds)
 		}
+	}
+}
+
+// Each of these faults is in at least a fifth of the seeds. etcdtest tests those that need a lease or a watch.
+func TestRates(t *testing.T) {
+	const seeds = 30
+	counts := map[Kind]int{QuorumLoss: 0, ClientPartition: 0, LostResponse: 0}
+	for seed := range uint64(seeds) {
+		list, _ := inject(t, Config{Seed: seed, Length: PhaseLength}, kv.PutRequest{Key: "k"}, false)
+		for kind := range counts {
+			if slices.ContainsFunc(list, func(f Fault) bool { // a client must lose only one member
+				return f.Kind == kind && (kind != ClientPartition || strings.Contains(f.Begin, " S"))
+			}) {
+				counts[kind]++
+			}
+		}
+	}
+	if t.Logf("of %d seeds: %v", seeds, counts); slices.Min(slices.Collect(maps.Values(counts))) < seeds/5 {
+		t.Error("one of them is too rare")
 	}
 }
 

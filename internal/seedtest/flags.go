@@ -40,6 +40,11 @@ func FaultEnabled(seed uint64, faultNumber int) bool {
 	return !ok || selected != seed || faultsFlag == nil || slices.Contains(faultsFlag, faultNumber)
 }
 
+// FaultsDisabled reports whether -castaway.faults=0 applies to the given seed.
+func FaultsDisabled(seed uint64) bool {
+	return !FaultEnabled(seed, 1) && !slices.ContainsFunc(faultsFlag, func(number int) bool { return number > 0 })
+}
+
 // SeedFlag returns the -castaway.seed command-line flag that makes a test run only the given seed.
 func SeedFlag(seed uint64) string { return fmt.Sprint("-castaway.seed=", seed) }
 
