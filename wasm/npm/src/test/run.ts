@@ -61,6 +61,8 @@ interface Attempt {
   /** Explains a failure. */
   text: string;
   report: Report;
+  /** Whether a seed that has passed had a fault, random or chosen. */
+  hasFaults?: boolean;
 }
 
 /** Limits the real time for shrinking a failure, in milliseconds. */
@@ -74,7 +76,8 @@ const withinSeed = new AsyncLocalStorage<true>();
 /**
  * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
  * checks the cluster. It rejects with a SeedError for the first seed that fails, with as few faults as cause the same
- * failure. It also rejects if each seed lacks requests, or a fault that the test has chosen.
+ * failure. It also rejects if each seed lacks requests or a fault that the test has chosen, or if no seed has had a
+ * fault although `faults` is not false.
  *
  * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
  * behind never fire, so it need not close its clients.
@@ -106,16 +109,18 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
     } else if (x.outcome === "passed") {
       passed = x.report;
       hashes.set(first + i, passed.hash);
-      hasFaults ||= passed.faults.length > 0;
+      hasFaults ||= x.hasFaults === true;
     } else {
       throw describeFailure(first + i, x, ...(await shrink(x, attempt, options.signal)));
     }
   }
   if (!passed) throw new Error(`castaway/test: no seed was tested in full. ${untested[0]}`);
   let { summary } = passed;
-  if (!hasFaults && options.faults !== false && !only) {
-    summary += " To test faults, let the test take longer, or call waitForFaults.";
-    console.warn(`castaway/test: ${summary}`);
+  if (!hasFaults && options.faults !== false && only?.length !== 0) {
+    throw new Error(
+      "castaway/test: nothing was tested: each seed ended before its first fault. Let the test send requests for " +
+        "10 s or more, or call waitForFaults. To test without faults, pass { faults: false }",
+    );
   }
   if (untested.length > 0) {
     const warning = `Not tested in full: ${untested.length} of ${count} seeds. ${untested[0]}`;
@@ -194,7 +199,8 @@ async function runSeed(
       const { error } = time.failure;
       return { outcome: "failed", error, text: describeError(error), report };
     }
-    return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report };
+    const hasFaults = report.faults.length > 0 || cluster.hasChosenFaults;
+    return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report, hasFaults };
   } finally {
     signal?.removeEventListener("abort", stop);
     stop();

@@ -205,6 +205,15 @@ test("it fails if no seed was tested in full, and warns if some were not", async
   warn.mockRestore();
 });
 
+test("it fails if no seed has had a fault, unless none is wanted", async () => {
+  const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
+  await expect(run(get, { seeds: 1 })).rejects.toThrow("each seed ended before its first fault");
+  await run(get, once);
+  await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });
+  vi.stubEnv("CASTAWAY_FAULTS", "none");
+  await run(get, { seeds: 1 });
+});
+
 test("a signal during the start keeps the test from being called", async () => {
   const controller = new AbortController();
   const { signal } = controller;
