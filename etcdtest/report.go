@@ -201,25 +201,25 @@ func (r *runner) conclude() (string, error) {
 	}
 	text := total.String()
 	if n := len(missed); n > 0 {
-		text += fmt.Sprintf("\nPassed without their faults: %s.", formatCount(n, "seed"))
+		text += fmt.Sprintf("\nPassed without their faults: %s.", formatSeeds(n))
 	}
 	if n := len(r.withOutcome(untested)); n > 0 {
-		text += fmt.Sprintf("\nNot tested: %s, skipped or without requests.", formatCount(n, "seed"))
+		text += fmt.Sprintf("\nNot tested: %s, skipped or without requests.", formatSeeds(n))
 	}
 	cutOff := slices.DeleteFunc(slices.Clone(stalls), func(x *result) bool { return !inRealTime(x) })
 	if n := len(stalls) - len(cutOff); n > 0 {
-		text += fmt.Sprintf("\nNot tested: %s, for lack of real time (-castaway.realtime).", formatCount(n, "seed"))
+		text += fmt.Sprintf("\nNot tested: %s, for lack of real time (-castaway.realtime).", formatSeeds(n))
 	}
 	if n := len(cutOff); n > 0 {
 		text += fmt.Sprintf("\nNot tested: %s, cut off too early to tell a hang. In seed %d, %s",
-			formatCount(n, "seed"), cutOff[0].Seed, cutOff[0].text)
+			formatSeeds(n), cutOff[0].Seed, cutOff[0].text)
 	}
 	return text, nil
 }
 
-func formatCount(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
+func formatSeeds(n int) string {
+	if n == 1 {
+		return "1 seed"
 	}
-	return fmt.Sprint(n, " ", noun)
+	return fmt.Sprint(n, " seeds")
 }

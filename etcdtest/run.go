@@ -154,8 +154,8 @@ func (r *runner) runInRealTime(seeds []*result) {
 	if deadline, ok := r.t.Deadline(); ok && deadline.Add(-15*time.Second).Before(r.realTimeEnd) {
 		r.realTimeEnd = deadline.Add(-15 * time.Second)
 	}
-	// A seed that is given less than a quarter of the time could be blamed for a hang that is none.
-	needed := max(*realTimeFlag/4, time.Second)
+	// A seed that is given less than a quarter of the time is unlikely to finish.
+	needed := max(time.Until(r.realTimeEnd)/4, time.Second)
 	var workers errgroup.Group
 	workers.SetLimit(realTimeWorkers())
 	for _, old := range seeds {

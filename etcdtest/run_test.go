@@ -148,6 +148,9 @@ var subjects = map[string]subject{
 	"mutex": {test: putUnderMutex, want: []string{
 		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2/real-time", "3 seeds passed",
 	}},
+	"mutex-with-less-time": { // the timeout of go test leaves less than a quarter of -castaway.realtime
+		test: putUnderMutex, flags: []string{"-castaway.realtime=24h"}, want: []string{"3 seeds passed"},
+	},
 	"fails-in-real-time": {
 		fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
