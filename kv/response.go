@@ -1,5 +1,7 @@
 package kv
 
+import "slices"
+
 // Response is the result of a Request: a RangeResponse for a RangeRequest, and so on. String formats it on one line,
 // in the style of etcdctl.
 type Response interface {
@@ -65,6 +67,19 @@ func (PutResponse) isResponse()         {}
 func (DeleteRangeResponse) isResponse() {}
 func (TxnResponse) isResponse()         {}
 func (CompactResponse) isResponse()     {}
+
+// Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
+func Wrote(resp Response) bool {
+	switch resp := resp.(type) {
+	case PutResponse:
+		return true
+	case DeleteRangeResponse:
+		return resp.Deleted > 0
+	case TxnResponse:
+		return slices.ContainsFunc(resp.Responses, Wrote)
+	}
+	return false
+}
 
 // Event is one change of one key, as watchers receive it.
 type Event struct {

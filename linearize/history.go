@@ -2,7 +2,6 @@ package linearize
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -90,19 +89,6 @@ func (h History) LacksRevisions() bool {
 		}
 	}
 	return responses
-}
-
-// Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
-func Wrote(resp kv.Response) bool {
-	switch resp := resp.(type) {
-	case kv.PutResponse:
-		return true
-	case kv.DeleteRangeResponse:
-		return resp.Deleted > 0
-	case kv.TxnResponse:
-		return slices.ContainsFunc(resp.Responses, Wrote)
-	}
-	return false
 }
 
 // AppliedEntry is one entry of the log that the members applied. The log shows what really happened, even to operations

@@ -119,7 +119,7 @@ func (m *storeModel) addOperation(i int, verdict *linearize.Verdict) linearize.E
 	switch {
 	case op.Outcome == linearize.Completed:
 		m.revisions = append(m.revisions, op.Response.At())
-		if linearize.Wrote(op.Response) {
+		if kv.Wrote(op.Response) {
 			m.written[op.Response.At()] = true
 		}
 	case isUnknownGrant(op):

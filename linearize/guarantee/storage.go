@@ -53,7 +53,7 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: Durability}
 	for i := range r.History {
 		op := &r.History[i]
-		if op.Outcome != linearize.Completed || !linearize.Wrote(op.Response) {
+		if op.Outcome != linearize.Completed || !kv.Wrote(op.Response) {
 			continue
 		}
 		p.Checked++

@@ -97,7 +97,7 @@ func (tree *stateTree) step(parent *stateNode, i int, hasResponse bool) (*stateN
 	op := &tree.history[i]
 	if hasResponse && !tree.valuesOnly {
 		made := kv.Revision(0)
-		if linearize.Wrote(op.Response) {
+		if kv.Wrote(op.Response) {
 			made = 1
 		}
 		if parent.revision != op.Response.At()-made {

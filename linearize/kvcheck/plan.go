@@ -17,7 +17,7 @@ type slot uint64
 // slotOf returns op's sort key: 2r if op created revision r, and 2r+1 if it only observed r. op must have a response.
 func slotOf(op *linearize.Operation) slot {
 	s := slot(op.Response.At()) << 1
-	if !linearize.Wrote(op.Response) {
+	if !kv.Wrote(op.Response) {
 		s |= 1
 	}
 	return s

@@ -70,7 +70,7 @@ func (l *Log) DiscardAfter(lastKept raft.Index, now unit.Time) (lostOps []int) {
 		if !op.Effect.Applied || op.Effect.Lost || op.Effect.Index <= lastKept {
 			continue
 		}
-		if op.Outcome == linearize.Completed && linearize.Wrote(op.Response) {
+		if op.Outcome == linearize.Completed && kv.Wrote(op.Response) {
 			lostOps = append(lostOps, i)
 		}
 		op.Effect.Lost = true

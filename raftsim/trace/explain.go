@@ -21,29 +21,10 @@ type FailedCompare struct {
 // It skips comparisons of ranges and of compacted revisions.
 func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnResponse) []FailedCompare {
 	before := response.Revision
-	if hasChanged(response) {
+	if kv.Wrote(response) {
 		before--
 	}
 	return failedComparesAt(store, txn.Compare, before)
-}
-
-// hasChanged reports whether a transaction has changed the store, according to its response.
-func hasChanged(r kv.TxnResponse) bool {
-	for _, response := range r.Responses {
-		switch x := response.(type) {
-		case kv.PutResponse:
-			return true
-		case kv.DeleteRangeResponse:
-			if x.Deleted > 0 {
-				return true
-			}
-		case kv.TxnResponse:
-			if hasChanged(x) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // failedComparesAt evaluates the single-key comparisons in compares against store at revision rev, and returns the

@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
@@ -106,9 +105,9 @@ func TestApply(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, step.want) {
 			t.Fatalf("step %d, %s:\n got %+v, %v\nwant %+v", i, step.request, got, err, step.want)
 		}
-		if (next.Revision() != s.Revision()) != linearize.Wrote(got) {
+		if (next.Revision() != s.Revision()) != kv.Wrote(got) {
 			t.Fatalf("step %d, %s: state changed: %v, response shows a write: %v",
-				i, step.request, next != s, linearize.Wrote(got))
+				i, step.request, next != s, kv.Wrote(got))
 		}
 		s = next
 	}

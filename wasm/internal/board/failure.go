@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
 	"github.com/castaway-kv/castaway/web/figure"
 )
 
@@ -42,7 +42,7 @@ const maxComparedKeys = 1000
 // or "" if the reason can't be found.
 func (b *Board) Explain(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) (note string) {
 	f := &Failure{Outcome: "no new revision"}
-	seen, wrote := response.Revision, changesKeys(response)
+	seen, wrote := response.Revision, kv.Wrote(response)
 	if wrote {
 		f.Outcome = fmt.Sprint("new revision ", response.Revision)
 		seen--
@@ -63,18 +63,6 @@ func (b *Board) Explain(ctx context.Context, request kv.TxnRequest, response kv.
 	defer b.mu.Unlock()
 	b.failure = f
 	return note
-}
-
-func changesKeys(response kv.Response) bool {
-	switch r := response.(type) {
-	case kv.PutResponse:
-		return true
-	case kv.DeleteRangeResponse:
-		return r.Deleted > 0
-	case kv.TxnResponse:
-		return slices.ContainsFunc(r.Responses, changesKeys)
-	}
-	return false
 }
 
 func (f *Failure) say(format string, args ...any) {
@@ -168,7 +156,7 @@ func (m mismatch) sign(number int64, value string) figure.Value {
 	case m.Target == kv.TargetValue:
 		return figure.Value{Text: display(value, maxShortText)}
 	case m.Target == kv.TargetLease && number != 0:
-		return figure.Value{Text: formatLease(kv.LeaseID(number))}
+		return figure.Value{Text: ctl.FormatLease(kv.LeaseID(number))}
 	}
 	isRevision := m.Target == kv.TargetCreate || m.Target == kv.TargetMod
 	return figure.Value{Text: strconv.FormatInt(number, 10), IsRevision: isRevision}
@@ -273,7 +261,7 @@ func (m mismatch) describeKey(f *Failure) {
 	case m.Target == kv.TargetLease && p.Lease == 0:
 		f.say(" had no lease")
 	case m.Target == kv.TargetLease:
-		f.say(" was attached to the lease %s", formatLease(p.Lease))
+		f.say(" was attached to the lease %s", ctl.FormatLease(p.Lease))
 	case m.Target == kv.TargetValue:
 		f.say(" had been set to ")
 		f.code(display(p.Value, maxShortText))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
 	"github.com/castaway-kv/castaway/web/figure"
 )
 
@@ -174,7 +175,7 @@ func newVersion(event kv.Event) figure.Version {
 		Revision: int64(pair.ModRevision), Value: pair.Value, Create: int64(pair.CreateRevision), Count: pair.Version,
 	}
 	if pair.Lease != 0 {
-		v.LeaseID = formatLease(pair.Lease)
+		v.LeaseID = ctl.FormatLease(pair.Lease)
 	}
 	return v
 }

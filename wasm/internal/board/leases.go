@@ -2,10 +2,10 @@ package board
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
 	"github.com/castaway-kv/castaway/web/figure"
 )
 
@@ -56,7 +56,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 		}
 		f.gauges[id] = &figure.Lease{TTL: int64(r.Granted), Remaining: int64(max(r.TTL, 0))}
 		if listed {
-			lease := Lease{ID: formatLease(id), Time: *f.gauges[id], MoreKeys: max(0, len(r.Keys)-maxLeaseKeys)}
+			lease := Lease{ID: ctl.FormatLease(id), Time: *f.gauges[id], MoreKeys: max(0, len(r.Keys)-maxLeaseKeys)}
 			for _, key := range r.Keys[:len(r.Keys)-lease.MoreKeys] {
 				lease.Keys = append(lease.Keys, display(key, maxShortText))
 			}
@@ -65,5 +65,3 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 	}
 	return f, nil
 }
-
-func formatLease(id kv.LeaseID) string { return fmt.Sprintf("%016x", int64(id)) }

@@ -195,21 +195,8 @@ func (c *call) runOperation(ctx context.Context) error {
 
 // noteChange notes the revision of a response, if its request has changed the store.
 func (c *call) noteChange(r kv.Response) {
-	if hasChanged(r) {
+	if kv.Wrote(r) {
 		c.NoteOutput(shell.Note{Revision: int64(r.At())})
-	}
-}
-
-func hasChanged(response kv.Response) bool {
-	switch r := response.(type) {
-	case kv.PutResponse:
-		return true
-	case kv.DeleteRangeResponse:
-		return r.Deleted > 0
-	case kv.TxnResponse:
-		return slices.ContainsFunc(r.Responses, hasChanged)
-	default:
-		return false
 	}
 }
 

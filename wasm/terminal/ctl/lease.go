@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/terminal/shell"
 )
 
-// formatLease formats an ID as etcdctl's simple format does.
-func formatLease(id kv.LeaseID) string { return fmt.Sprintf("%016x", int64(id)) }
+// FormatLease formats a lease's ID as etcdctl's simple format does.
+func FormatLease(id kv.LeaseID) string { return fmt.Sprintf("%016x", int64(id)) }
 
 func (c *call) runGrant(ctx context.Context) error {
 	if len(c.args) != 1 {
@@ -121,7 +121,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 		}
 	}
 	if c.format() == "simple" {
-		c.Printf("lease %s expired or revoked.\n", formatLease(c.lease))
+		c.Printf("lease %s expired or revoked.\n", FormatLease(c.lease))
 	}
 	return nil
 }
@@ -151,17 +151,17 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 	if err != nil || len(list.Leases) == 0 || c.command.name == "revoke" && !slices.Contains(list.Leases, last) {
 		return shell.Note{Text: "the server chooses each ID: use one that lease grant prints here"}
 	}
-	note := shell.Note{Text: "the server chooses each ID, and yours is " + formatLease(last)}
+	note := shell.Note{Text: "the server chooses each ID, and yours is " + FormatLease(last)}
 	if !slices.Contains(list.Leases, last) {
 		last = list.Leases[len(list.Leases)-1]
-		note.Text = "the server chooses each ID; one that exists is " + formatLease(last)
+		note.Text = "the server chooses each ID; one that exists is " + FormatLease(last)
 	}
 	args := slices.Clone(c.Args)
 	for i, arg := range args {
 		if id, isFlag := strings.CutPrefix(arg, "--lease="); isFlag && id == c.value("lease") {
-			args[i] = "--lease=" + formatLease(last)
+			args[i] = "--lease=" + FormatLease(last)
 		} else if i > 0 && args[i-1] == "--lease" || c.command.parent.name == "lease" && arg == c.args[0] {
-			args[i] = formatLease(last)
+			args[i] = FormatLease(last)
 		}
 	}
 	if !slices.Equal(args, c.Args) {

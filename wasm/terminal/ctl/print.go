@@ -55,7 +55,7 @@ func (c *call) renderFor(node Status, response any) (string, error) {
 		return marshal(jsonResponse(node, response)), nil
 	default:
 		f := errUnsupportedFormat("table").explain("tables are only for member list and endpoint")
-		if r, ok := response.(kv.Response); ok && hasChanged(r) {
+		if r, ok := response.(kv.Response); ok && kv.Wrote(r) {
 			f.note.Text += "; the change was made nevertheless"
 		}
 		return "", f
@@ -129,25 +129,25 @@ func (p *printer) simple(response any) {
 func (p *printer) simpleLease(response any) {
 	switch r := response.(type) {
 	case kv.LeaseGrantResponse:
-		p.line("lease %s granted with TTL(%ds)", formatLease(r.ID), r.TTL)
+		p.line("lease %s granted with TTL(%ds)", FormatLease(r.ID), r.TTL)
 	case kv.LeaseRevokeResponse:
-		p.line("lease %s revoked", formatLease(p.lease))
+		p.line("lease %s revoked", FormatLease(p.lease))
 	case kv.LeaseKeepAliveResponse:
-		p.line("lease %s keepalived with TTL(%d)", formatLease(r.ID), r.TTL)
+		p.line("lease %s keepalived with TTL(%d)", FormatLease(r.ID), r.TTL)
 	case kv.LeaseTimeToLiveResponse:
 		if !r.Exists() {
-			p.line("lease %s already expired", formatLease(r.ID))
+			p.line("lease %s already expired", FormatLease(r.ID))
 			return
 		}
 		keys := ""
 		if p.withKeys {
 			keys = fmt.Sprintf(", attached keys(%v)", r.Keys)
 		}
-		p.line("lease %s granted with TTL(%ds), remaining(%ds)%s", formatLease(r.ID), r.Granted, r.TTL, keys)
+		p.line("lease %s granted with TTL(%ds), remaining(%ds)%s", FormatLease(r.ID), r.Granted, r.TTL, keys)
 	case kv.LeaseListResponse:
 		p.line("found %d leases", len(r.Leases))
 		for _, id := range r.Leases {
-			p.line("%s", formatLease(id))
+			p.line("%s", FormatLease(id))
 		}
 	default:
 		panic(fmt.Sprintf("ctl: no command has the response %T", r))
@@ -189,7 +189,7 @@ func (p *printer) memberField(name string, id uint64) {
 
 func (p *printer) leaseField(name string, id kv.LeaseID) {
 	if p.isHex {
-		p.field(name, formatLease(id))
+		p.field(name, FormatLease(id))
 	} else {
 		p.field(name, int64(id))
 	}

@@ -62,7 +62,7 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 
 func (c *call) printTxn(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) error {
 	note := shell.Note{Failed: !response.Succeeded}
-	if hasChanged(response) {
+	if kv.Wrote(response) {
 		note.Revision = int64(response.Revision)
 	}
 	if note.Failed && c.client.OnFailure != nil {
