@@ -88,8 +88,11 @@ test("the recipes, by mouse", async ({ page }) => {
   await follow(page, "Compare-and-swap", 4);
   await expect(output(page).getByText(/^(SUCCESS|FAILURE)$/)).toHaveText(["SUCCESS", "FAILURE", "SUCCESS"]);
   await expect(output(page)).toContainText("the mod revision of stock is 4, not 3");
+  await expect(keys(page)).toHaveAccessibleName(/18 at revision 5/);
+  await expect(page.locator(".why")).toHaveCount(0); // the last transaction has succeeded
+  await run(page, `txn --compare 'mod("stock") = "4"' --else 'get stock'`);
   await expect(page.locator(".why")).toContainText(
-    /expected3≠actual4.*no new revision.*So only get stock ran/,
+    /expected4≠actual5.*no new revision.*So only get stock ran/,
   );
   await page.getByRole("button", { name: /^stock = 19/ }).hover();
   await expect(page.locator(".k-target:hover")).toHaveText(

@@ -62,7 +62,7 @@ func (n *testNode) Defragment(context.Context) error { return nil }
 
 type failer interface{ Fatalf(string, ...any) }
 
-// run executes etcdctl commands, and returns the note for the last failed transaction.
+// run executes etcdctl commands, and returns the note for the last transaction.
 func run(t failer, b *Board, commands ...string) (note string) {
 	for _, command := range commands {
 		request, err := etcdctl.ParseRequest(command)
@@ -73,8 +73,8 @@ func run(t failer, b *Board, commands ...string) (note string) {
 		if err != nil {
 			t.Fatalf("%s: %v", command, err)
 		}
-		if r, ok := response.(kv.TxnResponse); ok && !r.Succeeded {
-			note = b.Explain(context.Background(), request.(kv.TxnRequest), r)
+		if r, ok := response.(kv.TxnResponse); ok {
+			note = b.RecordTxn(context.Background(), request.(kv.TxnRequest), r, nil)
 		}
 	}
 	return note
@@ -294,6 +294,22 @@ func TestExplain(t *testing.T) {
 		note := run(t, b, "lease grant 60 --id=1f", "put k a", "put k b --lease=1f", "txn --compare "+c.txn)
 		if text := formatText(figures(t, b).Failure); note != c.note || text != "The compare "+c.text {
 			t.Errorf("%s:\n%s\n%s", c.txn, note, text)
+		}
+	}
+}
+
+func TestFailureLastsUntilTheNextTxn(t *testing.T) {
+	b := New(newNode())
+	for name, next := range map[string]func() string{
+		"success": func() string { return run(t, b, `txn --compare 'value("k") = "b"'`) },
+		"error":   func() string { return b.RecordTxn(t.Context(), kv.TxnRequest{}, kv.TxnResponse{}, kv.ErrCompacted) },
+	} {
+		run(t, b, "put k a", `txn --compare 'mod("k") = "1"'`, "put k b")
+		if f := figures(t, b); f.Failure == nil || f.Revisions.Markers == nil {
+			t.Errorf("a put has removed the explanation: %+v", f)
+		}
+		if note, f := next(), figures(t, b); note != "" || f.Failure != nil || f.Revisions.Markers != nil {
+			t.Errorf("after a transaction's %s: note %q, figures %+v", name, note, f)
 		}
 	}
 }

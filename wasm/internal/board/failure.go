@@ -37,11 +37,23 @@ type Phrase struct {
 // maxComparedKeys is how many keys of a compare's range are searched for one that makes it false.
 const maxComparedKeys = 1000
 
-// Explain finds out why a transaction failed, by reading the compared keys at the revision that it saw. The
-// explanation is part of all later Figures. It returns a short form, such as "the mod revision of stock is 9, not 6",
-// or "" if the reason can't be found.
-func (b *Board) Explain(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) (note string) {
-	f := &Failure{Outcome: "no new revision"}
+// RecordTxn takes the result of a transaction. If a compare was false, Figures explains that until the next call, and
+// RecordTxn returns a short form, such as "the mod revision of stock is 9, not 6", or "" if the reason can't be found.
+func (b *Board) RecordTxn(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse, err error) string {
+	var f *Failure
+	var note string
+	if err == nil && !response.Succeeded {
+		f, note = b.explain(ctx, request, response)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.failure = f
+	return note
+}
+
+// explain finds out why a transaction failed, by reading the compared keys at the revision that it saw.
+func (b *Board) explain(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) (f *Failure, note string) {
+	f = &Failure{Outcome: "no new revision"}
 	seen, wrote := response.Revision, kv.Wrote(response)
 	if wrote {
 		f.Outcome = fmt.Sprint("new revision ", response.Revision)
@@ -59,10 +71,7 @@ func (b *Board) Explain(ctx context.Context, request kv.TxnRequest, response kv.
 	} else {
 		f.say(", and nothing was written.")
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.failure = f
-	return note
+	return f, note
 }
 
 func (f *Failure) say(format string, args ...any) {

@@ -63,7 +63,7 @@ type Engine struct {
 // NewEngine returns an engine that calls send with each Message in JSON, from any goroutine.
 func NewEngine(node ctl.Backend, send func(json []byte)) *Engine {
 	b := board.New(node)
-	e := &Engine{client: &ctl.Client{Backend: node, OnFailure: b.Explain}, send: send}
+	e := &Engine{client: &ctl.Client{Backend: node, OnTxn: b.RecordTxn}, send: send}
 	e.figures = &refresher{board: b, post: e.post}
 	return e
 }

@@ -41,8 +41,8 @@ type Status struct {
 // Client runs etcdctl commands on a node.
 type Client struct {
 	Backend Backend
-	// OnFailure, if set, returns the note for a transaction whose comparisons did not hold.
-	OnFailure func(context.Context, kv.TxnRequest, kv.TxnResponse) string
+	// OnTxn, if set, gets the result of each txn command that was sent. It returns a note on the response, or "".
+	OnTxn func(context.Context, kv.TxnRequest, kv.TxnResponse, error) string
 	// lastLease is the ID of the lease that `lease grant` has created last.
 	lastLease atomic.Int64
 }

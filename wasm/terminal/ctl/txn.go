@@ -50,8 +50,14 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 	}
 	request := parsed.Request.(kv.TxnRequest)
 	response, err := do[kv.TxnResponse](ctx, c, request)
+	var reason string
+	if c.client.OnTxn != nil {
+		ctx, cancel := c.withTimeout(ctx)
+		reason = c.client.OnTxn(ctx, request, response, err)
+		cancel()
+	}
 	if err == nil {
-		err = c.printTxn(ctx, request, response)
+		err = c.printTxn(response, reason)
 	}
 	if then, ok := parsed.Then.(kv.CompactRequest); ok && err == nil && response.Succeeded {
 		then.Revision = cmp.Or(then.Revision, response.Revision)
@@ -60,15 +66,10 @@ func (c *call) runTxn(ctx context.Context) (err error) {
 	return err
 }
 
-func (c *call) printTxn(ctx context.Context, request kv.TxnRequest, response kv.TxnResponse) error {
-	note := shell.Note{Failed: !response.Succeeded}
+func (c *call) printTxn(response kv.TxnResponse, reason string) error {
+	note := shell.Note{Text: reason, Failed: !response.Succeeded}
 	if kv.Wrote(response) {
 		note.Revision = int64(response.Revision)
-	}
-	if note.Failed && c.client.OnFailure != nil {
-		ctx, cancel := c.withTimeout(ctx)
-		defer cancel()
-		note.Text = c.client.OnFailure(ctx, request, response)
 	}
 	text, err := c.render(response)
 	if err != nil {
