@@ -1,6 +1,6 @@
 // The page's node, which is the one of the npm package.
 import wasm from "../../../wasm/npm/modules/node.wasm?url";
-import { NoStorageError } from "../../../wasm/npm/src/browser/errors.ts";
+import { DestroyedError, NoStorageError } from "../../../wasm/npm/src/browser/errors.ts";
 import { destroyShared, SharedConnection } from "../../../wasm/npm/src/browser/shared.ts";
 import type { Connection, Listener } from "../../../wasm/npm/src/connection.ts";
 import { nodeOptions, startEngine } from "../../../wasm/npm/src/engine.ts";
@@ -60,4 +60,4 @@ export async function openNode(inMemory: boolean, listener: Listener): Promise<N
 /** Deletes the saved store. The connections of all tabs fail with an error that `wasErased` recognizes. */
 export const eraseNode = () => destroyShared(storeName);
 
-export const wasErased = (error: Error) => error.message === "the store was destroyed";
+export const wasErased = (error: unknown) => error instanceof DestroyedError;

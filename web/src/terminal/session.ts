@@ -201,7 +201,7 @@ export class Session {
   }
 
   #fail(error: unknown): void {
-    if (error instanceof Error && wasErased(error)) {
+    if (wasErased(error)) {
       this.#notice("Another tab has erased the store.");
       void this.#open();
       return;

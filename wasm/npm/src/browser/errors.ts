@@ -5,6 +5,9 @@ export class NoStorageError extends UnavailableError {
   override name = "NoStorageError";
 }
 
+/** A tab has destroyed the store. It is not part of the package's API, and so keeps its parent's name. */
+export class DestroyedError extends UnavailableError {}
+
 const ADVICE = "open() without a name keeps a store in memory";
 
 /** Throws NoStorageError unless the browser has the APIs that a named store needs. */

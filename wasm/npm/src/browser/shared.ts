@@ -4,7 +4,7 @@ import type { NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { Candidate } from "./candidate.ts";
-import { checkStorage, storageDenied } from "./errors.ts";
+import { checkStorage, DestroyedError, storageDenied } from "./errors.ts";
 import { errorName, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
 import {
@@ -123,7 +123,7 @@ export class SharedConnection implements Connection {
     await Promise.all([
       holdLock(clientName(this.#client), "exclusive", signal),
       holdLock(this.#names.openLock, "shared", signal, () => {
-        this.#fail(new UnavailableError("the store was destroyed"));
+        this.#fail(new DestroyedError("the store was destroyed"));
       }),
     ]);
     signal.throwIfAborted();
