@@ -148,18 +148,23 @@ func (u *FailedCompare) expectsImpossibleValue() bool {
 	return u.Number > u.actualNumber(u.Target)
 }
 
+// FailureReason explains e.FailedCompares on one line, such as `mod(k) is 4`. It returns "" if there are none.
+func (e *Event) FailureReason() string {
+	reasons := make([]string, len(e.FailedCompares))
+	for i, u := range e.FailedCompares {
+		reasons[i] = u.String()
+	}
+	return strings.Join(reasons, "; ")
+}
+
 // hint returns a note to print after the response to a request that a user typed: why a transaction failed, or that
 // `get a b` denotes a range rather than two keys. It returns "" if no note applies.
 func (e *Event) hint() string {
 	if !e.Manual {
 		return ""
 	}
-	if len(e.FailedCompares) > 0 {
-		words := make([]string, len(e.FailedCompares))
-		for i, u := range e.FailedCompares {
-			words[i] = u.String()
-		}
-		return " (" + strings.Join(words, "; ") + ")"
+	if reason := e.FailureReason(); reason != "" {
+		return " (" + reason + ")"
 	}
 	span := kv.Span{}
 	switch r := e.Request.(type) {

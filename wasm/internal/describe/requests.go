@@ -160,10 +160,14 @@ func EventResult(e *trace.Event) (protocol.OpOutcome, string) {
 		if txn, ok := e.Response.(kv.TxnResponse); ok && !txn.Succeeded {
 			outcome = protocol.OpFailed
 		}
+		text := fmt.Sprintf("%s (revision %d)", Clip(formatResponse(e.Request, e.Response)), e.Response.At())
 		if e.JSON {
-			return outcome, Clip(kv.JSON(e.Response))
+			text = Clip(kv.JSON(e.Response))
 		}
-		return outcome, fmt.Sprintf("%s (revision %d)", Clip(formatResponse(e.Request, e.Response)), e.Response.At())
+		if reason := e.FailureReason(); reason != "" {
+			text += "\nbecause " + Clip(reason)
+		}
+		return outcome, text
 	case trace.OpRefused:
 		return protocol.OpRefused, fmt.Sprintf("refused, it did not happen: %v", e.Err)
 	case trace.OpUnknown:

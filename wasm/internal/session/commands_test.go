@@ -405,6 +405,22 @@ func TestConsoleShowsOnlyWhatWasRequested(t *testing.T) {
 	}
 }
 
+// The reason is what the transaction saw, although its failure branch and a later put have changed the key.
+func TestConsoleExplainsFailure(t *testing.T) {
+	s, _ := mustOpen(t, "castaway 1\nrun 20s\n")
+	f := seekTo(t, s, second)
+	const txn = `txn --compare 'value("k") = "b"' --else 'put k b'`
+	for _, command := range []string{"put k a", txn, txn, "put k c"} {
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader " + command})
+		f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+	}
+	for i, want := range []string{"FAILURE: OK (revision 3)\nbecause value(k) is \"a\"", "SUCCESS (revision 3)"} {
+		if got := f.Console[1+i].Response; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 // A search finds a bug, and its scenario violates the same property.
 func TestSearch(t *testing.T) {
 	s := New()
