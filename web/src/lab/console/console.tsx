@@ -57,8 +57,7 @@ export function Console({ player, member, onMember }: ConsoleProps) {
     if (typed.trim() === "" && reply?.isIncomplete !== true) return;
     const translation = await (await loadTranslator()).translate(typed);
     let rejection: Problem | undefined;
-    // A failed line stays in the input to be corrected, so any part that was sent now would be sent twice.
-    for (const command of translation.hasFailed ? [] : translation.commands)
+    for (const command of translation.commands)
       rejection ??= await player.act(`client ${client}@${name} ${command}`);
     setReply(translation);
     setProblem(rejection ?? null);

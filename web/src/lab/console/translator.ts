@@ -73,6 +73,11 @@ function onMessage({ scenario, event }: Message): void {
   if (kind === "ready") {
     result.isIncomplete = prompt !== "$ ";
     result.text = result.isIncomplete ? dialogue.join("\n") : result.text.trimEnd();
+    if (result.hasFailed && result.commands.length > 0) {
+      // A failed line stays in the input to be corrected, so any part that was sent now would be sent twice.
+      result.commands = [];
+      result.text += "\nNone of the commands was sent.";
+    }
     pending?.resolve();
   }
 }
