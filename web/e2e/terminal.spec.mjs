@@ -130,12 +130,50 @@ test("a lease is listed until it ends, and takes its keys along in one revision"
   await expect(jobs(page).getByText("DELETE")).toHaveCount(2);
   await input(page).press("Control+c");
   await expect(jobs(page)).toContainText("stopped");
+});
 
-  // An expiry creates no output, so the figures must notice it by themselves.
-  await run(page, "lease grant 6000", "lease grant 2");
-  await expect(page.locator(".lease")).toHaveText([/without keys.* of 6000 s left/]);
+test("a key expires with its lease, and a recipe stops if that comes too early", async ({ page }) => {
+  // Without storage, the node runs in the page and reads the page's clock. That clock only moves in `elapse`.
+  await page.addInitScript(() => {
+    delete StorageManager.prototype.getDirectory;
+    const { setTimeout } = globalThis;
+    let now = 0;
+    performance.now = () => now;
+    // The node takes a jump of more than 200 ms for a stall. Timers of equal delay fire in order, so it sees each step.
+    globalThis.setTimeout = (callback, ms = 0) => setTimeout(callback, Math.min(ms, 4));
+    globalThis.elapse = async (ms) => {
+      for (const end = now + ms; now < end; ) {
+        now += 200;
+        await new Promise((resolve) => setTimeout(resolve, 4));
+      }
+    };
+  });
+  const elapse = (ms) => page.evaluate((ms) => globalThis.elapse(ms), ms);
+  const lease = page.locator(".lease");
+  const events = jobs(page).first().locator(".line > span");
+  await open(page);
   await follow(page, "Expiring key", 4);
-  await expect(jobs(page)).toContainText("etcdctl watch leader");
+  await expect(output(page)).toContainText("remaining(30s), attached keys([leader])");
+  await elapse(28_600);
+  await expect(lease).toHaveText(/for the key leader1 of 30 s left/);
+  await expect(keys(page)).toHaveAccessibleName(/leader: A at revision 2(?!.*deleted)/);
+  await expect(events).toHaveText(["PUT", "leader", "A"]);
+  await elapse(2000);
+  await expect(events).toHaveText(["PUT", "leader", "A", "DELETE", "leader", ""]);
+  await expect(keys(page)).toHaveAccessibleName(/leader: A at revision 2, deleted at revision 3/);
+  await expect(lease).toHaveCount(0);
+
+  await button(page, "Expiring key").click();
+  await enter(page);
+  await enter(page);
+  await expect(lease).toHaveText(/without keys30 of 30 s left/);
+  // This expiry creates no output, so the figures must notice it by themselves.
+  await elapse(31_000);
+  await expect(lease).toHaveCount(0);
+  await enter(page);
+  await expect(output(page).locator(".stderr").last()).toContainText("requested lease not found");
+  await expect(page.locator(".hint")).toContainText("Expiring key, stopped at step 3.");
+  await expect(input(page)).toHaveValue("");
 });
 
 test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => {

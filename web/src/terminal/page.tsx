@@ -4,7 +4,7 @@ import { SiteHeader } from "../shared/site-header";
 import { StoreState } from "./figures";
 import type { Guide } from "./guide";
 import { Input } from "./input";
-import { recipes } from "./recipes";
+import { type Outcome, recipes } from "./recipes";
 import { ScreenView } from "./screen";
 import type { Job, Session } from "./session";
 
@@ -139,12 +139,26 @@ function Output({ session, onSuggestion, onClick }: TerminalProps & { onClick: (
   );
 }
 
+const unexpectedOutcomes: Record<Outcome, string> = {
+  success: "The command was meant to fail, but has succeeded.",
+  failure: "The compare was false, because another command has changed the key.",
+  error: "The command has reported an error.",
+};
+
 function RecipeHint({ guide, onQuit }: { guide: Guide; onQuit: () => void }) {
   const view = guide.view.value;
   return (
     <div class="hint">
       <p role="status">
-        {view && (
+        {view?.unexpected && (
+          <>
+            <b>
+              {view.recipe.title}, stopped at step {view.number}.
+            </b>{" "}
+            {unexpectedOutcomes[view.unexpected]} Pick the recipe again to start over.
+          </>
+        )}
+        {view && !view.unexpected && (
           <>
             <b>
               {view.recipe.title}, {view.step ? `${view.number} of ${view.count}` : "done"}.

@@ -1,7 +1,12 @@
+/** How a command has ended. "failure" is a transaction whose compare was false. */
+export type Outcome = "success" | "failure" | "error";
+
 /** A command that a recipe types, and the sentence that introduces it. */
 export interface Step {
   command: string;
   hint?: string;
+  /** The outcome that the rest of the recipe relies on. The default is "success". */
+  expected?: Outcome | "any";
 }
 
 /** A few commands that show one idea. They work whatever the store contains. */
@@ -25,7 +30,11 @@ export const recipes: readonly Recipe[] = [
         hint: "Write a key. The write’s revision is the key’s mod revision.",
       },
       { command: swap(first, 19), hint: `Sell one, but only if the mod revision is still ${first}.` },
-      { command: swap(first, 19), hint: `A second client also read 20 at revision ${first}, and sells one.` },
+      {
+        command: swap(first, 19),
+        hint: `A second client also read 20 at revision ${first}, and sells one.`,
+        expected: "failure",
+      },
       { command: swap(second, 18), hint: `It retries with what it knows now: 19, at revision ${second}.` },
     ],
     ending: "Without the compare, both clients would have written 19, and one sale would be lost.",
@@ -65,7 +74,7 @@ export const recipes: readonly Recipe[] = [
         command: `etcdctl compaction ${blue}`,
         hint: `Discard the history of all keys before revision ${blue}. This can’t be undone.`,
       },
-      { command: `etcdctl get color --rev=${red}`, hint: "Try the same read again." },
+      { command: `etcdctl get color --rev=${red}`, hint: "Try the same read again.", expected: "error" },
     ],
     ending: "A compaction frees old values. It never removes a key’s newest one.",
   },
@@ -75,5 +84,7 @@ export const recipes: readonly Recipe[] = [
 export function linkedRecipe(fragment: string): Recipe | undefined {
   const commands = new URLSearchParams(fragment).getAll("run").filter((command) => command.trim() !== "");
   if (commands.length === 0) return undefined;
-  return { title: "Commands from the link", steps: () => commands.map((command) => ({ command })) };
+  // A link does not say which of its commands are meant to fail.
+  const steps = commands.map((command): Step => ({ command, expected: "any" }));
+  return { title: "Commands from the link", steps: () => steps };
 }
