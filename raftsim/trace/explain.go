@@ -1,7 +1,6 @@
 package trace
 
 import (
-	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -40,39 +39,15 @@ func failedComparesAt(store *mvcc.Store, compares []kv.Compare, rev kv.Revision)
 			continue
 		}
 		u := FailedCompare{Compare: c}
+		var pair kv.KeyValue
 		if len(r.KVs) > 0 {
-			u.Found = &r.KVs[0]
+			pair, u.Found = r.KVs[0], &r.KVs[0]
 		}
-		if !u.isSatisfied() {
+		if !c.Holds(pair) {
 			list = append(list, u)
 		}
 	}
 	return list
-}
-
-// isSatisfied evaluates the comparison against u.Found, the key's actual state.
-func (u *FailedCompare) isSatisfied() bool {
-	order := 0
-	if u.Target == kv.TargetValue {
-		if u.Found == nil {
-			return false
-		}
-		order = strings.Compare(u.Found.Value, u.Value)
-	} else {
-		order = cmp.Compare(u.actualNumber(u.Target), u.Number)
-	}
-	switch u.Operator {
-	case kv.Equal:
-		return order == 0
-	case kv.NotEqual:
-		return order != 0
-	case kv.Less:
-		return order < 0
-	case kv.Greater:
-		return order > 0
-	default:
-		return true
-	}
 }
 
 // holdsNumerically reports whether a < or > comparison of values would be true if the values were compared as
@@ -82,25 +57,6 @@ func (u *FailedCompare) holdsNumerically() bool {
 	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
 	return err1 == nil && err2 == nil &&
 		(u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
-}
-
-// actualNumber returns the compared key's version, revision or lease ID, as t selects, or 0 if the key did not exist.
-func (u *FailedCompare) actualNumber(t kv.Target) int64 {
-	if u.Found == nil {
-		return 0
-	}
-	switch t {
-	case kv.TargetVersion:
-		return u.Found.Version
-	case kv.TargetCreate:
-		return int64(u.Found.CreateRevision)
-	case kv.TargetMod:
-		return int64(u.Found.ModRevision)
-	case kv.TargetLease:
-		return int64(u.Found.Lease)
-	default:
-		return 0
-	}
 }
 
 // confusableTargets lists the fields of a key that users mix up in transaction comparisons, for "did you mean" hints.
@@ -126,12 +82,12 @@ func (u FailedCompare) String() string {
 	case u.Target == kv.TargetLease:
 		return fmt.Sprintf("%s is %v", operand, u.Found.Lease)
 	}
-	text := fmt.Sprintf("%s is %d", operand, u.actualNumber(u.Target))
+	text := fmt.Sprintf("%s is %d", operand, u.Target.Number(*u.Found))
 	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
 		return text + ": the key exists"
 	}
 	for _, n := range confusableTargets {
-		if u.Operator == kv.Equal && n.target != u.Target && u.actualNumber(n.target) == u.Number &&
+		if u.Operator == kv.Equal && n.target != u.Target && n.target.Number(*u.Found) == u.Number &&
 			u.expectsImpossibleValue() {
 			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.name, u.Number, n.target, u.Number)
 		}
@@ -143,9 +99,9 @@ func (u FailedCompare) String() string {
 // suggests that the user compared the wrong field, rather than losing a race with another writer.
 func (u *FailedCompare) expectsImpossibleValue() bool {
 	if u.Target == kv.TargetMod {
-		return u.Number < u.actualNumber(kv.TargetCreate)
+		return u.Number < kv.TargetCreate.Number(*u.Found)
 	}
-	return u.Number > u.actualNumber(u.Target)
+	return u.Number > u.Target.Number(*u.Found)
 }
 
 // FailureReason explains e.FailedCompares on one line, such as `mod(k) is 4`. It returns "" if there are none.

@@ -322,8 +322,8 @@ func TestMismatchAgreesWithStore(t *testing.T) {
 		c := []kv.Compare{{
 			Key:      rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "key"),
 			End:      rapid.SampledFrom([]string{"", "\x00"}).Draw(t, "end"),
-			Target:   kv.Target(rapid.Uint8Max(uint8(kv.TargetLease)).Draw(t, "target")),
-			Operator: kv.Operator(rapid.Uint8Max(uint8(kv.NotEqual)).Draw(t, "operator")),
+			Target:   kv.Target(rapid.Uint8Max(uint8(kv.TargetLease)+1).Draw(t, "target")),
+			Operator: kv.Operator(rapid.Uint8Max(uint8(kv.NotEqual)+1).Draw(t, "operator")),
 			Number:   rapid.Int64Range(0, 4).Draw(t, "number"),
 			Value:    rapid.SampledFrom([]string{"", "2", "3"}).Draw(t, "value"),
 		}}

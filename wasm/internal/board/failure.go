@@ -1,7 +1,6 @@
 package board
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -116,47 +115,12 @@ func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.R
 			r.KVs = []kv.KeyValue{{Key: c.Key}}
 		}
 		for _, pair := range r.KVs {
-			if m := (mismatch{c, pair}); !m.holds() {
-				return m, true
+			if !c.Holds(pair) {
+				return mismatch{c, pair}, true
 			}
 		}
 	}
 	return mismatch{}, false
-}
-
-// holds evaluates the compare on the one key, as kv.Compare specifies.
-func (m mismatch) holds() bool {
-	difference := cmp.Compare(m.number(), m.Number)
-	if m.Target == kv.TargetValue {
-		if !m.exists() {
-			return false
-		}
-		difference = strings.Compare(m.pair.Value, m.Value)
-	}
-	switch m.Operator {
-	case kv.Equal:
-		return difference == 0
-	case kv.Greater:
-		return difference > 0
-	case kv.Less:
-		return difference < 0
-	default:
-		return difference != 0
-	}
-}
-
-// number returns the key's field that the compare tests, unless that is its value.
-func (m mismatch) number() int64 {
-	switch m.Target {
-	case kv.TargetCreate:
-		return int64(m.pair.CreateRevision)
-	case kv.TargetMod:
-		return int64(m.pair.ModRevision)
-	case kv.TargetLease:
-		return int64(m.pair.Lease)
-	default:
-		return m.pair.Version
-	}
 }
 
 // sign returns one side of the compare: the number, or the value if values are compared.
@@ -177,7 +141,7 @@ func (m mismatch) actual() figure.Value {
 	if m.Target == kv.TargetValue && !m.exists() {
 		return figure.Value{Text: "no key"}
 	}
-	return m.sign(m.number(), m.pair.Value)
+	return m.sign(m.Target.Number(m.pair), m.pair.Value)
 }
 
 func (m mismatch) fieldName() string {
@@ -233,7 +197,7 @@ func (m mismatch) explain(f *Failure) {
 		Expected: m.expected(), Actual: m.actual(),
 	}
 	if m.actual().IsRevision && m.Operator == kv.Equal {
-		f.expected, f.actual = kv.Revision(m.Number), kv.Revision(m.number())
+		f.expected, f.actual = kv.Revision(m.Number), kv.Revision(m.Target.Number(m.pair))
 	}
 	operand := m.Value
 	if m.Target != kv.TargetValue {
