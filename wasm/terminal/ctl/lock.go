@@ -77,6 +77,14 @@ func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value, state stri
 	return nil
 }
 
+// acquire is awaitTurn, followed by a read of w's key. That key is missing if its lease has expired meanwhile.
+func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state string) (kv.RangeResponse, error) {
+	if err := c.awaitTurn(ctx, w, value, state); err != nil {
+		return kv.RangeResponse{}, err
+	}
+	return do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+}
+
 // follow calls visit with each event in span from the revision start on, until it returns false.
 func (c *call) follow(
 	ctx context.Context, span kv.Span, start kv.Revision, visit func(kv.Revision, kv.Event) bool,
@@ -132,10 +140,7 @@ func (c *call) runLock(ctx context.Context) error {
 	}
 	defer s.stop()
 	w := queue.NewWaiter(c.args[0], s.lease)
-	if err := c.awaitTurn(ctx, &w, "", "waiting for the lock"); err != nil {
-		return err
-	}
-	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+	own, err := c.acquire(ctx, &w, "", "waiting for the lock")
 	switch {
 	case err != nil:
 		return err
@@ -182,10 +187,7 @@ func (c *call) runElect(ctx context.Context) error {
 		return err
 	}
 	w := queue.NewWaiter(c.args[0], s.lease)
-	if err := c.awaitTurn(ctx, &w, c.args[1], "waiting to lead"); err != nil {
-		return err
-	}
-	own, err := do[kv.RangeResponse](context.WithoutCancel(ctx), c, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
+	own, err := c.acquire(ctx, &w, c.args[1], "waiting to lead")
 	switch {
 	case err != nil:
 		return err
