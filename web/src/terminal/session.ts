@@ -25,6 +25,8 @@ const maxHistory = 200;
 
 /** How often the figures are read, for the countdown of leases and for what other tabs do. */
 const refreshMs = 250;
+/** The same while commands keep printing. Reading the figures takes dozens of requests, which delay a paste's own. */
+const busyRefreshMs = 1000;
 
 /** Drawing after each command would take longer than running a long paste. So it pauses in between. */
 const pauseAfterDrawing = (drawingMs: number) => Math.min(50 + 8 * drawingMs, 1000);
@@ -58,6 +60,7 @@ export class Session {
   readonly #completions: ((lines: string[]) => void)[] = [];
   #isPublishing = false;
   #nextPublish = 0;
+  #lastRefresh = 0;
 
   constructor(isScratch: boolean) {
     this.isScratch = isScratch;
@@ -218,6 +221,7 @@ export class Session {
   }
 
   #refresh(): void {
+    this.#lastRefresh = performance.now();
     this.#running?.interpreter.send({ op: "refresh" });
   }
 
@@ -268,7 +272,7 @@ export class Session {
           screen: output.screen(),
         }));
       });
-      this.#refresh();
+      if (this.prompt.value !== null || start - this.#lastRefresh > busyRefreshMs) this.#refresh();
       // Preact renders in a microtask, which is queued by now.
       queueMicrotask(() => {
         const now = performance.now();
