@@ -59,7 +59,8 @@ func TestStandardTerms(t *testing.T) {
 		text = append(text, bytes.ToLower(l.Markdown)...)
 	}
 	for term := range strings.SplitSeq("raft leader followers candidate heartbeats term quorum log entry index committed "+
-		"requestvote appendentries commitindex matchindex nextindex snapshot learner linearizable serializable", " ") {
+		"requestvote appendentries commitindex matchindex nextindex snapshot learner linearizable serializable "+
+		"revision lease transaction", " ") {
 		if !bytes.Contains(text, []byte("**"+term+"**")) {
 			t.Errorf("no lesson introduces %q", term)
 		}

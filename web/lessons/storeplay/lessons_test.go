@@ -80,7 +80,7 @@ type player struct {
 	general claims
 	picker  *picker
 	stack   []position
-	// said collects the sentences and goals that have occurred.
+	// said collects the sentences, and the kinds of marks in the lanes, that have occurred.
 	said claims
 	// solutions holds sequences of moves that have led to the goals, and deadEnds what exhaust has ruled out.
 	solutions [][]move
@@ -174,7 +174,8 @@ func follow(r *Run, moves []move) *Run {
 	return r
 }
 
-// checkFigures checks that the keys agree with the model, and that the history has a row for everything that happened.
+// checkFigures checks that the keys agree with the model, that the history has a row for everything that happened,
+// and that the lanes show it.
 func (p *player) checkFigures() {
 	at := p.top()
 	store, got := at.run.View().Store, keys{}
@@ -198,6 +199,9 @@ func (p *player) checkFigures() {
 			}
 			rows = rows[1:]
 		}
+	}
+	if wantInLanes[p.name] != nil {
+		p.checkLanes(at.run.View().Lanes)
 	}
 }
 
@@ -242,7 +246,7 @@ func TestRandomOrders(t *testing.T) {
 			}
 			p.checkFigures()
 		}
-		for sentence := range p.general {
+		for _, sentence := range slices.AppendSeq(slices.Clone(wantInLanes[name]), maps.Keys(p.general)) {
 			if !p.said[sentence] {
 				t.Errorf("no order has led to %q", sentence)
 			}
