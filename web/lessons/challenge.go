@@ -70,7 +70,7 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	if CheckTask(task) != nil {
 		return nil, errors.New("it violates a property even without faults")
 	}
-	if names := weaknesses(task); len(names) > 0 {
+	if names := Weaknesses(task); len(names) > 0 {
 		return nil, fmt.Errorf("it is too easy, since %s solves it", names[0])
 	}
 	return task, nil

@@ -35,9 +35,9 @@ var genericSubmissions = []genericSubmission{
 	},
 }
 
-// weaknesses returns the names of the generic submissions that solve task. Earning only some goals is no weakness,
+// Weaknesses returns the names of the generic submissions that solve task. Earning only some goals is no weakness,
 // since "isolate the leader" is a fair first goal.
-func weaknesses(task *scenario.Scenario) (names []string) {
+func Weaknesses(task *scenario.Scenario) (names []string) {
 	for _, g := range genericSubmissions {
 		if homework.Check(task, g.applyTo(task), nil).Reason == "" {
 			names = append(names, g.name)

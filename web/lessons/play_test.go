@@ -9,9 +9,21 @@ import (
 	"github.com/castaway-kv/castaway/web/lessons/raftplay"
 )
 
-func solve(t *testing.T, lesson *scenario.Scenario) *raftplay.Run {
+// longSolutions has the moves for the lessons whose free moves are too many for the search.
+var longSolutions = map[string][]string{
+	"13-find-the-bug": {"crash S3", "crash S4", "timeout S2", "crash S2", "restart S3", "restart S4", "timeout S3"},
+}
+
+func solve(t *testing.T, name string, lesson *scenario.Scenario) *raftplay.Run {
 	t.Helper()
-	run, err := raftplay.Solve(lesson)
+	begin, moves := raftplay.Solve, longSolutions[name]
+	if moves != nil {
+		begin = raftplay.Start
+	}
+	run, err := begin(lesson)
+	for i := 0; i < len(moves) && err == nil; i++ {
+		run, err = run.Play(moves[i])
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +46,7 @@ func TestSolutions(t *testing.T) {
 		if l.Scenario == nil {
 			continue
 		}
-		solution := solve(t, l.Scenario).Scenario()
+		solution := solve(t, l.Name, l.Scenario).Scenario()
 		for sc, want := range map[*scenario.Scenario]int{solution: 0, l.Scenario: len(l.Scenario.Goals())} {
 			result, err := scenario.Run(sc, scenario.Options{})
 			if err != nil {
@@ -62,7 +74,7 @@ func TestTemplate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if unreached := unreachedGoals(solve(t, l.Scenario).Goals()); len(unreached) > 0 {
+	if unreached := unreachedGoals(solve(t, l.Name, l.Scenario).Goals()); len(unreached) > 0 {
 		t.Errorf("not reached: %q", unreached)
 	}
 }

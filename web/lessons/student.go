@@ -18,11 +18,12 @@ func ForStudent(task *scenario.Scenario, id string) (*scenario.Scenario, error) 
 	h := fnv.New64a()
 	h.Write([]byte(strings.ToLower(strings.TrimSpace(id))))
 	first := 1 + h.Sum64()%numSeeds
-	offered, known := offeredGoals(task), weaknesses(task)
+	// No lesson or challenge has a weakness. A lecturer's own task may, and then usually has it with every seed.
+	offered, known := offeredGoals(task), Weaknesses(task)
 	isNew := func(weakness string) bool { return !slices.Contains(known, weakness) }
 	for i := range uint64(maxAttempts) {
 		own := task.WithSeed(first + i)
-		if CheckTask(own) == nil && !slices.ContainsFunc(weaknesses(own), isNew) && offeredGoals(own) >= offered {
+		if CheckTask(own) == nil && !slices.ContainsFunc(Weaknesses(own), isNew) && offeredGoals(own) >= offered {
 			return own, nil
 		}
 	}

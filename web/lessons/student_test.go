@@ -58,6 +58,10 @@ func TestLessonsAsHomework(t *testing.T) {
 		}
 		t.Run(l.Name, func(t *testing.T) {
 			task := withLength(t, l.Scenario)
+			// ForStudent skips the seeds that add a weakness, so this holds for every personal seed.
+			if names := Weaknesses(l.Scenario); len(names) > 0 {
+				t.Errorf("generic submissions solve it: %q", names)
+			}
 			own := task
 			if !testing.Short() || l.Name == "11-disk" { // in this lesson, the seed decides what a crash loses
 				if own, err = ForStudent(task, l.Name+"@example.org"); err != nil {
@@ -65,9 +69,13 @@ func TestLessonsAsHomework(t *testing.T) {
 				}
 			}
 			checkUnearned(t, own)
-			solution := solve(t, own).Scenario()
+			solution := solve(t, l.Name, own).Scenario()
 			r := homework.Check(own, solution, nil)
-			if want := offeredGoals(task); slices.Contains(r.Earned[:want], false) {
+			want := offeredGoals(task)
+			if longSolutions[l.Name] != nil {
+				want = len(r.Earned)
+			}
+			if slices.Contains(r.Earned[:want], false) {
 				t.Errorf("the offers earn %v, want %d goals: %s", r.Earned, want, r.Reason)
 			}
 		})
@@ -101,7 +109,10 @@ func TestShortcuts(t *testing.T) {
 		{"12-two-reads", staleRead + "client C@S1 get x; client C@S2 get x", none},
 		{"12-two-reads", staleRead + "client C@S1 get x; client C@S1 get x --consistency=s", 3},
 		{"12-two-reads", staleRead + "when op-arrived drop response; client C@S1 get x --consistency=s", 2},
-		{"13-find-the-bug", "partition S1 S2 | S3 S4; client A@S1 put x 2", none},
+		{"13-find-the-bug", "partition S1 S2 | S3 S4; timeout S2; timeout S3", none},
+		{"13-find-the-bug", "partition S1 S2 | S3 S4; client A@S1 put x 2", 0},
+		{"13-find-the-bug", "crash S2; client you@leader put k 1; crash S3; client you@leader put k 1", 0},
+		{"13-find-the-bug", "isolate S1; timeout S2; timeout S3", 0},
 		{"13-find-the-bug", "client A@S1 put x 2; client A@S1 put x 3; crash S4; client A@S1 put x 4", 0},
 	} {
 		l, err := Find(test.lesson)

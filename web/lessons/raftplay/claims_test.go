@@ -32,6 +32,9 @@ func (c *claim) term(i int) raft.Term { return raft.Term(c.number(i)) }
 
 func (c *claim) member(i int) raftsim.MemberView { return c.w.Member(members(c.args[i])[0]) }
 
+// earlier returns the member at the beginning of the turn.
+func (c *claim) earlier() raftsim.MemberView { return c.before.Member(c.m.ID) }
+
 var memberName = regexp.MustCompile(`S(\d+)`)
 
 func members(text string) (ids []raft.ID) {
@@ -252,11 +255,86 @@ var meanings = map[string]func(*claim) bool{
 	},
 }
 
+// headlineMeanings is like meanings, for headlines. They stay while the turn goes on, and so must their truth.
+var headlineMeanings = map[string]func(*claim) bool{
+	` crashed`:   meanings[` lost power and stopped`],
+	` restarted`: func(c *claim) bool { return c.m.Up && !c.earlier().Up },
+	` started term (\d+)`: func(c *claim) bool {
+		return c.earlier().Term < c.term(0) && (c.m.Term > c.term(0) || c.m.Term == c.term(0) && c.m.Vote == c.m.ID)
+	},
+	` leads term (\d+)`: meanings[` won the election for term (\d+) and became the leader`],
+	` did not win`:      func(c *claim) bool { return c.m.Role == raft.Candidate },
+	` stepped down`: func(c *claim) bool {
+		// It has led since before the turn, or in a term between then and now.
+		return c.m.Role != raft.Leader && (c.earlier().Role == raft.Leader || c.m.Term > c.earlier().Term+1)
+	},
+	` refused to vote`: func(c *claim) bool {
+		return slices.ContainsFunc(c.w.MemberIDs(), func(id raft.ID) bool {
+			m := c.w.Member(id)
+			return m.Vote == id && m.Term == c.m.Term && c.m.Vote != id
+		})
+	},
+	` lost entries`: func(c *claim) bool {
+		last := c.earlier().Last
+		e, _ := c.w.Entry(c.m.ID, last.Index)
+		return last.Index > c.m.Snapshot && e.Term != last.Term
+	},
+	` compacted the log`:    func(c *claim) bool { return c.m.Snapshot > c.earlier().Snapshot },
+	` installed a snapshot`: func(c *claim) bool { return c.m.Snapshot > c.earlier().Last.Index },
+	`(\w) was refused`:      meanings[`The request of (\w) was refused, and had no effect: .*`],
+	`(\w) read stale data`:  func(c *claim) bool { op := c.op(); return c.w.IsStaleRead(&op) },
+	`(\w) got (.*)`: func(c *claim) bool {
+		op := c.op()
+		if c.args[1] == "no response" {
+			return op.Outcome == linearize.Unknown
+		}
+		return c.gotResponse() && !c.w.IsStaleRead(&op)
+	},
+	`The network is partitioned`: func(c *claim) bool { return countBlocked(c.w) > 0 },
+	`Some links are restored`: func(c *claim) bool {
+		return countBlocked(c.w) > 0 && countBlocked(c.w) < countBlocked(c.before)
+	},
+	`The network is whole`: meanings[`No partition remains`],
+	`A disk will lie`: func(c *claim) bool {
+		return slices.ContainsFunc(c.w.MemberIDs(), func(id raft.ID) bool { return c.w.Member(id).Disk.NextSyncLost })
+	},
+	`The configuration changed`: func(c *claim) bool {
+		return c.w.Member(c.w.Leader()).MembersAt > c.before.Member(c.w.Leader()).MembersAt ||
+			c.before.Member(c.w.Leader()).MembersAt > c.before.CommitIndex() && c.w.CommitIndex() > c.before.CommitIndex()
+	},
+	`A guarantee is violated`:       func(c *claim) bool { return c.w.Violation() != nil },
+	`An acknowledged write is lost`: func(c *claim) bool { return c.w.HasLostWrite() },
+	`Nothing changed`:               meanings[`Time passed without an election or a change to any log`],
+}
+
+func countBlocked(w *raftsim.World) (n int) {
+	for _, a := range w.MemberIDs() {
+		for _, b := range w.MemberIDs() {
+			if w.IsBlocked(a, b) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
 var patterns = map[string]*regexp.Regexp{}
 
 // checkSentence returns an error unless sentence has a known meaning, and that is true.
 func checkSentence(w, before *raftsim.World, sentence string) error {
-	for pattern, holds := range meanings {
+	return checkText(meanings, w, before, sentence)
+}
+
+// checkHeadline is like checkSentence, but also accepts the absence of a headline.
+func checkHeadline(w, before *raftsim.World, headline string) error {
+	if headline == "" {
+		return nil
+	}
+	return checkText(headlineMeanings, w, before, headline+".")
+}
+
+func checkText(known map[string]func(*claim) bool, w, before *raftsim.World, sentence string) error {
+	for pattern, holds := range known {
 		if patterns[pattern] == nil {
 			subjects := map[bool]string{true: `S\d(?:(?:,| and) S\d)*`}[pattern[0] == ' ']
 			patterns[pattern] = regexp.MustCompile(`^(` + subjects + `)` + pattern + `\.$`)

@@ -163,7 +163,9 @@ func (r *Run) explainDeadEnd() string {
 	case r.moves >= maxMoves:
 		return fmt.Sprintf("A run has at most %d moves.", maxMoves)
 	case r.world.Violation() != nil:
-		return "The simulation ends at the first violation."
+		goal := &r.goals[r.goal]
+		return withFirstHint(goal, fmt.Sprintf("You have found a violation of **%s**. It ends the simulation before "+
+			"the goal “%s”", r.world.Violation().Property, goal.Text))
 	case r.isFree():
 		return ""
 	}
@@ -172,7 +174,11 @@ func (r *Run) explainDeadEnd() string {
 		return ""
 	}
 	goal := &r.goals[found.best.goal]
-	text := fmt.Sprintf("After “%s”, no sequence of the moves on offer reaches the goal “%s”", r.label, goal.Text)
+	return withFirstHint(goal,
+		fmt.Sprintf("After “%s”, no sequence of the moves on offer reaches the goal “%s”", r.label, goal.Text))
+}
+
+func withFirstHint(goal *scenario.Goal, text string) string {
 	if len(goal.Hints) > 0 {
 		text += " " + goal.Hints[0]
 	}

@@ -50,13 +50,17 @@ func start(t *testing.T, name string) *turn {
 	lesson.Scenario.TrackGoals(w)
 	w.RunUntil(r.End())
 	v, playback := r.View(w)
+	if err := checkHeadline(w, w, v.Headline); err != nil {
+		t.Error(err)
+	}
 	return &turn{Run: r, world: w, view: v, free: playback.Free, next: map[string]*turn{}}
 }
 
 // maxSilenceMs is the longest time for which an animation may add nothing to the text.
 const maxSilenceMs = 8000
 
-// play makes a move, and watches its animation as the page would. It checks every sentence when it appears.
+// play makes a move, and watches its animation as the page would. It checks every sentence when it appears, and
+// the headline for as long as it is shown.
 func (x *turn) play(t *testing.T, move string) *turn {
 	t.Helper()
 	if x.next[move] != nil {
@@ -83,6 +87,9 @@ func (x *turn) play(t *testing.T, move string) *turn {
 				t.Errorf("%v\nafter%s", err, y.moves())
 			}
 			silenceMs = 0
+		}
+		if err := checkHeadline(y.world, x.world, y.view.Headline); err != nil {
+			t.Errorf("%v\nafter%s", err, y.moves())
 		}
 		shown, silenceMs = len(y.view.Narration), silenceMs+stop.Hold
 	}
@@ -132,7 +139,8 @@ func TestRandomOrders(t *testing.T) {
 					finished++
 				}
 			}
-			if finished == 0 {
+			// Five random moves need not finish a lesson that suggests none. TestOrders does that.
+			if finished == 0 && !root.free {
 				t.Error("no order has reached all goals")
 			}
 			root.checkDeadEnds(t, map[string]bool{})
@@ -179,6 +187,14 @@ func TestSentencesCanFailTheirCheck(t *testing.T) {
 			t.Errorf("accepted: %s", sentence)
 		}
 	}
+	for _, headline := range []string{
+		"S1 crashed", "S2 leads term 2", "S3 leads term 3", "S1 stepped down", "S3 did not win", "S1 started term 2",
+		"S2 lost entries", "Nothing changed", "A guarantee is violated", "All is well",
+	} {
+		if checkHeadline(y.world, x.world, headline) == nil {
+			t.Errorf("accepted: %s", headline)
+		}
+	}
 }
 
 // Orders in which a lesson could mislead.
@@ -197,6 +213,8 @@ func TestOrders(t *testing.T) {
 		// A request that was refused can be sent again at once.
 		{"12", "client A@S2 put x 2; client A@S2 put x 2", "0000", "was refused, and had no effect"},
 		{"13", "client A@S1 put x 2", "0", "A got the response **OK**"},
+		{"13", "crash S2; crash S3; client A@S1 put x 2", "0", "You have found a violation of **CommittedIsDurable**"},
+		{"13", "isolate S3; isolate S4; timeout S2; crash S2; heal S3; timeout S3", "1", "**ElectionSafety** is violated"},
 	} {
 		x := start(t, test.lesson)
 		for move := range strings.SplitSeq(test.moves, "; ") {

@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"unicode"
@@ -51,7 +52,7 @@ invalid input.`,
   castaway grade 4 --seed-from-id --links --base https://example.org/lab.html anna ben`,
 		Args: cli.ArgCount(2, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := g.open(args[0])
+			err := g.open(args[0], cmd.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -79,12 +80,12 @@ invalid input.`,
 }
 
 // open loads the lesson or the exercise to grade.
-func (g *grader) open(nameOrPath string) (err error) {
+func (g *grader) open(nameOrPath string, stderr io.Writer) (err error) {
 	if g.exercise, err = openExercise(nameOrPath); err != nil {
 		return err
 	}
 	if g.exercise == nil {
-		g.lesson, err = openLesson(nameOrPath)
+		g.lesson, err = openLesson(nameOrPath, stderr)
 	} else if g.seedFromID || g.links {
 		err = errors.New("an exercise has no seed: omit --seed-from-id and --links, and give everyone its page's URL")
 	}
@@ -92,8 +93,8 @@ func (g *grader) open(nameOrPath string) (err error) {
 }
 
 // openLesson returns the scenario of a built-in lesson, given its name or number. If nameOrPath ends in .scenario, it
-// reads that file instead.
-func openLesson(nameOrPath string) (*scenario.Scenario, error) {
+// reads that file instead, and warns on stderr if it is too easy.
+func openLesson(nameOrPath string, stderr io.Writer) (*scenario.Scenario, error) {
 	if !strings.HasSuffix(nameOrPath, ".scenario") {
 		l, err := lessons.Find(nameOrPath)
 		if err != nil {
@@ -114,6 +115,10 @@ func openLesson(nameOrPath string) (*scenario.Scenario, error) {
 	}
 	if err := lessons.CheckTask(s); err != nil {
 		return nil, fmt.Errorf("%s: %w", nameOrPath, err)
+	}
+	if names := lessons.Weaknesses(s); len(names) > 0 {
+		fmt.Fprintf(stderr, "warning: %s: a generic submission (%s) earns every goal: make the goals more specific\n",
+			nameOrPath, names[0])
 	}
 	return s, nil
 }

@@ -2,6 +2,7 @@ package run
 
 import (
 	"encoding/csv"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,6 +49,7 @@ func gradeRows(t *testing.T, paths ...string) [][]string {
 	var out strings.Builder
 	cmd := newGradeCommand()
 	cmd.SetOut(&out)
+	cmd.SetErr(io.Discard)
 	cmd.SetArgs(append([]string{task}, paths...))
 	if err := cmd.Execute(); err != nil {
 		t.Fatal(err)
