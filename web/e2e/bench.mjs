@@ -1,11 +1,11 @@
 // Measures the playground against its performance targets, as medians of ten rounds. An optional argument
 // selects one benchmark; see the list at the end.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { brotliCompressSync } from "node:zlib";
-import { root, servePlayground, startBrowser } from "./browser.mjs";
+import { servePlayground, startBrowser } from "./browser.mjs";
+import { labDownload, maxLabBytes } from "./download.mjs";
 import { Playground } from "./playground.mjs";
 
 const rounds = 10;
@@ -109,23 +109,10 @@ async function firstFrame() {
 }
 
 function download() {
-  const dist = join(root, "web", "dist");
-  let total = 0;
-  const assets = readFileSync(join(dist, "lab.html"), "utf8").match(/assets\/[^"]+/g);
-  for (const name of new Set(["lab.html", ...assets])) {
-    const size = brotliSize(join(dist, name));
-    total += size;
+  const { sizes, total } = labDownload();
+  for (const [name, size] of sizes)
     console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
-  }
-  report("the lab's download", total / 1e6, "MB brotli", 1.5);
-}
-
-function brotliSize(file) {
-  try {
-    return statSync(`${file}.br`).size;
-  } catch {
-    return brotliCompressSync(readFileSync(file)).length;
-  }
+  report("the lab's download", total / 1e6, "MB brotli", maxLabBytes / 1e6);
 }
 
 /** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */

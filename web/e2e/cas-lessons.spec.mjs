@@ -32,8 +32,12 @@ test("the counter describes the learner's own schedule", main, async ({ page, si
   await expect(narration(page)).toContainText("B’s update is lost");
   await click(site, "Add a compare", "BAAB");
   await expect(narration(page)).toContainText("B’s compare failed");
+  await page.setViewportSize({ width: 390, height: 844 });
   await page.reload(); // keeps the moves
   await expect(narration(page)).toContainText("B’s compare failed");
+  await expectFitsWidth(page);
+  await expect(page.getByRole("button", { name: "Undo" })).toBeInViewport({ ratio: 1 });
+  await page.setViewportSize({ width: 1440, height: 900 });
   await click(site, "Undo", "Undo", "BA");
   await expect(narration(page)).toContainText("A expected the mod revision of n to be 7, but it was 8.");
   await expect(lastRow(page)).toContainText(/expected7≠actual8.*no new revision/);

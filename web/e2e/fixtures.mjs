@@ -81,6 +81,11 @@ const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 export async function audit(page, where, scope = "html") {
   await new Site(page).settled();
   await auditBusy(page, where, scope);
+  if (!process.env.BOTH_SIZES) return;
+  const size = page.viewportSize();
+  await page.setViewportSize(size.width > 390 ? { width: 390, height: 844 } : { width: 1440, height: 900 });
+  await auditBusy(page, `${where}, in the other size`, scope);
+  await page.setViewportSize(size);
 }
 
 /** Like audit, but does not wait for the engine. */

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
+import { labDownload, maxLabBytes } from "./download.mjs";
 import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
 import { gifComment } from "./gif.mjs";
 
@@ -364,6 +365,12 @@ test("opens the file of castaway play FILE", main, async ({ page, p, servers }) 
   await expect(page.getByRole("combobox", { name: "Scenario" })).toHaveValue("");
   await page.getByRole("tab", { name: "Scenario" }).click();
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
+});
+
+test("the lab's download is below its limit", main, () => {
+  const { sizes, total } = labDownload();
+  expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
+  expect(total, [...sizes].join("\n")).toBeLessThan(maxLabBytes);
 });
 
 test("the README's animation is up to date", main, async () => {

@@ -1,4 +1,7 @@
 // The Raft lessons, played by mouse and by keyboard. go test ./web/lessons/raftplay covers many more orders.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth } from "./layout.mjs";
 
@@ -31,7 +34,8 @@ test("every Raft lesson survives random clicks, wide and narrow", async ({ page,
   const names = await page
     .locator(".lesson-groups section:first-child ol a")
     .evaluateAll((links) => links.map((a) => a.href.replace(/^.*\/|\.html$/g, "")));
-  expect(names).toHaveLength(13);
+  const files = readdirSync(join(root, "web", "lessons", "en")).filter((f) => f.endsWith(".scenario"));
+  expect(names.map((name) => `${name}.scenario`)).toEqual(files.sort());
   let state = 1;
   const random = (n) => {
     state = (state * 48271) % 2147483647;
@@ -82,7 +86,10 @@ test("a dead end on a phone, the way out, and the quiz", async ({ page, site }) 
   await page.setViewportSize({ width: 390, height: 844 });
   await open(site, "07-figure-8");
   await click(site, page.getByLabel("Yes"));
-  await play(site, "Time out S1", "put y 1");
+  await click(site, button(site, "Time out S1"));
+  for (const name of ["Pause", "Undo"]) await expect(button(site, name)).toBeInViewport({ ratio: 1 });
+  await click(site, button(site, "Skip"));
+  await play(site, "put y 1");
   await expect(page.locator(".dead-end")).toContainText("no quorum may have an entry of a term later than 2");
   await audit(page, "a dead end");
   await click(site, button(site, "Undo what led here"));
