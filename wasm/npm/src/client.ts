@@ -42,7 +42,7 @@ export class Client {
     const client = new Client();
     client.#connection = await connect({
       reply: (id, reply) => client.#receive(id, reply),
-      reset: () => client.#reset(),
+      reset: (cause) => client.#reset(cause),
       stall: (error) => client.#abandonCalls(error),
       fail: (error) => {
         client.#failure = error;
@@ -132,11 +132,11 @@ export class Client {
     for (const subscriber of subscribers) subscriber.end(error);
   }
 
-  #reset(): void {
+  #reset(cause: Error): void {
     for (const [id, subscriber] of this.#watches) this.#connection.send(id, subscriber.call());
     for (const [id, call] of this.#calls) {
       if (call.isRepeatable) this.#connection.send(id, call.bytes);
-      else this.#abandon(id, new UnavailableError("the tab that owned the store has gone"));
+      else this.#abandon(id, cause);
     }
   }
 }

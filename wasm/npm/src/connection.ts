@@ -13,7 +13,7 @@ export interface Connection {
 export interface Listener {
   reply(id: number, reply: Uint8Array): void;
   /** Another node serves the connection from now on. No earlier call gets a reply, or is executed later. */
-  reset(): void;
+  reset(cause: Error): void;
   /** The node does not respond. It may recover, and then still executes the earlier calls. */
   stall(error: Error): void;
   /** The connection has ended, although nobody has closed it. */

@@ -1,5 +1,5 @@
 import type { Reader } from "./decode.ts";
-import { type Call, encode } from "./encode.ts";
+import { type Call, encode, invalidArgument } from "./encode.ts";
 import { LeaseNotFoundError } from "./errors.ts";
 import { realEnvironment } from "./go.ts";
 import type { CallOptions, Data, LeaseStatus } from "./types.ts";
@@ -34,6 +34,7 @@ export class Lease<T extends Data = string> {
   /** Renews the lease after each third of its time. It resolves when `signal` is aborted, and rejects at any error,
    * also when the store is closed. */
   async keepAliveUntil(signal: AbortSignal): Promise<void> {
+    if (typeof signal?.aborted !== "boolean") throw invalidArgument("signal", "an AbortSignal", signal);
     while (!signal.aborted) {
       try {
         const delay = ((await this.keepAlive({ signal })) * 1000) / 3;

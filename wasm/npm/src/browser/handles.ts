@@ -11,12 +11,25 @@ export interface AccessHandle {
 }
 
 export interface FileHandle extends FileSystemFileHandle {
-  createSyncAccessHandle(): Promise<AccessHandle>;
   move(directory: FileSystemDirectoryHandle, name: string): Promise<void>;
 }
 
 export function fileHandle(directory: FileSystemDirectoryHandle, name: string): Promise<FileHandle> {
   return directory.getFileHandle(name, { create: true }) as Promise<FileHandle>;
+}
+
+/** The files whose access handle is being created. */
+const opening = new Set<{ file: FileHandle }>();
+
+/** Opens a file. Chromium never settles the promise if the file's handle is garbage collected meanwhile. */
+export async function openAccess(file: FileHandle): Promise<AccessHandle> {
+  const entry = { file: file as FileHandle & { createSyncAccessHandle(): Promise<AccessHandle> } };
+  opening.add(entry);
+  try {
+    return await entry.file.createSyncAccessHandle();
+  } finally {
+    opening.delete(entry);
+  }
 }
 
 /** The directory that holds one directory for each store. */

@@ -6,6 +6,7 @@ import {
   type FileHandle,
   fileHandle,
   isQuotaError,
+  openAccess,
   whenClosed,
 } from "./handles.ts";
 import { Reserve } from "./reserve.ts";
@@ -289,7 +290,7 @@ const emptyFile: AccessHandle = {
 /** Returns the access handle of a file for a new descriptor. */
 async function acquire(file: File): Promise<AccessHandle> {
   file.numDescriptors++;
-  file.access ??= whenClosed(async () => file.handle?.createSyncAccessHandle() ?? emptyFile);
+  file.access ??= whenClosed(async () => (file.handle ? openAccess(file.handle) : emptyFile));
   try {
     return await file.access;
   } catch (error) {

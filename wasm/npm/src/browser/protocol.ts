@@ -40,7 +40,7 @@ export interface Join {
 }
 
 /** A message on the store's channel. */
-export type Announcement = Join | { type: "elected" } | { type: "restart" };
+export type Announcement = Join | { type: "elected" } | { type: "restart"; reason: string };
 
 export interface Batch {
   type: "batch";

@@ -1,4 +1,4 @@
-import { fileHandle, isQuotaError, whenClosed } from "./handles.ts";
+import { fileHandle, isQuotaError, openAccess, whenClosed } from "./handles.ts";
 
 // Chromium rounds the space of an open file up to a power of two, so one file of the whole size could not
 // shrink or grow in steps.
@@ -76,7 +76,7 @@ export class Reserve {
   }
 
   async #add(name: string): Promise<void> {
-    const file = await (await fileHandle(this.#directory, name)).createSyncAccessHandle();
+    const file = await openAccess(await fileHandle(this.#directory, name));
     try {
       file.truncate(BLOCK_BYTES);
       this.#blocks.add(name);

@@ -36,6 +36,8 @@ const PROBE_ID = 0;
 /** A stall ends all other calls, which must then not be sent any more. */
 const WATCH_CALLS: unknown[] = [CallKind.watch, CallKind.next, CallKind.cancel];
 
+const OWNER_GONE = "the tab that owned the store has gone";
+
 function stalled(): UnavailableError {
   return new UnavailableError(
     `the tab that owns the store has not responded for ${STALL_SECONDS} seconds: if it is paused or hangs, close it`,
@@ -56,6 +58,8 @@ export class SharedConnection implements Connection {
   #attempt = 0;
   /** The current session, or undefined from the end of one owner until the welcome of the next. */
   #session: { id: string; calls: BatchWriter } | undefined;
+  /** Why the session will have ended. */
+  #endReason = OWNER_GONE;
   /** The calls that wait for a session. */
   #unsent: [id: number, call: Uint8Array][] = [];
   /** The IDs of the calls without any reply. */
@@ -104,8 +108,9 @@ export class SharedConnection implements Connection {
   /** Makes the owner close the node, and resolves once that has been recovered from its files. */
   restart(): Promise<void> {
     if (this.#ended.signal.aborted) return Promise.reject(this.#ended.signal.reason);
+    this.#endReason = "the node was restarted";
     if (this.#candidate?.isOwner) void this.#stepDown();
-    else if (this.#session) this.#announce({ type: "restart" });
+    else if (this.#session) this.#announce({ type: "restart", reason: this.#endReason });
     return this.#nextSession();
   }
 
@@ -130,7 +135,9 @@ export class SharedConnection implements Connection {
     this.#channel.onmessage = ({ data }: MessageEvent<ToClient>) => this.#receive(data);
     this.#announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
       if (data.type === "elected" && !this.#candidate?.isOwner) this.#announce(this.#endSession());
-      if (data.type === "restart" && this.#candidate?.isOwner) void this.#stepDown();
+      if (data.type !== "restart") return;
+      this.#endReason = data.reason;
+      if (this.#candidate?.isOwner) void this.#stepDown();
     };
     const ticker = setInterval(() => this.#tick(), 1000);
     signal.addEventListener("abort", () => clearInterval(ticker));
@@ -193,7 +200,7 @@ export class SharedConnection implements Connection {
     if (this.#session) {
       this.#session = undefined;
       this.#unanswered.clear();
-      if (this.#isOpen) this.#listener.reset();
+      if (this.#isOpen) this.#listener.reset(new UnavailableError(this.#endReason));
     }
     return this.#joinRequest();
   }
@@ -247,6 +254,7 @@ export class SharedConnection implements Connection {
       this.#wasIdle = false;
     });
     this.#session = { id, calls };
+    this.#endReason = OWNER_GONE;
     this.#silentSeconds = 0;
     for (const [id, call] of this.#unsent.splice(0)) calls.add(id, call);
     for (const waiter of this.#waiting.splice(0)) waiter.resolve();

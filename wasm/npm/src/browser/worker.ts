@@ -4,7 +4,7 @@ import { MIN_BROWSER_SPACE } from "../decode.ts";
 import { startEngine } from "../engine.ts";
 import { NoSpaceError } from "../errors.ts";
 import { storageDenied } from "./errors.ts";
-import { errorName, fileHandle, isQuotaError, storesDirectory, whenClosed } from "./handles.ts";
+import { errorName, fileHandle, isQuotaError, openAccess, storesDirectory, whenClosed } from "./handles.ts";
 import { openFileSystem } from "./opfs.ts";
 import { Owner } from "./owner.ts";
 import {
@@ -46,8 +46,8 @@ async function serve({ name, options, join }: Start): Promise<void> {
   const { fs, endStart } = await openFileSystem(directory, admitCalls);
   postMessage({ type: "recovering" } satisfies FromWorker);
   // A node that has run out of space can still be started again for reading.
-  const fail = (error: Error) =>
-    lacksSpace(error) ? announcements.postMessage({ type: "restart" } satisfies Announcement) : stop(error);
+  const restart: Announcement = { type: "restart", reason: "the origin's quota or the disk is full" };
+  const fail = (error: Error) => (lacksSpace(error) ? announcements.postMessage(restart) : stop(error));
   const node = await startEngine(
     {
       module: await compiled.promise,
@@ -70,7 +70,7 @@ async function serve({ name, options, join }: Start): Promise<void> {
 async function lockDirectory(name: string): Promise<FileSystemDirectoryHandle> {
   const directory = await (await storesDirectory()).getDirectoryHandle(name, { create: true });
   const lock = await fileHandle(directory, "lock");
-  held.push(await whenClosed(() => lock.createSyncAccessHandle()));
+  held.push(await whenClosed(() => openAccess(lock)));
   return directory;
 }
 

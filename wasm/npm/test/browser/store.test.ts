@@ -327,7 +327,7 @@ test.runIf(!isFirefox)("a store stays readable if the quota shrinks by more than
   await put(page, "k", "v");
   await session.send("Storage.overrideQuotaForOrigin", { origin: url, quotaSize: 1 });
   const tryPut = () => page.evaluate((value) => errorOf(db.put("large", value)), large);
-  expect(await tryPut()).toMatch(/^(OutcomeUnknown|NoSpace)Error/); // the sync marker may have hit the quota first
+  expect(await tryPut()).toMatch(/^(OutcomeUnknownError.*quota|NoSpaceError)/); // the sync marker may hit it first
   expect(await get(page, "k")).toBe("v");
   expect(await tryPut()).toMatch(/^NoSpaceError/);
   expect(await page.evaluate(() => errorOf(db.delete("k")))).toMatch(/^NoSpaceError/);
