@@ -347,3 +347,11 @@ func TestExplainAfterCompaction(t *testing.T) {
 		t.Errorf("the reason was made up: %s", note)
 	}
 }
+
+func TestExplainLongValues(t *testing.T) {
+	prefix := strings.Repeat("é", 40)
+	note := run(t, New(newNode()), "put k "+prefix+"2", `txn --compare 'value("k") = "`+prefix+`3"'`)
+	if want := "the value of k is …éééééé2, not …éééééé3"; note != want {
+		t.Errorf("got %s, want %s", note, want)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
@@ -127,12 +128,31 @@ func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.R
 func (m mismatch) sign(number int64, value string) figure.Value {
 	switch {
 	case m.Target == kv.TargetValue:
+		if start := m.differenceStart(); start > 0 {
+			return figure.Value{Text: "…" + display(value[start:], maxShortText)}
+		}
 		return figure.Value{Text: display(value, maxShortText)}
 	case m.Target == kv.TargetLease && number != 0:
 		return figure.Value{Text: ctl.FormatLease(kv.LeaseID(number))}
 	}
 	isRevision := m.Target == kv.TargetCreate || m.Target == kv.TargetMod
 	return figure.Value{Text: strconv.FormatInt(number, 10), IsRevision: isRevision}
+}
+
+// differenceStart returns how many bytes of the two values to omit, so that their difference survives shortening.
+func (m mismatch) differenceStart() int {
+	n := 0
+	for n < min(len(m.Value), len(m.pair.Value)) && m.Value[n] == m.pair.Value[n] {
+		n++
+	}
+	if n < maxShortText || m.Value == m.pair.Value {
+		return 0
+	}
+	n -= maxShortText / 2
+	for n > 0 && !utf8.RuneStart(m.Value[n]) {
+		n--
+	}
+	return n
 }
 
 func (m mismatch) expected() figure.Value { return m.sign(m.Number, m.Value) }

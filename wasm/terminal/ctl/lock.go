@@ -20,8 +20,8 @@ const (
 // leaseSession is a lease that is renewed in the background. As in etcdctl, it is left to expire afterwards.
 type leaseSession struct {
 	lease kv.LeaseID
-	// ended is closed when the lease is gone, or is no longer renewed.
-	ended chan struct{}
+	// alive ends when the lease is gone, or is no longer renewed.
+	alive context.Context
 	stop  func()
 }
 
@@ -31,13 +31,14 @@ func (c *call) openSession(ctx context.Context, ttl kv.TTL) (*leaseSession, erro
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	s := &leaseSession{lease: grant.ID, ended: make(chan struct{})}
+	alive, end := context.WithCancel(context.Background())
+	s := &leaseSession{lease: grant.ID, alive: alive}
 	s.stop = func() {
 		cancel()
-		<-s.ended
+		<-alive.Done()
 	}
 	go func() {
-		defer close(s.ended)
+		defer end()
 		for ttl := grant.TTL; ttl > 0; {
 			renewed, _ := c.renewLater(ctx, grant.ID, ttl) // after an error, the TTL is 0
 			ttl = renewed.TTL
@@ -117,7 +118,14 @@ func (c *call) hold(
 		return err
 	}
 	c.NoteOutput(shell.Note{Text: fmt.Sprintf("its create revision, %d, is the fencing token", w.Created)})
-	if <-s.ended; ctx.Err() == nil {
+	// etcdctl does not notice that its key is deleted, but the job's state must not claim that it still has its turn.
+	err := c.follow(s.alive, kv.Span{Key: w.Key}, own.Revision+1, func(_ kv.Revision, e kv.Event) bool {
+		return e.Kind != kv.EventDelete
+	})
+	if err == nil {
+		c.Block("lost its key")
+	}
+	if <-s.alive.Done(); ctx.Err() == nil {
 		return fail(exitFailure, "%s", expired).explain("the lease has expired or was revoked")
 	}
 	return c.leave(ctx, w)

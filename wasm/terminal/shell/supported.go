@@ -51,6 +51,9 @@ func unsupported(node syntax.Node, text string) string {
 		before := text[:min(int(n.Hash.Offset()), len(text))]
 		return unless(strings.TrimRight(before, ")`'") == before, "# directly after a substitution (put it in quotes)")
 	case *syntax.CallExpr:
+		if slices.ContainsFunc(n.Args, startsWithHome) {
+			return "home directory, which bash would put in place of ~ (put it in quotes)"
+		}
 		return unless(!slices.ContainsFunc(n.Args, hasBraceList), braceLists)
 	case *syntax.WordIter:
 		return unless(!slices.ContainsFunc(n.Items, hasBraceList), braceLists)
@@ -90,6 +93,11 @@ func unsupported(node syntax.Node, text string) string {
 	default:
 		return "such syntax"
 	}
+}
+
+func startsWithHome(word *syntax.Word) bool {
+	first, ok := word.Parts[0].(*syntax.Lit)
+	return ok && (word.Lit() == "~" || strings.HasPrefix(first.Value, "~/"))
 }
 
 const braceLists = "lists in braces, which bash would turn into several words (put JSON in single quotes)"

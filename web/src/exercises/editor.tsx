@@ -81,7 +81,7 @@ export function TransactionEditor({ attempt, blank }: { attempt: Attempt; blank:
                 aria-describedby={mistake && `${inputId(index)}-mistake`}
                 autocomplete="off"
                 autocapitalize="off"
-                autocorrect="off"
+                autoCorrect="off"
                 spellcheck={false}
                 onInput={(event) => attempt.replace(index, [straightenQuotes(event.currentTarget.value)])}
                 onKeyDown={(event) => onKeyDown(event, index, line)}

@@ -81,7 +81,7 @@ export function Input({
           value={text}
           enterkeyhint="send"
           autocomplete="off"
-          autocorrect="off"
+          autoCorrect="off"
           autocapitalize="off"
           spellcheck={false}
           onInput={(event) => {

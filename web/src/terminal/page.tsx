@@ -209,7 +209,7 @@ function JobHead({ job, session }: { job: Job; session: Session }) {
       <span data-prompt="$ ">{job.command}</span>
       <small class="note">
         <b
-          class={job.running ? `running ${job.state.startsWith("waiting") ? "waiting" : ""}` : ""}
+          class={job.running ? `running ${/^(waiting|lost)/.test(job.state) ? "waiting" : ""}` : ""}
           role="status"
         >
           {job.state}
