@@ -28,6 +28,9 @@ type Config struct {
 	// RenewAtOnce serves a keep-alive without a read index, so that it does not wait for committed entries that take
 	// long to apply. It is only safe in a cluster of one member.
 	RenewAtOnce bool
+	// LeaseIDPrefix is the top 16 bits of the IDs that this member chooses for leases. It must be unique in the
+	// cluster. 0 means the member's ID, which makes them short.
+	LeaseIDPrefix uint16
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
 	// CorruptCheckTime is how often this member compares its store's hash with the leader's. A mismatch raises the

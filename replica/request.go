@@ -109,8 +109,9 @@ func (r *Replica) nextID() raft.RequestID {
 
 // assignLeaseID chooses a cluster-wide unique ID for a grant that has none.
 func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
+	prefix := cmp.Or(uint64(r.config.LeaseIDPrefix), uint64(r.id))
 	for x.ID == 0 {
-		x.ID = kv.LeaseID(uint64(r.id)<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
+		x.ID = kv.LeaseID(prefix<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
 		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++

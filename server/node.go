@@ -186,6 +186,10 @@ func (n *Node) openStorage() (storage, error) {
 	return dir, nil
 }
 
+// LeaseIDPrefix is the top 16 bits of the lease IDs that real clients get, as from an etcd with default flags. Such an
+// ID does not fit a float64, so a program that converts it to one fails here as it would in production.
+const LeaseIDPrefix = 0x694d
+
 // replicaConfig returns the configuration for running the node as a single-member Raft cluster.
 func (n *Node) replicaConfig() replica.Config {
 	c := replica.DefaultConfig(memberID, memberID)
@@ -194,6 +198,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.DeferReads = true    // Do finishes them; during replay nobody does
 	c.RenewAtOnce = true   // no other member can have become leader
+	c.LeaseIDPrefix = LeaseIDPrefix
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -47,6 +48,9 @@ type Cluster struct {
 	// requestTimeout is the time after which a request fails with an unknown outcome.
 	requestTimeout unit.Time
 	conns          map[*serverConn]struct{}
+	// lastLeaseID is the last ID that was chosen for a real client, instead of a replica's short one. It is odd, so
+	// that no float64 equals it. It includes the length of the schedule, which may be a saved run with such IDs.
+	lastLeaseID kv.LeaseID
 	// pausedClients is the set of clients whose connections are paused.
 	pausedClients map[string]bool
 	// partitions is the set of links on which no data passes.
@@ -115,6 +119,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		c.simulatedNames[client.Name] = true
 	}
 	c.requestTimeout = requestTimeout(&c.config)
+	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<32 | 1
 	c.initMembers()
 	go c.run()
 	return c

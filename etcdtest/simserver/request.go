@@ -117,6 +117,10 @@ type outcome struct {
 
 // begin takes on a new request.
 func (c *pendingCall) begin(at unit.Time) {
+	if grant, ok := c.request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
+		c.member.cluster.lastLeaseID += 2
+		c.request = kv.LeaseGrantRequest{ID: c.member.cluster.lastLeaseID, TTL: grant.TTL}
+	}
 	c.began = at
 	c.send(at)
 }
