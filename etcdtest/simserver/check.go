@@ -16,7 +16,7 @@ var (
 	ErrBug = errors.New("Castaway has a bug") //nolint:staticcheck // it begins with a name
 	// ErrUndecided means that the check could not be completed. That is not a pass.
 	ErrUndecided = errors.New("the check is undecided")
-	// ErrNoRequests means that no client has sent a request or opened a watch.
+	// ErrNoRequests means that no real client has sent a request or opened a watch. Those of faults don't count.
 	ErrNoRequests = errors.New("nothing was tested")
 )
 
@@ -82,12 +82,12 @@ func (c *Cluster) Check() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	violation, err := c.findViolation()
-	switch w := c.world; {
+	switch {
 	case violation != "" && c.excuse() == "":
 		return fmt.Errorf("%w: %s", ErrBug, violation)
 	case err != nil && c.excuse() == "", c.failure != nil:
 		return fmt.Errorf("%w: %w", ErrUndecided, err)
-	case w.NumOps() == 0 && w.Record().Streams().Len() == 0:
+	case c.activity.summary == Summary{}:
 		return fmt.Errorf("%w: no client has sent a request", ErrNoRequests)
 	}
 	return nil
