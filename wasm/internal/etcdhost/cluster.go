@@ -1,6 +1,7 @@
 package etcdhost
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,14 +31,13 @@ type cluster struct {
 	injecting     sync.WaitGroup
 	stopInjecting context.CancelFunc
 
-	// refused is the first fault that was not injected because it is outside the fault model, or "". It is guarded by
-	// the lock of sim.
+	// refused is the first fault that was not injected because it is outside the fault model, or "". It and chosen are
+	// guarded by the lock of sim.
 	refused string
+	chosen  chosenFaults
 
 	mu     sync.Mutex
 	faults []Fault
-	// chosen is the set of the test's own conditional actions, as text.
-	chosen map[string]bool
 	// served is the set of members that have a server.
 	served map[raft.ID]bool
 }
@@ -64,8 +64,10 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		return errors.New("the cluster has no leader after ten election timeouts")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &cluster{stopInjecting: cancel, faults: []Fault{}, chosen: map[string]bool{}, served: map[raft.ID]bool{}}
+	c := &cluster{stopInjecting: cancel, faults: []Fault{}, served: map[raft.ID]bool{}}
+	c.chosen.conditions = map[string]bool{}
 	c.sim = simserver.Start(world, func(e *trace.Event) {
+		c.chosen.observe(e)
 		if e.Cause == trace.CauseBeyondModel && c.refused == "" {
 			c.refused, _ = scenario.FormatEvent(e)
 		}
@@ -129,8 +131,7 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 				return err
 			}
 		}
-		c.choose(command.Text)
-		return c.sim.Exec(command.Text)
+		return c.exec(command.Text)
 	case ExpireLease:
 		id, err := strconv.ParseInt(command.Text, 10, 64)
 		if err != nil {
@@ -147,6 +148,7 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 			c.injecting.Wait()
 		}
 	case EndFaults:
+		c.noteCanceled()
 		c.stopInjecting()
 		c.injecting.Wait()
 		return c.sim.Exec("end-faults")
@@ -156,33 +158,30 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 	return nil
 }
 
-// choose remembers the conditional actions in a command of the test.
-func (c *cluster) choose(command string) {
-	a, _ := c.sim.ParseAction(command) // Exec reports the error
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for when, ok := a.(action.When); ok; when, ok = when.Action.(action.When) {
-		c.chosen[when.String()] = true
+// exec executes a fault that the test has chosen.
+func (c *cluster) exec(command string) error {
+	a, err := c.sim.ParseAction(command)
+	if err != nil {
+		return c.sim.Exec(command) // it has further commands, and reports the error
 	}
+	if _, endsFaults := a.(action.EndFaults); endsFaults {
+		c.noteCanceled()
+	}
+	var from, to int
+	c.sim.Observe(func(*raftsim.World) {
+		from = len(c.chosen.faults)
+		c.chosen.begin(a)
+		to = len(c.chosen.faults)
+	})
+	defer c.sim.Observe(func(*raftsim.World) { c.chosen.end(from, to) })
+	return c.sim.Exec(command)
 }
 
-// missed describes a fault that the test has chosen but that never happened, or returns "". It is normal that random
-// faults wait in vain, or are refused.
-func (c *cluster) missed() string {
-	var pending []action.When
-	var refused string
-	c.sim.Observe(func(w *raftsim.World) { pending, refused = w.PendingTriggers(), c.refused })
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, when := range pending {
-		if len(c.faults) == 0 || c.chosen[when.String()] {
-			return fmt.Sprintf("`%v` never happened", when)
-		}
-	}
-	if len(c.faults) > 0 {
-		return ""
-	}
-	return strings.TrimSpace(refused)
+// noteCanceled must precede the end of all faults, after which the simulator forgets those that were still waiting.
+func (c *cluster) noteCanceled() {
+	c.sim.Observe(func(w *raftsim.World) {
+		c.chosen.canceled = cmp.Or(c.chosen.canceled, c.chosen.firstWaiting(w.PendingTriggers()))
+	})
 }
 
 // report checks the run so far. earlier is the Tally of another report, or "".
@@ -190,6 +189,13 @@ func (c *cluster) report(earlier string) (*Report, error) {
 	c.mu.Lock()
 	r := &Report{Verdict: Correct, Faults: slices.Clone(c.faults)}
 	c.mu.Unlock()
+	var missed string
+	c.sim.Observe(func(w *raftsim.World) {
+		r.Skipped, missed = c.chosen.skipped(), c.chosen.missed(w.PendingTriggers())
+		if len(r.Faults) == 0 { // it is normal that random faults are refused
+			missed = cmp.Or(missed, strings.TrimSpace(c.refused))
+		}
+	})
 	if err := c.sim.Check(); err != nil {
 		r.Verdict, r.Reason = Undecided, err.Error()
 		if errors.Is(err, simserver.ErrBug) {
@@ -197,7 +203,7 @@ func (c *cluster) report(earlier string) (*Report, error) {
 		} else if errors.Is(err, simserver.ErrNoRequests) {
 			r.Verdict = Untested
 		}
-	} else if missed := c.missed(); missed != "" {
+	} else if missed != "" {
 		r.Verdict, r.Reason = Untested, "not all was tested: "+missed
 	}
 	// The hash fits the scenario, because goroutines in WebAssembly run until they block.

@@ -17,6 +17,7 @@ interface Listener {
 }
 
 const DEADLINE_EXCEEDED = 4;
+const RESOURCE_EXHAUSTED = 8;
 const READY = 2;
 const SHUTDOWN = 4;
 const MAX_INT32 = 2 ** 31 - 1;
@@ -25,6 +26,7 @@ const DEFAULT_MAX_RESPONSE_BYTES = 4 << 20;
 /** A client's channel to one member. */
 export class Channel {
   closed = false;
+  readonly maxRequestBytes: number;
   readonly maxResponseBytes: number;
 
   /** `member` is 0 if there is none at `target`. */
@@ -35,8 +37,9 @@ export class Channel {
     private readonly target: string,
     options: Record<string, unknown> = {},
   ) {
-    const limit = Number(options["grpc.max_receive_message_length"] ?? DEFAULT_MAX_RESPONSE_BYTES);
-    this.maxResponseBytes = limit < 0 ? MAX_INT32 : Math.min(limit, MAX_INT32);
+    const toLimit = (bytes: unknown) => (Number(bytes) < 0 ? MAX_INT32 : Math.min(Number(bytes), MAX_INT32));
+    this.maxRequestBytes = toLimit(options["grpc.max_send_message_length"] ?? -1);
+    this.maxResponseBytes = toLimit(options["grpc.max_receive_message_length"] ?? DEFAULT_MAX_RESPONSE_BYTES);
   }
 
   /** As in grpc-js, calls in flight continue. */
@@ -135,7 +138,10 @@ class Call {
   }
 
   sendMessageWithContext(context: { callback?: () => void }, message: Buffer): void {
-    this.operation?.write(message);
+    const limit = this.channel.maxRequestBytes;
+    if (message.length <= limit) this.operation?.write(message);
+    else
+      this.cancelWithStatus(RESOURCE_EXHAUSTED, `Attempted to send message with a size larger than ${limit}`);
     void Promise.resolve().then(() => context.callback?.()); // Jest's fake timers would hold back nextTick
   }
 

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { Engine } from "./engine.ts";
+import { Escapes } from "./escapes.ts";
 import { checkInteger, checkKeys, clusterConfig, type FaultOptions } from "./options.ts";
 import type { Fault, Report } from "./protocol.ts";
 import { Cluster } from "./server.ts";
@@ -100,6 +101,7 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   const hashes = new Map<number, string>();
   let passed: Report | undefined;
   const untested: string[] = [];
+  const skipped: string[] = [];
   let hasFaults = false;
   for (let i = 0; i < (seed === undefined ? count : 1); i++) {
     const attempt = (only?: number[]) => runSeed(test, options, first + i, only, passed?.tally ?? "");
@@ -110,6 +112,7 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
       passed = x.report;
       hashes.set(first + i, passed.hash);
       hasFaults ||= x.hasFaults === true;
+      if (passed.skipped.length > 0) skipped.push(`Seed ${first + i}: ${passed.skipped[0]}`);
     } else {
       throw describeFailure(first + i, x, ...(await shrink(x, attempt, options.signal)));
     }
@@ -122,8 +125,10 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
         "10 s or more, or call waitForFaults. To test without faults, pass { faults: false }",
     );
   }
-  if (untested.length > 0) {
-    const warning = `Not tested in full: ${untested.length} of ${count} seeds. ${untested[0]}`;
+  const warnings = { "Not tested in full": untested, "Some faults of your choice were impossible": skipped };
+  for (const [title, seeds] of Object.entries(warnings)) {
+    if (seeds.length === 0) continue;
+    const warning = `${title}: ${seeds.length} of ${seed === undefined ? count : 1} seeds. ${seeds[0]}`;
     summary += `\n${warning}`;
     console.warn(`castaway/test: ${warning}`);
   }
@@ -158,10 +163,12 @@ async function runSeed(
   await Engine.load();
   signal?.throwIfAborted();
   const time = new VirtualTime(seed);
+  const escapes = new Escapes(() => withinSeed.getStore() === true);
   let engine: Engine | undefined;
   // The runner of an aborted test starts the next one at once.
   const stop = () => {
     engine?.close();
+    escapes.stop();
     withinSeed.disable();
     time.restore();
   };
@@ -175,8 +182,9 @@ async function runSeed(
       throw new Error('castaway/test: run closes the cluster itself; to stop a member, call do("crash S1")');
     };
     const isOverdue = timeout ? () => time.now() > timeout : defaultLimit(time, engine, cluster);
-    const mustStop = () => engine?.crash !== undefined || isOverdue();
-    const hasEnded = await time.drive(() => withinSeed.run(true, test, cluster), mustStop, signal);
+    const mustStop = () => engine?.crash !== undefined || escapes.bypass !== undefined || isOverdue();
+    const hasEnded = await withinSeed.run(true, () => time.drive(() => test(cluster), mustStop, signal));
+    if (escapes.bypass) throw escapes.bypass;
     if (engine.crash) {
       throw new SeedError(
         `Seed ${seed} says nothing about the program: ${engine.crash}`,
@@ -193,11 +201,15 @@ async function runSeed(
     if (!hasEnded) {
       const seconds = timeout ? timeout / 1000 : Math.round(time.now() / 1000);
       const text = `the test has not ended after ${seconds} s of virtual time (the option timeout).`;
-      return { outcome: "hung", text: `${text}\nCalls in flight: ${calls || "none"}`, report };
+      return {
+        outcome: "hung",
+        text: `${text}\nCalls in flight: ${calls || "none"}${escapes.realTimer}`,
+        report,
+      };
     }
     if (time.failure) {
       const { error } = time.failure;
-      return { outcome: "failed", error, text: describeError(error), report };
+      return { outcome: "failed", error, text: describeError(error) + escapes.realTimer, report };
     }
     const hasFaults = report.faults.length > 0 || cluster.hasChosenFaults;
     return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report, hasFaults };
@@ -244,7 +256,7 @@ function describeError(error: unknown): string {
 function identify({ outcome, error }: Attempt): string {
   if (!isError(error)) return outcome;
   // The callers of VirtualTime differ between the first run and the later ones.
-  const stack = error.stack?.replace(/^ +at .*virtual-time\.[jt]s:.*(\n +at .*)*/gm, "");
+  const stack = error.stack?.replace(/^ +at .*virtual-time(rs)?\.[jt]s:.*(\n +at .*)*/gm, "");
   const frames = stack?.match(/^ +at (?!.*(node_modules|node:)).*:\d+:\d+\)?$/gm);
   const place = frames?.join() ?? `${error.message}`.replace(/\d+/g, "");
   return `${outcome} ${nameOf(error)} ${(error as { code?: unknown }).code} ${place}`;

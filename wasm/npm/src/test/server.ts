@@ -120,8 +120,8 @@ export class Cluster extends Server {
 
   /**
    * Executes an action of the scenario language, now or when an event occurs. It rejects if the action is invalid.
-   * One that is impossible at the moment is skipped. If the event never occurs, the run counts as untested. For
-   * example:
+   * One that is impossible at the moment is skipped, with a warning at the end. If a fault is skipped each time, or
+   * its event never occurs, the run counts as untested. For example:
    *
    *     isolate leader                          partition the leader from the others
    *     heal                                    end all partitions
@@ -165,6 +165,7 @@ export class Cluster extends Server {
   async check(): Promise<Report> {
     const report = await this.report("");
     if (report.verdict !== "correct") throw new Error(`castaway/test: ${report.reason}`);
+    if (report.skipped.length > 0) console.warn(`castaway/test: ${report.skipped[0]}`);
     return report;
   }
 

@@ -1,6 +1,6 @@
-import { syncBuiltinESMExports } from "node:module";
-import FakeTimers from "@sinonjs/fake-timers";
+import type FakeTimers from "@sinonjs/fake-timers";
 import { type Clock, realSetImmediate, seededRandom } from "./clock.ts";
+import { VirtualTimers } from "./virtual-timers.ts";
 
 /** Virtual time begins at the same moment for every seed. */
 const EPOCH = Date.UTC(2000, 0, 1);
@@ -28,6 +28,7 @@ const realTurn = () => new Promise((resolve) => realSetImmediate(resolve));
 export class VirtualTime implements Clock {
   /** The first error that the task of `drive` has thrown, or that nobody has caught. */
   failure?: { error: unknown };
+  private readonly timers: VirtualTimers;
   private readonly fake: FakeTimers.Clock;
   private readonly undo: (() => void)[] = [];
   private readonly turns: (() => void)[] = [];
@@ -44,41 +45,16 @@ export class VirtualTime implements Clock {
   };
 
   constructor(seed: number) {
-    if ("clock" in setTimeout || "isFake" in Date) {
-      throw new Error(
-        "castaway/test: run has fake timers of its own: call useRealTimers first, or use startCluster",
-      );
-    }
-    const fake = FakeTimers.install({
-      now: EPOCH,
-      toFake: [
-        ...([
-          "setTimeout",
-          "clearTimeout",
-          "setInterval",
-          "clearInterval",
-          "setImmediate",
-          "clearImmediate",
-        ] as const),
-        ...(["Date", "performance", "hrtime"] as const),
-      ],
-      shouldClearNativeTimers: true,
-    });
-    this.fake = fake;
-    this.undo.push(() => fake.uninstall());
-    syncBuiltinESMExports(); // for imports from node:timers/promises
-    // As in Node. An interval of 0 would fire forever at one instant.
-    const { setInterval } = fake;
-    this.replace(fake, "setInterval", (callback, delay, ...args) =>
-      setInterval(callback, Number(delay) >= 1 ? delay : 1, ...args),
-    );
+    this.timers = new VirtualTimers(EPOCH);
+    this.fake = this.timers.fake;
+    this.undo.push(() => this.timers.restore());
     this.replace(Math, "random", seededRandom(seed));
     this.replace(Date, "now", this.countingReadings(Date.now));
     this.replace(performance, "now", this.countingReadings(performance.now.bind(performance)));
-    this.replace(AbortSignal, "timeout", (milliseconds) => {
+    this.replace(AbortSignal, "timeout", (milliseconds: number) => {
       const controller = new AbortController();
       const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
-      fake.setTimeout(() => controller.abort(reason), milliseconds);
+      this.setTimeout(() => controller.abort(reason), milliseconds);
       return controller.signal;
     });
     // The test runner's own listeners would report such an error without its seed, and again for each rerun.
@@ -91,9 +67,14 @@ export class VirtualTime implements Clock {
     }
   }
 
-  private replace<T, K extends keyof T>(object: T, key: K, value: T[K]): void {
+  private replace<K extends string, A extends unknown[], R>(
+    object: NoInfer<Record<K, (...args: A) => R>>,
+    key: K,
+    replacement: (...args: A) => R,
+  ): void {
     const original = object[key];
-    object[key] = value;
+    // A spy can install the replacement again after the seed.
+    object[key] = (...args) => (this.undo.length > 0 ? replacement : original).apply(object, args);
     this.undo.push(() => (object[key] = original));
   }
 
@@ -119,7 +100,6 @@ export class VirtualTime implements Clock {
   /** Restores the globals. */
   restore(): void {
     for (const undo of this.undo.splice(0).reverse()) undo();
-    syncBuiltinESMExports();
   }
 
   now(): number {
@@ -127,11 +107,11 @@ export class VirtualTime implements Clock {
   }
 
   setTimeout(callback: () => void, milliseconds: number): NodeJS.Timeout {
-    return this.fake.setTimeout(callback, milliseconds) as unknown as NodeJS.Timeout;
+    return this.timers.setTimeout(callback, milliseconds);
   }
 
   clearTimeout(timer: NodeJS.Timeout): void {
-    this.fake.clearTimeout(timer as never);
+    this.timers.clearTimeout(timer);
   }
 
   nextTurn(callback: () => void): void {
@@ -149,7 +129,7 @@ export class VirtualTime implements Clock {
     new Promise((resolve) => resolve(task())).then(() => {
       hasReturned = true;
       // Turns and immediates go first, and can still fail: etcd3 rethrows the error of a listener in an immediate.
-      this.fake.setTimeout(() => (isOver = true), 0);
+      this.setTimeout(() => (isOver = true), 0);
     }, this.onError);
     for (;;) {
       await realTurn();
@@ -205,7 +185,7 @@ export class VirtualTime implements Clock {
       this.turnsInRound = this.turns.length;
       this.isRoundDelayed = ++this.rounds > MAX_FREE_ROUNDS;
       if (this.isRoundDelayed) {
-        this.fake.setTimeout(() => (this.isRoundDelayed = false), ROUND_TRIP);
+        this.setTimeout(() => (this.isRoundDelayed = false), ROUND_TRIP);
         return;
       }
     }

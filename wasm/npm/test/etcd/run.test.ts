@@ -1,5 +1,8 @@
+import { deepStrictEqual } from "node:assert";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { execFile } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
+import { createRequire } from "node:module";
+import { scheduler, setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } from "etcd3";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -11,6 +14,7 @@ const globals = () => [
     setInterval,
     setImmediate,
     sleep,
+    scheduler.wait,
     Date,
     Date.now,
     performance,
@@ -59,6 +63,8 @@ test("faults can be chosen, and waited for", async () => {
     const etcd = new Etcd3(cluster.options());
     const lease = etcd.lease(60, { autoKeepAlive: false });
     await lease.put("a").value("");
+    expect(BigInt(Number(await lease.grant()))).not.toBe(BigInt(await lease.grant()));
+    await cluster.do("restart"); // there is nothing to restart, but that is no fault
     await cluster.expireLease(await lease.grant());
     await cluster.expireLease(await lease.grant());
     await cluster.do("when op-arrived of txn drop response");
@@ -212,6 +218,88 @@ test("it fails if no seed has had a fault, unless none is wanted", async () => {
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });
   vi.stubEnv("CASTAWAY_FAULTS", "none");
   await run(get, { seeds: 1 });
+});
+
+test("the requests of faults are not those of a client", async () => {
+  const program = (cluster: Cluster) => cluster.do("compact").then(() => cluster.expireLease("1"));
+  await expect(run(program, once)).rejects.toThrow("no client has sent a request");
+});
+
+test("a chosen fault that is skipped causes a warning, and the seed is untested if it never happens", async () => {
+  const choose = (...actions: string[]) =>
+    run(async (cluster) => {
+      const etcd = new Etcd3(cluster.options());
+      for (const action of actions) await cluster.do(action);
+      await etcd.get("a");
+      await cluster.endFaults();
+    }, once);
+  await expect(choose("crash S1", "drop response")).rejects.toThrow("skipped: drop response: ");
+  await expect(choose("when op-arrived drop request")).rejects.toThrow("skipped: drop request: ");
+  await expect(choose("when op-arrived of txn drop response")).rejects.toThrow("never happened");
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  await choose("disconnect c1", "pause client c1 1s", "crash S1", "crash S1");
+  expect(warn).toHaveBeenCalledExactlyOnceWith(
+    expect.stringContaining("Seed 0: skipped: crash S1: S1 is down"),
+  );
+  warn.mockRestore();
+});
+
+test("timers and dates behave as in Node", async () => {
+  const copied: typeof sleep = createRequire(import.meta.url)("node:timers/promises").setTimeout;
+  await run(async (cluster) => {
+    const start = Date.now();
+    await copied(100);
+    await scheduler.wait(200);
+    expect(Date.now() - start).toBe(300);
+    deepStrictEqual(structuredClone(new Date()), new Date(start + 300));
+
+    const storage = new AsyncLocalStorage<string>();
+    const calls: unknown[] = [];
+    function record(this: unknown, argument = "cleared") {
+      calls.push([this === timer, storage.getStore(), argument]);
+    }
+    const timer = storage.run("context", () => setTimeout(record, 1, "argument"));
+    setTimeout(record, 1).close();
+    setInterval(record, 1)[Symbol.dispose]();
+    const cleared = setTimeout(record, 1);
+    clearTimeout(cleared);
+    cleared.refresh();
+    await new Etcd3(cluster.options()).get("a");
+    await sleep(10);
+    expect(calls).toEqual([[true, "context", "argument"]]);
+  }, once);
+});
+
+test("the functions of a seed are real after it, because a spy can install them again", async () => {
+  let saved = { setTimeout, Date, random: Math.random };
+  const real = saved;
+  const program = (cluster: Cluster) => {
+    saved = { setTimeout, Date, random: Math.random };
+    return new Etcd3(cluster.options()).get("a");
+  };
+  await run(program, once);
+  expect(saved.setTimeout).not.toBe(real.setTimeout);
+  await new Promise((resolve) => saved.setTimeout(resolve, 1));
+  await promisify(saved.setTimeout)(1);
+  expect(new saved.Date().getFullYear()).toBeGreaterThan(2000);
+  vi.stubGlobal("setTimeout", saved.setTimeout).stubGlobal("Date", saved.Date);
+  await run(program, once).finally(() => vi.unstubAllGlobals());
+});
+
+test("a failure mentions a real timer, if the program has set one", async () => {
+  const saved = setTimeout;
+  const options = { ...once, members: 1, timeout: 1000 };
+  const { message } = await failure(() => new Promise((resolve) => saved(resolve, 1e6).unref()), options);
+  expect(message).toMatch(/has set a real timer at .*run\.test\.ts/);
+  expect((await failure(() => sleep(1e6), options)).message).not.toContain("real timer");
+});
+
+test("a client that bypasses the channel gets an explanation", async () => {
+  const auth = { username: "a", password: "b" };
+  const program = (cluster: Cluster) => new Etcd3({ ...cluster.options(), auth }).get("a");
+  await expect(run(program, once)).rejects.toThrow(
+    /^castaway.test: a client has looked up .* the option auth/,
+  );
 });
 
 test("a signal during the start keeps the test from being called", async () => {

@@ -31,6 +31,7 @@ describe("a node", () => {
     expect((await etcd.if("a", "Version", "==", 2).commit()).succeeded).toBe(false);
     await etcd.lock("l").do(() => expect(etcd.lock("l").acquire()).rejects.toThrow("Failed to acquire"));
     await watcher.cancel();
+    expect(BigInt(await etcd.lease(60, { autoKeepAlive: false }).grant())).toBeGreaterThan(2n ** 62n);
   });
 
   test("reports errors as etcd and grpc-js do", async () => {
@@ -43,6 +44,11 @@ describe("a node", () => {
     await expect(etcd.getAll().buffers()).rejects.toThrow("RESOURCE_EXHAUSTED");
     const grpcOptions = { ...node.options().grpcOptions, "grpc.max_receive_message_length": -1 };
     expect(await connect({ hosts: node.endpoints, grpcOptions }).getAll().buffers()).toHaveProperty("e");
+    const limited = { ...grpcOptions, "grpc.max_send_message_length": 100 };
+    const sender = connect({ hosts: node.endpoints, grpcOptions: limited });
+    await sender.put("f").value("short");
+    await expect(sender.put("f").value(Buffer.alloc(100))).rejects.toThrow("RESOURCE_EXHAUSTED");
+    expect(await etcd.get("f")).toBe("short");
     await expect(connect({ hosts: "x:1", grpcOptions }).get("a")).rejects.toThrow("no member at x:1");
     await node.close();
     await expect(etcd.get("a")).rejects.toThrow("UNAVAILABLE: the server has been closed");

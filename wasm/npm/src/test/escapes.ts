@@ -1,0 +1,45 @@
+import { createHook } from "node:async_hooks";
+
+/** Matches the host name of a member that has no port, also within the name of a DNS record. */
+const IN_PROCESS_HOST = /s\d+\.castaway\.invalid$/;
+
+/** Notices when a program leaves the simulation, so that the report does not blame it for the consequences. */
+export class Escapes {
+  /** Has lines about the first real timer, each after a line break, or is "". */
+  realTimer = "";
+  /** Is set once a client has tried to reach a member through the network. */
+  bypass?: Error;
+  private readonly hook = createHook({
+    init: (_id, type, _trigger, resource) => {
+      if (type === "Timeout" && !this.realTimer && this.isProgram()) this.noteTimer();
+      if (type === "GETADDRINFOREQWRAP" || type === "QUERYWRAP") this.noteLookup(resource);
+    },
+  }).enable();
+
+  /** `isProgram` tells the program's code from that of the test runner. */
+  constructor(private readonly isProgram: () => boolean) {}
+
+  private noteTimer(): void {
+    const trace: { stack?: string } = {};
+    Error.captureStackTrace(trace);
+    const frames = trace.stack?.match(
+      /(?<=^ +)at (?!.*(node:|(escapes|virtual-timers)\.[jt]s:)).*:\d+:\d+\)?$/gm,
+    );
+    this.realTimer =
+      `\nThe program has set a real timer${frames ? ` ${frames[0]}` : ""}, and virtual time does not wait for that.\n` +
+      "Was the timer function saved before run? Call the global one, or load castaway/test first.";
+  }
+
+  private noteLookup({ hostname }: { hostname?: string }): void {
+    const [host] = IN_PROCESS_HOST.exec(`${hostname}`) ?? [];
+    if (!host) return;
+    this.bypass ??= new Error(
+      `castaway/test: a client has looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
+        "options(). etcd3 ignores those if it has the option auth: omit that, because there is no authentication",
+    );
+  }
+
+  stop(): void {
+    this.hook.disable();
+  }
+}
