@@ -27,7 +27,6 @@ func TestClusterEndsProcessGroup(t *testing.T) {
 		want         int
 	}{
 		{"the command exits", grandchild + "read _ <go", 0, 3},
-		{"castaway crashes", grandchild + "read _ <go; kill -s ABRT $PPID; exec sleep 3600", 0, 4},
 		{"SIGINT", grandchild + "exec sleep 3600", syscall.SIGINT, 130},
 		{"SIGTERM", grandchild + "exec sleep 3600", syscall.SIGTERM, 143},
 		{"SIGHUP", grandchild + "exec sleep 3600", syscall.SIGHUP, 129},

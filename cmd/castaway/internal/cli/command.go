@@ -24,9 +24,9 @@ const (
 	StatusBug = 4
 )
 
-// Supervised is the annotation of a command that must exit with StatusBug after a crash in any goroutine. The Go
-// runtime always exits with 2 then, so on Unix such a command runs in a child process.
-const Supervised = "supervised"
+// AbortOnCrash is the annotation of a command that must end with SIGABRT after a crash in a background goroutine. The
+// Go runtime would exit with 2, which blames the user's input.
+const AbortOnCrash = "abort-on-crash"
 
 // ExitStatus is an error that only selects the exit status, after the command has printed its result. If a signal
 // cancels a command's context, its cause wraps the status for that signal.
@@ -61,13 +61,12 @@ func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
 func Main(root *cobra.Command) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	out := &Output{dst: os.Stdout}
-	signals := notifySignals()
 	if cmd, _, err := root.Find(os.Args[1:]); err == nil {
-		if _, ok := cmd.Annotations[Supervised]; ok {
-			signals = supervise(signals)
+		if _, ok := cmd.Annotations[AbortOnCrash]; ok {
+			debug.SetTraceback("crash")
 		}
 	}
-	exitOnSignal(signals, cancel, out)
+	exitOnSignal(cancel, out)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
 }
 
@@ -103,17 +102,12 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			root.PrintErrf("panic: %v\n\n%s%s", p, debug.Stack(), bugNotice())
+			root.PrintErrf("panic: %v\n\n%s\nCastaway has a bug: "+
+				"please report it with the command, its input and the version, %s\n", p, debug.Stack(), Version())
 			err = ExitStatus(StatusBug)
 		}
 	}()
 	return root.ExecuteContext(ctx)
-}
-
-// bugNotice follows the stack trace of a crash.
-func bugNotice() string {
-	return fmt.Sprintf("\nCastaway has a bug: please report it with the command, its input and the version, %s\n",
-		Version())
 }
 
 // Version returns the main module's version from the build information, or "(devel)" if there is none.

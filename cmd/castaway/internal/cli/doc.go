@@ -8,5 +8,5 @@
 // briefly for [Output], [WriteFile] and [WriteFileAtomic], to avoid partial lines and files. Commands that have
 // state to save call [SetGracefulShutdown] and watch their context instead.
 //
-// A panic exits with [StatusBug] if it is in the command's own goroutine, or if the command is [Supervised].
+// A panic exits with [StatusBug] if it is in the command's own goroutine. For the others, see [AbortOnCrash].
 package cli

@@ -30,19 +30,14 @@ var gracefulShutdown atomic.Bool
 // returns the previous setting. A second signal always ends the process.
 func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabled) }
 
-// notifySignals returns a channel that receives SIGINT, SIGTERM and SIGHUP.
-func notifySignals() <-chan os.Signal {
+// exitOnSignal installs a handler for SIGINT, SIGTERM and SIGHUP that flushes the complete lines buffered in stdout and
+// exits. After SetGracefulShutdown(true), the first signal only calls cancel.
+func exitOnSignal(cancel func(cause error), stdout *Output) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}
-	return signals
-}
-
-// exitOnSignal starts a goroutine that waits for a signal, flushes the complete lines buffered in stdout and exits.
-// After SetGracefulShutdown(true), the first signal only calls cancel.
-func exitOnSignal(signals <-chan os.Signal, cancel func(cause error), stdout *Output) {
 	go func() {
 		s := <-signals
 		if gracefulShutdown.Load() {

@@ -83,7 +83,8 @@ Exit status:
   2    invalid input: a flag, FILE, or a command to the console or the API
   3    nothing was tested: no request arrived, the run ended before its faults,
        or the check of the cluster's history is undecided
-  4    Castaway has a bug: it crashed, or its cluster violated a guarantee of etcd
+  4    Castaway has a bug: it panicked, or its cluster violated a guarantee of
+       etcd. A crash in the background ends it with SIGABRT (134) instead
   5    the cluster or COMMAND can't start, or a file can't be written
   130  Ctrl-C interrupted COMMAND (143 for SIGTERM)`
 
@@ -102,7 +103,7 @@ func NewCommand() *cobra.Command {
 			cli.SetGracefulShutdown(true)
 			return o.run(cmd)
 		},
-		Annotations:           map[string]string{cli.Supervised: ""},
+		Annotations:           map[string]string{cli.AbortOnCrash: ""},
 		DisableFlagsInUseLine: true,
 	}
 	o.addFlags(cmd.Flags())
