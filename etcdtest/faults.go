@@ -47,6 +47,10 @@ func (c *Cluster) Do(command string) {
 	}
 }
 
+// endedEarly is the reason for a lack of random faults. It fails no test, because a correct program may be short.
+const endedEarly = "the test or its faults ended before the first fault. Let it send requests for 10 s or more, " +
+	"or call WaitForFaults. To test without faults, call EndFaults before you create a client"
+
 // missedFaults says why the run so far lacks the faults that the test has asked for, or returns "". After a random
 // fault it returns "", because it is normal that those wait in vain, or take the place of others.
 func (c *Cluster) missedFaults() (reason string) {
@@ -63,8 +67,7 @@ func (c *Cluster) missedFaults() (reason string) {
 		case late >= 0:
 			reason = fmt.Sprintf("the test ended before `at %v %v`", c.schedule[late].At, c.schedule[late].Action)
 		case c.wantsRandomFaults.Load() && !c.hasChosenFaults.Load() && len(c.schedule) == 0:
-			reason = "the test or its faults ended before the first fault. Let it send requests for 10 s or more, " +
-				"or call WaitForFaults. To test without faults, call EndFaults before you create a client"
+			reason = endedEarly
 		}
 	})
 	return reason

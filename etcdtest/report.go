@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -191,6 +192,9 @@ func (r *runner) conclude() (string, error) {
 			"raise -timeout or -castaway.realtime. In seed %d, %s", stalls[0].Seed, stalls[0].text)
 	case len(tested) == 0:
 		return "", errors.New("nothing was tested: each seed was skipped, or no client sent a request to its cluster")
+	case len(missed) == len(tested) && missed[0].missed == endedEarly:
+		// Unlike the test's log, this is visible without -v.
+		fmt.Fprintf(os.Stderr, "etcdtest: warning: %s has tested no faults: %s.\n", r.t.Name(), endedEarly)
 	case len(missed) == len(tested):
 		return "", fmt.Errorf("nothing was tested: no seed had its faults. In seed %d, %s",
 			missed[0].Seed, missed[0].missed)

@@ -247,12 +247,12 @@ var subjects = map[string]subject{
 			putWithoutFaults(t, cluster)
 		},
 	},
-	"ends-before-faults": {fails: true, test: putOnce, want: []string{"nothing was tested: .*before the first fault"}},
+	"ends-before-faults": {test: putOnce, want: []string{"warning: .*no faults", "without their faults: 3 seeds"}},
 	"ends-before-faults-in-process": {
-		fails: true, test: putOnce, flags: []string{"-castaway.isolate=false"}, want: []string{"before the first fault"},
+		test: putOnce, flags: []string{"-castaway.isolate=false"}, want: []string{"before the first fault"},
 	},
 	"ends-faults-early": {
-		fails: true, want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.EndFaults()
 			time.Sleep(10 * time.Second)

@@ -77,8 +77,8 @@ const withinSeed = new AsyncLocalStorage<true>();
 /**
  * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
  * checks the cluster. It rejects with a SeedError for the first seed that fails, with as few faults as cause the same
- * failure. It also rejects if each seed lacks requests or a fault that the test has chosen, or if no seed has had a
- * fault although `faults` is not false.
+ * failure. It also rejects if each seed lacks requests or a fault that the test has chosen. It warns if no seed has had
+ * a fault although `faults` is not false.
  *
  * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
  * behind never fire, so it need not close its clients.
@@ -120,8 +120,8 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   if (!passed) throw new Error(`castaway/test: no seed was tested in full. ${untested[0]}`);
   let { summary } = passed;
   if (!hasFaults && options.faults !== false && only?.length !== 0) {
-    throw new Error(
-      "castaway/test: nothing was tested: each seed ended before its first fault. Let the test send requests for " +
+    console.warn(
+      "castaway/test: no faults were tested: each seed ended before the first. Let the test send requests for " +
         "10 s or more, or call waitForFaults. To test without faults, pass { faults: false }",
     );
   }

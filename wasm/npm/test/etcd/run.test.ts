@@ -211,13 +211,17 @@ test("it fails if no seed was tested in full, and warns if some were not", async
   warn.mockRestore();
 });
 
-test("it fails if no seed has had a fault, unless none is wanted", async () => {
+test("it warns if no seed has had a fault, unless none is wanted", async () => {
   const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
-  await expect(run(get, { seeds: 1 })).rejects.toThrow("each seed ended before its first fault");
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  await run(get, { seeds: 1 });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("no faults were tested"));
   await run(get, once);
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });
   vi.stubEnv("CASTAWAY_FAULTS", "none");
   await run(get, { seeds: 1 });
+  expect(warn).toHaveBeenCalledOnce();
+  warn.mockRestore();
 });
 
 test("the requests of faults are not those of a client", async () => {
