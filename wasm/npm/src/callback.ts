@@ -14,7 +14,9 @@ export function withCallback(call: (...args: never[]) => unknown, mapError = (er
     } catch (error) {
       return fail(error);
     }
-    if (result instanceof Promise) result.then((value) => callback(null, value), fail);
+    // Under Jest, the promises of Node's own modules are no instances of the global Promise.
+    const promise = result as PromiseLike<unknown> | undefined;
+    if (typeof promise?.then === "function") promise.then((value) => callback(null, value), fail);
     else callback(null, result);
   };
 }
