@@ -119,7 +119,7 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		c.simulatedNames[client.Name] = true
 	}
 	c.requestTimeout = requestTimeout(&c.config)
-	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<32 | 1
+	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<16 | 1
 	c.initMembers()
 	go c.run()
 	return c

@@ -117,9 +117,12 @@ type outcome struct {
 
 // begin takes on a new request.
 func (c *pendingCall) begin(at unit.Time) {
+	last := &c.member.cluster.lastLeaseID
 	if grant, ok := c.request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
-		c.member.cluster.lastLeaseID += 2
-		c.request = kv.LeaseGrantRequest{ID: c.member.cluster.lastLeaseID, TTL: grant.TTL}
+		*last += 2
+		c.request = kv.LeaseGrantRequest{ID: *last, TTL: grant.TTL}
+	} else if ok && grant.ID>>32 == *last>>32 { // the counter could reach the client's own ID
+		*last = max(*last, grant.ID|1)
 	}
 	c.began = at
 	c.send(at)

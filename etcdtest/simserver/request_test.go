@@ -342,3 +342,12 @@ func TestManyLeasesOnOneStream(t *testing.T) {
 		t.Errorf("the runs differ: %x", hashes)
 	}
 }
+
+func TestGeneratedLeaseIDsAvoidThoseOfClients(t *testing.T) {
+	withEtcdTiming(t, func(t *testing.T, c testCluster) {
+		response, err := c.Member(1).Do(c.clientContext(), kv.LeaseGrantRequest{TTL: 60})
+		must(t, err)
+		c.grant(response.(kv.LeaseGrantResponse).ID+2, 60)
+		c.grant(0, 60)
+	})
+}
