@@ -82,8 +82,8 @@ type record struct {
 	Fault     *faults.Fault      `json:",omitempty"`
 	Narrative string             `json:",omitempty"`
 	Summary   *simserver.Summary `json:",omitempty"`
-	// Missed is the result of Cluster.missedFaults. It comes with Summary.
-	Missed string `json:",omitempty"`
+	// Had comes with Summary.
+	Had seedFaults `json:",omitzero"`
 }
 
 // The child prints these lines before and after the seed, and soon after the test has failed. They let the parent find
@@ -225,7 +225,7 @@ func (c *child) finish(o outcome, text string) {
 	r := record{Outcome: o, Text: text}
 	if cluster := c.cluster.Load(); cluster != nil && o != stalled {
 		r.Narrative, r.Summary = cluster.sim.Narrative(), new(cluster.sim.Summary())
-		r.Missed = cluster.missedFaults()
+		r.Had = cluster.seedFaults()
 		if o != passed && o != untested || c.Save {
 			c.save(cluster)
 		}

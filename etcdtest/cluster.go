@@ -21,8 +21,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/server/api"
 )
@@ -47,13 +45,9 @@ type Cluster struct {
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
 	// wantsRandomFaults is set if the test expects random faults, and hasRandomFaults once one has begun.
-	// hasChosenFaults is set if the test has asked for a certain fault.
-	wantsRandomFaults, hasRandomFaults, hasChosenFaults atomic.Bool
-	// schedule holds the actions of the option Scenario.
-	schedule []action.Scheduled
-	// refusedFault describes the first fault that was skipped because it is outside the fault model. It is guarded by
-	// the lock of sim.
-	refusedFault string
+	wantsRandomFaults, hasRandomFaults atomic.Bool
+	// chosen follows the faults of Do, Compact, ExpireLease and the option Scenario.
+	chosen *faults.Chosen
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[error]
 
@@ -95,16 +89,14 @@ func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluste
 	}
 	now := time.Now()
 	c := &Cluster{
-		t: t, members: config.Members, seed: s.seed, schedule: config.Schedule,
+		t: t, members: config.Members, seed: s.seed, chosen: faults.NewChosen(world),
 		// Libraries may keep clients by address, so addresses are not reused.
 		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
 		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
 		clients:   map[string]*client{}, servers: map[raft.ID]*grpc.Server{}, locks: map[string]*Lock{},
 	}
 	c.sim = simserver.Start(world, func(e *trace.Event) {
-		if e.Cause == trace.CauseBeyondModel && c.refusedFault == "" {
-			c.refusedFault, _ = scenario.FormatEvent(e)
-		}
+		c.chosen.Observe(e)
 		if observe != nil {
 			observe(e)
 		}

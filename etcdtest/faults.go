@@ -3,15 +3,11 @@ package etcdtest
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Do executes an action of the scenario language (docs/reference/scenario.md), now or when an event occurs:
@@ -37,40 +33,23 @@ func (c *Cluster) Do(command string) {
 	for c.joined.Load() < c.numClients.Load() { // so that a client can be named before its first request
 		_ = c.sim.Join(fmt.Sprint("c", c.joined.Add(1))) // if it fails, so does Exec
 	}
-	if err := c.sim.Exec(command); err != nil {
+	if err := c.chosen.Exec(c.sim, command); err != nil {
 		c.t.Fatalf("etcdtest: %s: %v", command, err)
-	}
-	switch a, _ := c.sim.ParseAction(command); a.(type) { // nil for a command that is no action
-	case action.EndFaults, action.Settle, action.Heal:
-	default:
-		c.hasChosenFaults.Store(true)
 	}
 }
 
-// endedEarly is the reason for a lack of random faults. It fails no test, because a correct program may be short.
-const endedEarly = "the test or its faults ended before the first fault. Let it send requests for 10 s or more, " +
-	"or call WaitForFaults. To test without faults, call EndFaults before you create a client"
+// seedFaults says whether a seed has had the faults that the test has asked for.
+type seedFaults struct {
+	Chosen faults.Outcome
+	// EndedEarly is set if the test expects random faults, but has had no fault at all. That fails no test, because
+	// a correct program may be short.
+	EndedEarly bool
+}
 
-// missedFaults says why the run so far lacks the faults that the test has asked for, or returns "". After a random
-// fault it returns "", because it is normal that those wait in vain, or take the place of others.
-func (c *Cluster) missedFaults() (reason string) {
-	if c.hasRandomFaults.Load() {
-		return ""
-	}
-	c.sim.Observe(func(w *raftsim.World) {
-		late := slices.IndexFunc(c.schedule, func(a action.Scheduled) bool { return a.At > w.Now() })
-		switch pending := w.PendingTriggers(); {
-		case len(pending) > 0:
-			reason = fmt.Sprintf("`%v` never happened", pending[0])
-		case c.refusedFault != "":
-			reason = "a fault was refused: " + strings.TrimSpace(c.refusedFault)
-		case late >= 0:
-			reason = fmt.Sprintf("the test ended before `at %v %v`", c.schedule[late].At, c.schedule[late].Action)
-		case c.wantsRandomFaults.Load() && !c.hasChosenFaults.Load() && len(c.schedule) == 0:
-			reason = endedEarly
-		}
-	})
-	return reason
+func (c *Cluster) seedFaults() seedFaults {
+	hasRandomFaults := c.hasRandomFaults.Load()
+	chosen := c.chosen.Outcome(c.sim, hasRandomFaults)
+	return seedFaults{chosen, c.wantsRandomFaults.Load() && !hasRandomFaults && !chosen.HasFaults}
 }
 
 // WaitForFaults blocks until the random faults are over, which is a minute after the first request. An outage that
@@ -101,13 +80,11 @@ func (c *Cluster) EndFaults() {
 // Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
 // fail. If the cluster is unavailable, Compact waits for up to ten seconds, and then does nothing.
 func (c *Cluster) Compact() {
-	c.hasChosenFaults.Store(true)
-	c.sim.Compact()
+	_ = c.chosen.Exec(c.sim, "compact") // it returns no error
 }
 
 // ExpireLease revokes a lease, as if it had not been kept alive. It waits like Compact, and does nothing if the lease
 // does not exist.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
-	c.hasChosenFaults.Store(true)
-	_ = c.sim.Operate(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)}) // a fault that can't be applied is no failure
+	_ = c.chosen.ExpireLease(c.sim, kv.LeaseID(id)) // a fault that can't be applied is no failure
 }

@@ -185,19 +185,28 @@ func (r *runner) summarize() {
 func (r *runner) conclude() (string, error) {
 	tested, stalls := r.withOutcome(passed), r.withOutcome(stalled)
 	inRealTime := func(x *result) bool { return x.RealTime > 0 }
-	missed := slices.DeleteFunc(slices.Clone(tested), func(x *result) bool { return x.missed == "" })
+	var fired []string
+	for _, x := range tested {
+		fired = append(fired, x.had.Chosen.Fired...)
+	}
+	hadChosenFaults := func(x *result) bool { return x.had.Chosen.Missed(fired...) == "" }
+	missed := slices.DeleteFunc(slices.Clone(tested), func(x *result) bool {
+		return !x.had.EndedEarly && x.had.Chosen.Missed() == ""
+	})
 	switch {
 	case len(stalls) > 0 && !slices.ContainsFunc(tested, inRealTime): // the stall may be where the bug is
 		return "", fmt.Errorf("nothing was tested in the seeds that need real time: "+
 			"raise -timeout or -castaway.realtime. In seed %d, %s", stalls[0].Seed, stalls[0].text)
 	case len(tested) == 0:
 		return "", errors.New("nothing was tested: each seed was skipped, or no client sent a request to its cluster")
-	case len(missed) == len(tested) && missed[0].missed == endedEarly:
-		// Unlike the test's log, this is visible without -v.
-		fmt.Fprintf(os.Stderr, "etcdtest: warning: %s has tested no faults: %s.\n", r.t.Name(), endedEarly)
-	case len(missed) == len(tested):
+	case !slices.ContainsFunc(tested, hadChosenFaults):
 		return "", fmt.Errorf("nothing was tested: no seed had its faults. In seed %d, %s",
-			missed[0].Seed, missed[0].missed)
+			tested[0].Seed, tested[0].had.Chosen.Missed(fired...))
+	case !slices.ContainsFunc(tested, func(x *result) bool { return !x.had.EndedEarly }):
+		// Unlike the test's log, this is visible without -v.
+		fmt.Fprintf(os.Stderr, "etcdtest: warning: %s has tested no faults: the test or its faults ended before the "+
+			"first fault. Let it send requests for 10 s or more, or call WaitForFaults. To test without faults, call "+
+			"EndFaults before you create a client.\n", r.t.Name())
 	}
 	var total faults.Tally
 	for _, x := range tested {

@@ -28,7 +28,8 @@ var (
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
 // with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports
 // the lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything,
-// or none has had a fault. For a test without faults, call EndFaults before you create a client.
+// or if the event of a `when` has occurred in no seed. It only warns if no seed has had a fault. For a test without
+// faults, call EndFaults before you create a client.
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
@@ -254,7 +255,7 @@ func (r *runner) runInThisProcess() {
 				if x.outcome, x.text = cluster.outcome(t.Skipped()); x.text != "" {
 					t.Errorf("etcdtest: %s", x.text)
 				}
-				x.summary, x.missed = cluster.sim.Summary(), cluster.missedFaults()
+				x.summary, x.had = cluster.sim.Summary(), cluster.seedFaults()
 				cluster.finish(seedtest.Command(r.t.Name(), seedtest.SeedFlag(seed)))
 			})
 			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })

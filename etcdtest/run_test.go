@@ -276,6 +276,29 @@ var subjects = map[string]subject{
 	"chosen-fault-never-happens": {
 		fails: true, test: putAfter("when op-arrived of txn drop response"), want: []string{"drop response` never happened"},
 	},
+	"chosen-fault-never-happens-among-random-ones": {
+		fails: true, want: []string{"drop response` never happened"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			putAfter("when op-arrived of txn drop response")(t, cluster)
+			time.Sleep(4 * time.Second)
+		},
+	},
+	"each-chosen-fault-happens-in-some-seed": {
+		want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.Do("when op-arrived of put disk S1 slow 2")
+			cluster.Do("when op-arrived of txn disk S1 slow 2")
+			if strings.HasSuffix(t.Name(), "seed=1") {
+				putOnce(t, cluster)
+			} else {
+				_, _ = cluster.Client().Txn(t.Context()).Then(clientv3.OpPut("k", "v")).Commit()
+			}
+		},
+	},
+	"chosen-faults-are-skipped": {
+		want: []string{"warning: .*no faults", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.ExpireLease(1)
+			putAfter("drop response")(t, cluster)
+		},
+	},
 	"chosen-fault-is-refused": {
 		fails: true, want: []string{"nothing was tested: .*beyond-model"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)

@@ -34,8 +34,7 @@ type result struct {
 	faults    []faults.Fault
 	narrative string
 	summary   simserver.Summary
-	// missed is the result of Cluster.missedFaults.
-	missed string
+	had       seedFaults
 	// scenario is "" if the run was not saved.
 	scenario string
 	// output is what the seed has printed and logged. outsideOutput is what the process has printed besides.
@@ -127,7 +126,7 @@ func (x *result) readRecords() {
 			x.faults = append(x.faults, *r.Fault)
 		}
 		if r.Summary != nil {
-			x.summary, x.missed = *r.Summary, r.Missed
+			x.summary, x.had = *r.Summary, r.Had
 		}
 	}
 	text, _ = os.ReadFile(filepath.Join(x.Dir, scenarioFile))

@@ -197,7 +197,7 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the conditional actions that are still waiting for their trace event.
+// PendingTriggers returns the conditional actions that have not fired, even those that EndFaults or Settle disarmed.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
 		if x.matches < max(1, x.Times) {

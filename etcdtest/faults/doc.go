@@ -8,4 +8,6 @@
 // Faults come one at a time, with pauses in which programs can recover. Fault number n has a random source of its own,
 // derived from the seed and n, and a fault that is skipped still takes its time. So skipping some faults leaves the
 // others as they were, as far as the clients still do the same. Shrinking relies on that.
+//
+// [Chosen] follows the faults that a test chooses itself, so that a run without them is not reported as tested.
 package faults

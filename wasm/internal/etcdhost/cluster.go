@@ -19,8 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/server/api"
 )
 
@@ -30,11 +28,7 @@ type cluster struct {
 	// injecting is done once the random faults have ended. stopInjecting ends them.
 	injecting     sync.WaitGroup
 	stopInjecting context.CancelFunc
-
-	// refused is the first fault that was not injected because it is outside the fault model, or "". It and chosen are
-	// guarded by the lock of sim.
-	refused string
-	chosen  chosenFaults
+	chosen        *faults.Chosen
 
 	mu     sync.Mutex
 	faults []Fault
@@ -65,13 +59,8 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &cluster{stopInjecting: cancel, faults: []Fault{}, served: map[raft.ID]bool{}}
-	c.chosen.conditions = map[string]bool{}
-	c.sim = simserver.Start(world, func(e *trace.Event) {
-		c.chosen.observe(e)
-		if e.Cause == trace.CauseBeyondModel && c.refused == "" {
-			c.refused, _ = scenario.FormatEvent(e)
-		}
-	})
+	c.chosen = faults.NewChosen(world)
+	c.sim = simserver.Start(world, c.chosen.Observe)
 	c.sim.Advertise(func(id raft.ID) string {
 		if int(id) <= len(urls) {
 			return urls[id-1]
@@ -131,13 +120,13 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 				return err
 			}
 		}
-		return c.exec(command.Text)
+		return c.chosen.Exec(c.sim, command.Text)
 	case ExpireLease:
 		id, err := strconv.ParseInt(command.Text, 10, 64)
 		if err != nil {
 			return fmt.Errorf("expected the ID of a lease as a decimal number, found %q", command.Text)
 		}
-		err = c.sim.Operate(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
+		err = c.chosen.ExpireLease(c.sim, kv.LeaseID(id))
 		if err != nil && !errors.Is(err, kv.ErrLeaseNotFound) {
 			return fmt.Errorf("expireLease: lease %d may still exist: %w", id, err)
 		}
@@ -148,7 +137,6 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 			c.injecting.Wait()
 		}
 	case EndFaults:
-		c.noteCanceled()
 		c.stopInjecting()
 		c.injecting.Wait()
 		return c.sim.Exec("end-faults")
@@ -158,44 +146,13 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 	return nil
 }
 
-// exec executes a fault that the test has chosen.
-func (c *cluster) exec(command string) error {
-	a, err := c.sim.ParseAction(command)
-	if err != nil {
-		return c.sim.Exec(command) // it has further commands, and reports the error
-	}
-	if _, endsFaults := a.(action.EndFaults); endsFaults {
-		c.noteCanceled()
-	}
-	var from, to int
-	c.sim.Observe(func(*raftsim.World) {
-		from = len(c.chosen.faults)
-		c.chosen.begin(a)
-		to = len(c.chosen.faults)
-	})
-	defer c.sim.Observe(func(*raftsim.World) { c.chosen.end(from, to) })
-	return c.sim.Exec(command)
-}
-
-// noteCanceled must precede the end of all faults, after which the simulator forgets those that were still waiting.
-func (c *cluster) noteCanceled() {
-	c.sim.Observe(func(w *raftsim.World) {
-		c.chosen.canceled = cmp.Or(c.chosen.canceled, c.chosen.firstWaiting(w.PendingTriggers()))
-	})
-}
-
 // report checks the run so far. earlier is the Tally of another report, or "".
 func (c *cluster) report(earlier string) (*Report, error) {
 	c.mu.Lock()
 	r := &Report{Verdict: Correct, Faults: slices.Clone(c.faults)}
 	c.mu.Unlock()
-	var missed string
-	c.sim.Observe(func(w *raftsim.World) {
-		r.Skipped, missed = c.chosen.skipped(), c.chosen.missed(w.PendingTriggers())
-		if len(r.Faults) == 0 { // it is normal that random faults are refused
-			missed = cmp.Or(missed, strings.TrimSpace(c.refused))
-		}
-	})
+	chosen := c.chosen.Outcome(c.sim, len(r.Faults) > 0)
+	r.HasFaults, r.Skipped = len(r.Faults) > 0 || chosen.HasFaults, append([]string{}, chosen.Skipped...)
 	if err := c.sim.Check(); err != nil {
 		r.Verdict, r.Reason = Undecided, err.Error()
 		if errors.Is(err, simserver.ErrBug) {
@@ -203,7 +160,7 @@ func (c *cluster) report(earlier string) (*Report, error) {
 		} else if errors.Is(err, simserver.ErrNoRequests) {
 			r.Verdict = Untested
 		}
-	} else if missed != "" {
+	} else if missed := cmp.Or(chosen.Missed(), chosen.AlwaysSkipped); missed != "" {
 		r.Verdict, r.Reason = Untested, "not all was tested: "+missed
 	}
 	// The hash fits the scenario, because goroutines in WebAssembly run until they block.

@@ -101,6 +101,8 @@ type Report struct {
 	Scenario string `json:"scenario"`
 	// Faults are the random faults so far.
 	Faults []Fault `json:"faults"`
+	// HasFaults is set if a fault has happened, random or chosen.
+	HasFaults bool `json:"hasFaults"`
 	// Skipped describes each fault of the test's choice that was impossible when it was due.
 	Skipped []string `json:"skipped"`
 	// Summary says what the clients have experienced in the seeds so far. Tally encodes that for the next Check.

@@ -121,7 +121,7 @@ func (s *suite) formatRepetition(r *result) string {
 	for _, f := range r.faults {
 		printf(&text, "  fault %v at %s: %s\n", f.id, formatSeconds(f.at), f.Fault)
 	}
-	if r.narrative != "" && (len(r.faults) > 0 || r.hasScriptedFaults) && !s.verbose {
+	if r.narrative != "" && (len(r.faults) > 0 || r.chosen.HasFaults) && !s.verbose {
 		printf(&text, "\nWhat happened in the cluster:\n%s\n", omitMiddle(r.narrative))
 	}
 	if s.random || len(r.faults) > 0 {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -44,9 +44,9 @@ type result struct {
 	findings []string
 
 	faults []injectedFault
-	// hasScriptedFaults is set if FILE, the console or the control API supplied actions.
-	hasScriptedFaults bool
-	summary           simserver.Summary
+	// chosen describes the faults of FILE, the console and the control API.
+	chosen  faults.Outcome
+	summary simserver.Summary
 
 	// The remaining fields are set only for a run of COMMAND.
 	elapsed time.Duration
@@ -82,12 +82,12 @@ func (r *result) text() string {
 func (s *session) check(failure string) *result {
 	r := &result{
 		trial: s.trial, faults: s.injector.injected(), summary: s.cluster.Summary(),
-		hasScriptedFaults: s.executed > 0 || len(s.fileLines("at")) > 0,
 	}
+	r.chosen = s.chosen.Outcome(s.cluster, len(r.faults) > 0)
 	if failure != "" {
 		r.report(statusFailed, "%s", failure)
 	}
-	s.checkSchedule(r)
+	r.checkSchedule()
 	verdictIsExpected := s.checkExpectations(r)
 	switch err := s.cluster.Check(); {
 	case errors.Is(err, simserver.ErrNoRequests), err == nil && !r.hasClients(): // reported below
@@ -115,27 +115,15 @@ func (s *session) check(failure string) *result {
 	return r
 }
 
-// checkSchedule reports the actions that were requested, but never happened.
-func (s *session) checkSchedule(r *result) {
-	s.cluster.Observe(func(w *raftsim.World) {
-		if len(r.faults) == 0 { // it is normal that random faults wait in vain
-			for _, trigger := range w.PendingTriggers() {
-				r.report(statusUntested, "not all was tested: `%v` never happened", trigger)
-			}
-			if s.refused != "" {
-				r.report(statusUntested, "not all was tested: %s", strings.TrimSpace(s.refused))
-			}
-		}
-		if s.file == nil {
-			return
-		}
-		for _, a := range s.file.Config().Schedule {
-			if a.At > w.Now() {
-				r.report(statusUntested, "not all was tested: the run ended before `at %v %v`", a.At, a.Action)
-				return
-			}
-		}
-	})
+// checkSchedule reports an action that was requested, but never happened.
+func (r *result) checkSchedule() {
+	missed := r.chosen.Missed()
+	if len(r.faults) > 0 { // random faults can keep the event of a `when` from occurring
+		missed = r.chosen.Omitted
+	}
+	if missed != "" {
+		r.report(statusUntested, "not all was tested: %s", missed)
+	}
 }
 
 // checkExpectations checks the expectations of FILE on a replay of the run. It returns true if they all hold, and one

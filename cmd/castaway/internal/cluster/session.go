@@ -31,6 +31,7 @@ type session struct {
 	trial    trial
 	cluster  *simserver.Cluster
 	injector *injector
+	chosen   *faults.Chosen
 	// log receives the cluster's events. It is nil if they are not printed.
 	log *eventLog
 	// ports and control are nil until listen.
@@ -43,15 +44,11 @@ type session struct {
 	// commands serializes the commands of the console and the control API, and guards the fields below. It is a channel
 	// because its holder waits for simulated time, which a blocked mutex would stop in a synctest bubble.
 	commands chan struct{}
-	// rounds counts the commands start-faults, and executed the other actions, except those that end all faults.
-	rounds, executed int
+	// rounds counts the commands start-faults.
+	rounds int
 	// invalid is the error of the first invalid command, or nil.
 	invalid error
 	ended   bool
-
-	// refused is the first fault that the simulation did not inject because it is outside the fault model, or "". It is
-	// guarded by the cluster's lock.
-	refused string
 }
 
 // newSession starts a cluster, and its random faults if the options enable them. The caller must call close.
@@ -66,11 +63,10 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 	s := &session{
 		options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1),
 		injector: &injector{config: faults.Config{Seed: t.seed, Length: o.faultsFor, Skip: o.skip}, only: t.only},
+		chosen:   faults.NewChosen(world),
 	}
 	s.cluster = simserver.Start(world, func(e *trace.Event) {
-		if e.Cause == trace.CauseBeyondModel && s.refused == "" {
-			s.refused, _ = scenario.FormatEvent(e)
-		}
+		s.chosen.Observe(e)
 		s.printEvent(e)
 	})
 	s.injector.cluster = s.cluster
@@ -209,10 +205,8 @@ func (s *session) act(command string) error {
 	}
 	if endsFaults(a) {
 		s.injector.stop()
-	} else {
-		s.executed++
 	}
-	return s.cluster.Exec(command)
+	return s.chosen.Exec(s.cluster, command)
 }
 
 // reject records that a command is invalid because of err, and returns err.

@@ -268,7 +268,7 @@ func (s *suite) mainFailure() (main *result) {
 // missedFaults reports whether r was meant to have random faults, but passed without any fault.
 func (s *suite) missedFaults(r *result) bool {
 	wanted := s.random && s.only.String() != noFaults
-	return wanted && r.status == statusPassed && len(r.faults) == 0 && !r.hasScriptedFaults
+	return wanted && r.status == statusPassed && len(r.faults) == 0 && !r.chosen.HasFaults
 }
 
 // noFaultsReason explains a run for which missedFaults is true.

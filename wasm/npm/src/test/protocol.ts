@@ -84,6 +84,8 @@ export interface Report {
   scenario: string;
   /** Faults are the random faults so far. */
   faults: Fault[];
+  /** HasFaults is set if a fault has happened, random or chosen. */
+  hasFaults: boolean;
   /** Skipped describes each fault of the test's choice that was impossible when it was due. */
   skipped: string[];
   /** Summary says what the clients have experienced in the seeds so far. Tally encodes that for the next Check. */

@@ -62,8 +62,6 @@ interface Attempt {
   /** Explains a failure. */
   text: string;
   report: Report;
-  /** Whether a seed that has passed had a fault, random or chosen. */
-  hasFaults?: boolean;
 }
 
 /** Limits the real time for shrinking a failure, in milliseconds. */
@@ -111,7 +109,7 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
     } else if (x.outcome === "passed") {
       passed = x.report;
       hashes.set(first + i, passed.hash);
-      hasFaults ||= x.hasFaults === true;
+      hasFaults ||= passed.hasFaults;
       if (passed.skipped.length > 0) skipped.push(`Seed ${first + i}: ${passed.skipped[0]}`);
     } else {
       throw describeFailure(first + i, x, ...(await shrink(x, attempt, options.signal)));
@@ -211,8 +209,7 @@ async function runSeed(
       const { error } = time.failure;
       return { outcome: "failed", error, text: describeError(error) + escapes.realTimer, report };
     }
-    const hasFaults = report.faults.length > 0 || cluster.hasChosenFaults;
-    return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report, hasFaults };
+    return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report };
   } finally {
     signal?.removeEventListener("abort", stop);
     stop();

@@ -107,9 +107,6 @@ export class Server {
 /** A simulated cluster. Its requests and methods take time, so fake timers must advance while they are awaited. */
 export class Cluster extends Server {
   /** @internal */
-  hasChosenFaults = false;
-
-  /** @internal */
   constructor(
     engine: Engine,
     /** Determines the cluster's delays, and its random faults. */
@@ -133,7 +130,6 @@ export class Cluster extends Server {
    */
   async do(action: string): Promise<void> {
     await this.engine.execute({ op: "exec", text: action, clients: this.clients });
-    this.hasChosenFaults = true;
   }
 
   /**
@@ -142,7 +138,6 @@ export class Cluster extends Server {
    */
   async expireLease(id: string | bigint): Promise<void> {
     await this.engine.execute({ op: "expireLease", text: `${id}` });
-    this.hasChosenFaults = true;
   }
 
   /**

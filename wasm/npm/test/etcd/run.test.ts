@@ -214,7 +214,7 @@ test("it fails if no seed was tested in full, and warns if some were not", async
 test("it warns if no seed has had a fault, unless none is wanted", async () => {
   const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  await run(get, { seeds: 1 });
+  await run((cluster) => cluster.do("heal").then(() => get(cluster)), { seeds: 1 });
   expect(warn).toHaveBeenCalledWith(expect.stringContaining("no faults were tested"));
   await run(get, once);
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });

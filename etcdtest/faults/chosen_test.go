@@ -1,0 +1,50 @@
+package faults
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+func TestChosen(t *testing.T) {
+	const onPut = "when op-arrived of put disk S1 slow 2"
+	for commands, want := range map[string]struct{ hasFaults, isMissed, isAlwaysSkipped bool }{
+		"heal; restart; resume; end-faults; settle 1s": {},
+		"crash S1; crash S1":                           {hasFaults: true},
+		"compact":                                      {hasFaults: true},
+		"drop response":                                {isAlwaysSkipped: true},
+		onPut:                                          {isMissed: true},
+		onPut + "; end-faults; put":                    {isMissed: true},
+		onPut + "; put; " + onPut:                      {hasFaults: true},
+		"when op-arrived of put heal; put":             {},
+		"when op-arrived of put " + onPut + "; put":    {isMissed: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, err := raftsim.New(simserver.DefaultConfig(3))
+			if err != nil || !simserver.Elect(w) {
+				t.Fatal("no cluster:", err)
+			}
+			chosen := NewChosen(w)
+			c := simserver.Start(w, chosen.Observe)
+			defer c.Close()
+			for command := range strings.SplitSeq(commands, "; ") {
+				if command == "put" {
+					err = c.Operate(kv.PutRequest{Key: "k"})
+				} else {
+					err = chosen.Exec(c, command)
+				}
+				if err != nil {
+					t.Fatalf("%s: %v", command, err)
+				}
+			}
+			if o := chosen.Outcome(c, false); o.HasFaults != want.hasFaults ||
+				(o.Missed() != "") != want.isMissed || (o.AlwaysSkipped != "") != want.isAlwaysSkipped {
+				t.Errorf("%s: got %+v, want %+v", commands, o, want)
+			}
+		})
+	}
+}
