@@ -117,7 +117,8 @@ func openLesson(nameOrPath string, stderr io.Writer) (*scenario.Scenario, error)
 		return nil, fmt.Errorf("%s: %w", nameOrPath, err)
 	}
 	if names := lessons.Weaknesses(s); len(names) > 0 {
-		fmt.Fprintf(stderr, "warning: %s: a generic submission (%s) earns every goal: make the goals more specific\n",
+		_, _ = fmt.Fprintf(stderr,
+			"warning: %s: a generic submission (%s) earns every goal: make the goals more specific\n",
 			nameOrPath, names[0])
 	}
 	return s, nil
