@@ -12,11 +12,12 @@ export class Escapes {
   private readonly hook = createHook({
     init: (_id, type, _trigger, resource) => {
       if (type === "Timeout" && !this.realTimer && this.isProgram()) this.noteTimer();
-      if (type === "GETADDRINFOREQWRAP" || type === "QUERYWRAP") this.noteLookup(resource);
+      if ((type === "GETADDRINFOREQWRAP" || type === "QUERYWRAP") && this.isProgram())
+        this.noteLookup(resource);
     },
   }).enable();
 
-  /** `isProgram` tells the program's code from that of the test runner. */
+  /** `isProgram` tells the program's code from the test runner's, and from what earlier seeds have left behind. */
   constructor(private readonly isProgram: () => boolean) {}
 
   private noteTimer(): void {

@@ -70,7 +70,7 @@ const MAX_SHRINK_TIME = 60_000;
 /** Runs take turns, because they replace globals. */
 let previousRun: Promise<unknown> = Promise.resolve();
 /** Tells a run that would wait for itself from one of a concurrent test. */
-const withinSeed = new AsyncLocalStorage<true>();
+const withinSeed = new AsyncLocalStorage<VirtualTime>();
 
 /**
  * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
@@ -161,7 +161,7 @@ async function runSeed(
   await Engine.load();
   signal?.throwIfAborted();
   const time = new VirtualTime(seed);
-  const escapes = new Escapes(() => withinSeed.getStore() === true);
+  const escapes = new Escapes(() => withinSeed.getStore() === time);
   let engine: Engine | undefined;
   // The runner of an aborted test starts the next one at once.
   const stop = () => {
@@ -181,7 +181,7 @@ async function runSeed(
     };
     const isOverdue = timeout ? () => time.now() > timeout : defaultLimit(time, engine, cluster);
     const mustStop = () => engine?.crash !== undefined || escapes.bypass !== undefined || isOverdue();
-    const hasEnded = await withinSeed.run(true, () => time.drive(() => test(cluster), mustStop, signal));
+    const hasEnded = await withinSeed.run(time, () => time.drive(() => test(cluster), mustStop, signal));
     if (escapes.bypass) throw escapes.bypass;
     if (engine.crash) {
       throw new SeedError(

@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert";
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { execFile } from "node:child_process";
+import { lookup } from "node:dns";
 import { createRequire } from "node:module";
 import { scheduler, setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -304,6 +305,18 @@ test("a client that bypasses the channel gets an explanation", async () => {
   await expect(run(program, once)).rejects.toThrow(
     /^castaway.test: a client has looked up .* the option auth/,
   );
+});
+
+test("a seed is not blamed for a lookup by the client of an earlier one", async () => {
+  let leftover = () => {};
+  await run(async (cluster) => {
+    leftover = AsyncResource.bind(() => lookup("s1.castaway.invalid", () => {}));
+    await new Etcd3(cluster.options()).get("a");
+  }, once);
+  await run(async (cluster) => {
+    leftover();
+    await new Etcd3(cluster.options()).get("a");
+  }, once);
 });
 
 test("a signal during the start keeps the test from being called", async () => {
