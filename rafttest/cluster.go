@@ -33,6 +33,8 @@ type cluster struct {
 	replayStale bool
 	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
 	noCrashes bool
+	// decode converts a request or reply before its fields are read. See Decode.
+	decode func(message any) any
 	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	// undecided is set if the linearizability checker ran out of budget.
@@ -89,6 +91,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		start:         start,
 		seed:          seed,
 		plan:          plan,
+		decode:        func(message any) any { return message },
 		startTime:     time.Now(),
 		checker:       check.New(plan.Members),
 		wake:          make(chan struct{}, 1),

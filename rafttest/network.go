@@ -125,8 +125,8 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	call.request.Class = trace.OtherRPC
 	args := c.newArgumentsFor(call.method)
 	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
-		call.request = message.ReadRequest(message.Classify(call.method, args), args)
-		call.decoded[0] = args
+		call.decoded[0] = c.decode(args)
+		call.request = message.ReadRequest(call.method, call.decoded[0])
 	}
 	c.recordMessage(call, trace.RequestSent)
 	c.observeRequest(call)
@@ -194,8 +194,10 @@ func (c *cluster) sendReply(h handledCall) {
 		c.failCall(call)
 		return
 	}
-	call.decoded[1] = h.value
-	reply := message.ReadReply(call.request.Class, h.value)
+	if call.decoded[1] = h.value; call.operation == nil {
+		call.decoded[1] = c.decode(h.value)
+	}
+	reply := message.ReadReply(call.method, &call.request, call.decoded[1])
 	saved := c.noCrashes || c.members[call.to].diskHash() != call.diskHashOnArrival
 	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
 	if call.operation != nil {

@@ -129,7 +129,7 @@ func (t *recordedEvent) fillFromCall() {
 		t.Member, t.Peer = t.Peer, t.Member
 		value = t.call.decoded[1]
 		if value != nil {
-			reply := message.ReadReply(r.Class, value)
+			reply := message.ReadReply(t.call.method, r, value)
 			t.Term, t.OK = reply.Term, reply.OK
 			t.Text = formatReply(t.call, &reply)
 		}

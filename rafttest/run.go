@@ -20,6 +20,7 @@ type Option func(*settings)
 type settings struct {
 	members, seeds int
 	noCrashes      bool
+	decode         func(message any) any
 }
 
 // Members sets the size of the cluster. By default, the seed chooses three or five. The flag -castaway.members takes
@@ -34,6 +35,11 @@ func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 // checked.
 func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 
+// Decode is for messages whose fields the test can't read, such as bytes. decode gets a pointer to each request and
+// reply, and returns what to read instead: a struct with the field names of Figure 2, or the same pointer. If the name
+// of the method does not tell the RPC, add a field Type with a value such as "RequestVote". Members get the original.
+func Decode(decode func(message any) any) Option { return func(s *settings) { s.decode = decode } }
+
 // Run tests a Raft with many seeds, each with different faults. It fails the test if a run violates a property of the
 // paper, or deviates from Figure 2 in a way that can lead to a violation.
 //
@@ -46,6 +52,12 @@ func Run(t *testing.T, start Start, options ...Option) {
 		option(&s)
 	}
 	s.members = seedtest.Members(s.members)
+	if plain := start; s.decode != nil {
+		start = func(n *Node) Raft {
+			n.cluster.post(n.id, func() { n.cluster.decode = s.decode }) // callbacks run before requests are read
+			return plain(n)
+		}
+	}
 	virtual.OutsideBubble(t, func() {
 		t.Helper()
 		if task, ok := taskFromEnv(t.Name()); ok {

@@ -56,6 +56,8 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		m.log.installSnapshot(r.Index, r.EntryTerm, c.now)
 		m.commit = max(m.commit, r.Index)
 	case r.Class != trace.AppendEntries && r.Class != trace.Heartbeat:
+	case reply.LogSkipped:
+		m.commit = max(m.commit, r.Commit)
 	case reply.OK:
 		c.checkAppendAccepted(m, senderID, r, saved)
 	default:

@@ -1,116 +1,165 @@
 package message
 
 import (
+	"cmp"
+	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 )
 
-// fieldPaths locates Raft's standard message fields in a user-defined struct, as arguments for
-// reflect.Value.FieldByIndex. The path of a missing field is nil.
-type fieldPaths struct {
-	term, index, entryTerm, commit, entries, ok, command []int
-	// preVote is the reflect index path of the bool field that marks a pre-vote.
-	preVote []int
-	// done is the reflect index path of the bool field that marks a snapshot's last chunk.
-	done []int
+// role is the meaning that a field of a message or log entry may have.
+type role int
+
+const (
+	noRole role = iota
+	// kindRole tells the kinds of messages apart, if they all share one struct.
+	kindRole
+	termRole
+	indexRole
+	entryTermRole
+	commitRole
+	entriesRole
+	commandRole
+	successRole
+	rejectRole
+	preVoteRole
+	// doneRole marks the last chunk of a snapshot.
+	doneRole
+)
+
+// candidateCache holds, for each struct type, the fields that may have each role.
+var candidateCache sync.Map // reflect.Type → map[role][]reflect.StructField
+
+// reader reads the fields of one message or log entry by their roles.
+type reader struct {
+	value      reflect.Value
+	candidates map[role][]reflect.StructField
+	// problem describes the first field that was missing or ambiguous.
+	problem string
 }
 
-// fieldPathCache remembers, for each RPC struct type, where Raft's standard fields such as the term are located.
-var fieldPathCache sync.Map // reflect.Type → *fieldPaths
-
-// fieldPathsOf returns the locations of Raft's standard message fields in the struct type t. Results are cached.
-func fieldPathsOf(t reflect.Type) *fieldPaths {
-	for t != nil && t.Kind() == reflect.Pointer {
-		t = t.Elem()
+// newReader returns a reader for v. It finds no fields unless v is a struct, or points to one.
+func newReader(v reflect.Value) *reader {
+	if v = Field(v); v.Kind() != reflect.Struct {
+		return &reader{}
 	}
-	if f, ok := fieldPathCache.Load(t); ok {
-		return f.(*fieldPaths) //nolint:forcetypeassert // nothing else is stored
-	}
-	f := &fieldPaths{}
-	if t != nil && t.Kind() == reflect.Struct {
-		for _, field := range reflect.VisibleFields(t) {
-			if field.IsExported() && !throughPointer(t, field.Index) {
-				f.classify(normalizeName(field.Name), field)
+	cached, _ := candidateCache.Load(v.Type())
+	candidates, ok := cached.(map[role][]reflect.StructField)
+	if !ok {
+		candidates = map[role][]reflect.StructField{}
+		for _, field := range reflect.VisibleFields(v.Type()) {
+			if field.IsExported() && !field.Anonymous {
+				role := roleOf(field, v.Type())
+				candidates[role] = append(candidates[role], field)
 			}
 		}
+		candidateCache.Store(v.Type(), candidates)
 	}
-	fieldPathCache.Store(t, f)
-	return f
+	return &reader{value: v, candidates: candidates}
 }
 
-// classify guesses which Raft value a struct field holds, such as the term or the commit index, and stores the field's
-// path in f. The guess uses the field's type and normalized name. The first match for each Raft value wins.
-func (f *fieldPaths) classify(name string, field reflect.StructField) {
-	set := func(where *[]int) {
-		if *where == nil {
-			*where = field.Index
+// roleOf infers from the name and type of a field of the struct parent what it may mean.
+func roleOf(field reflect.StructField, parent reflect.Type) role {
+	name, v := normalizeName(field.Name), Field(reflect.Zero(field.Type))
+	has := func(words ...string) bool { return containsAny(name, words...) }
+	aboutEntry := has("last", "prev", "log", "include", "snap", "conflict", "xterm")
+	_, hasLogTerm := parent.FieldByName("LogTerm") // only beside it is a plain Index known to be the preceding entry's
+	integer, flag := v.CanInt() || v.CanUint(), v.Kind() == reflect.Bool
+	switch {
+	case slices.Contains([]string{"type", "kind", "msgtype", "messagetype"}, name):
+		return kindRole
+	case integer && has("term") && aboutEntry:
+		return entryTermRole
+	case integer && has("term"):
+		return termRole
+	case integer && has("commit"):
+		return commitRole
+	case integer && (aboutEntry && has("index", "idx", "pos") || name == "index" && hasLogTerm),
+		integer && has("prev", "last") && strings.HasSuffix(name, "entry"):
+		return indexRole
+	case flag && has("pre"):
+		return preVoteRole
+	case flag && has("done", "last", "final", "finish"):
+		return doneRole
+	case flag && has("reject", "denied", "refuse"):
+		return rejectRole
+	case flag && has("grant", "succ", "ok", "accept", "vote", "agree"):
+		return successRole
+	case v.Kind() == reflect.Slice && hasTermField(v.Type().Elem()):
+		return entriesRole
+	case flag, has("index", "term"), integer && !has("command", "cmd", "data", "value", "op"):
+		return noRole
+	}
+	return commandRole
+}
+
+// has reports whether some field may have the role.
+func (r *reader) has(role role) bool { return len(r.candidates[role]) > 0 }
+
+// get returns the field with the role. Among several candidates it accepts only one with a standard name, because a
+// misread field would blame a correct Raft. If it finds none, it notes the problem and returns the zero Value.
+func (r *reader) get(role role, standardNames ...string) reflect.Value {
+	var names []string
+	var found [][]int
+	for _, field := range r.candidates[role] {
+		names = append(names, field.Name)
+		isField := func(name string) bool { return strings.EqualFold(name, normalizeName(field.Name)) }
+		if len(r.candidates[role]) == 1 || slices.ContainsFunc(standardNames, isField) {
+			found = append(found, field.Index)
 		}
 	}
-	has := func(words ...string) bool {
-		for _, w := range words {
-			if strings.Contains(name, w) {
-				return true
-			}
-		}
-		return false
-	}
-	aboutEntry := has("last", "prev", "prelog", "log", "included", "include", "snap", "conflict", "xterm")
-	switch field.Type.Kind() {
-	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
-		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
-		switch {
-		case has("term") && aboutEntry:
-			set(&f.entryTerm)
-		case has("term"):
-			set(&f.term)
-		case has("commit"):
-			set(&f.commit)
-		case has("index", "idx", "pos") && aboutEntry:
-			set(&f.index)
-		case has("command", "cmd", "data", "value", "op"):
-			set(&f.command)
-		}
-	case reflect.Bool:
-		switch {
-		case has("pre"):
-			set(&f.preVote)
-		case has("done", "last", "final", "finish"):
-			set(&f.done)
-		case has("grant", "succ", "ok", "accept", "vote", "agree"):
-			set(&f.ok)
-		}
-	case reflect.Slice:
-		elem := field.Type.Elem()
-		for elem.Kind() == reflect.Pointer {
-			elem = elem.Elem()
-		}
-		if elem.Kind() == reflect.Struct && hasTermField(elem) {
-			set(&f.entries)
-		} else {
-			set(&f.command)
-		}
+	switch {
+	case len(found) == 1:
+		v, _ := r.value.FieldByIndexErr(found[0]) // an embedded pointer may be nil
+		return Field(v)
+	case len(names) == 0:
+		r.problem = cmp.Or(r.problem, "has no field for "+standardNames[0])
 	default:
-		if !has("index", "term") {
-			set(&f.command)
-		}
+		r.problem = cmp.Or(r.problem,
+			fmt.Sprintf("has several fields that could be %s: %s", standardNames[0], strings.Join(names, ", ")))
 	}
+	return reflect.Value{}
 }
 
-// hasTermField reports whether the struct type t has a field with "term" in its name, and so looks like a log entry.
+// Field follows pointers and the named fields from v. As in protobuf, a nil pointer stands for a zero value. The result
+// is not valid if there is no such field.
+func Field(v reflect.Value, path ...string) reflect.Value {
+	switch {
+	case v.Kind() == reflect.Pointer && v.IsNil():
+		return Field(reflect.Zero(v.Type().Elem()), path...)
+	case v.Kind() == reflect.Pointer:
+		return Field(v.Elem(), path...)
+	case len(path) == 0:
+		return v
+	case v.Kind() == reflect.Struct:
+		return Field(v.FieldByName(path[0]), path[1:]...)
+	}
+	return reflect.Value{}
+}
+
+// Int returns the value of an integer of any type, and 0 for everything else.
+func Int(v reflect.Value) int {
+	if !v.CanInt() && !v.CanUint() {
+		return 0
+	}
+	return int(v.Convert(reflect.TypeFor[int]()).Int())
+}
+
+// isTrue reports whether v is the bool true.
+func isTrue(v reflect.Value) bool { return v.Kind() == reflect.Bool && v.Bool() }
+
+// hasTermField reports whether t is or points to a struct with "term" in the name of a field, like a log entry.
 func hasTermField(t reflect.Type) bool {
-	_, ok := t.FieldByNameFunc(func(name string) bool { return strings.Contains(normalizeName(name), "term") })
-	return ok
+	isTerm := func(f reflect.StructField) bool { return containsAny(normalizeName(f.Name), "term") }
+	t = Field(reflect.Zero(t)).Type()
+	return t.Kind() == reflect.Struct && slices.ContainsFunc(reflect.VisibleFields(t), isTerm)
 }
 
-// throughPointer reports whether a promoted field lies behind an embedded pointer, which may be nil.
-func throughPointer(t reflect.Type, index []int) bool {
-	for _, i := range index[:len(index)-1] {
-		if t = t.Field(i).Type; t.Kind() == reflect.Pointer {
-			return true
-		}
-	}
-	return false
+// containsAny reports whether name contains one of the words.
+func containsAny(name string, words ...string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
 // normalizeName returns a name in lower case, without underscores.

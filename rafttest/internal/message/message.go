@@ -2,10 +2,10 @@
 package message
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -27,6 +27,10 @@ type Message struct {
 	Aligned bool
 	// Readable is set if reflection found all the fields that the Raft paper requires for this RPC.
 	Readable bool
+	// LogSkipped is set in a reply whose sender has not compared the request with its log.
+	LogSkipped bool
+	// Problem says what could not be read. In a Readable message, it concerns the entries.
+	Problem string
 }
 
 // Entry is an entry of a log.
@@ -44,100 +48,131 @@ func (m *Message) FormatLastEntry() string {
 	return fmt.Sprintf("last entry is %d of term %d", m.Index, m.EntryTerm)
 }
 
-// Classify infers the type of an RPC from the method's name, or else from the fields of its arguments.
-func Classify(method string, args any) trace.Class {
-	name := normalizeName(method[strings.LastIndexByte(method, '.')+1:])
-	has := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
+// kind returns the normalized name of the message's kind, such as "msgappresp", or "" if it has none.
+func (r *reader) kind() string {
+	if len(r.candidates[kindRole]) != 1 {
+		return ""
 	}
+	return normalizeName(fmt.Sprint(r.get(kindRole, "type")))
+}
+
+// IsResponse reports whether the field for the kind of a message, such as Type, calls it a response.
+func IsResponse(message reflect.Value) bool { return containsAny(newReader(message).kind(), "resp", "reply") }
+
+// classify infers the type of an RPC from the names of its method and its kind, or else from its fields.
+func (r *reader) classify(method string) trace.Class {
+	name := normalizeName(method[strings.LastIndexByte(method, '.')+1:]) + " " + r.kind()
+	has := func(words ...string) bool { return containsAny(name, words...) }
 	vote := has("vote", "elect")
 	switch {
-	case vote && has("pre"), has("reply", "response", "result"): // some Rafts send replies as separate RPCs
+	case vote && has("pre"), has("reply", "resp", "result"): // some Rafts send replies as separate RPCs
 		return trace.OtherRPC
 	case vote:
 		return trace.RequestVote
 	case has("snap"):
 		return trace.InstallSnapshot
-	case has("append", "entries", "heartbeat", "replicat"):
+	case has("append", "msgapp", "entries", "heartbeat", "replicat"):
 		return trace.AppendEntries
-	}
-	f := fieldPathsOf(reflect.TypeOf(args))
-	switch {
-	case f.ok != nil: // a request with a success field must be a type that requests and replies share
-		return trace.OtherRPC
-	case f.entries != nil && f.commit != nil:
+	case r.has(kindRole), r.has(successRole), r.has(rejectRole): // the fields are those of several kinds of messages
+	case r.has(entriesRole) && r.has(commitRole):
 		return trace.AppendEntries
-	case f.index != nil && f.entryTerm != nil && f.term != nil && f.commit == nil:
+	case r.has(indexRole) && r.has(entryTermRole) && r.has(termRole) && !r.has(commitRole):
 		return trace.RequestVote
 	}
+	r.problem = "is not recognized as an RPC of the paper"
 	return trace.OtherRPC
 }
 
-// ReadRequest extracts Raft's standard fields from an RPC's arguments. class is the RPC's type, such as RequestVote.
-func ReadRequest(class trace.Class, args any) Message {
-	m, f := readMessage(class, args)
+// ReadRequest extracts Raft's standard fields from the arguments of an RPC.
+func ReadRequest(method string, args any) Message {
+	r := newReader(reflect.ValueOf(args))
+	m := Message{Class: r.classify(method)}
+	if m.Class != trace.OtherRPC {
+		m.Term = Int(r.get(termRole, "term"))
+	}
+	readPosition := func(prefix string) {
+		m.Index, m.EntryTerm = Int(r.get(indexRole, prefix+"Index")), Int(r.get(entryTermRole, prefix+"Term"))
+	}
 	switch m.Class {
-	case trace.RequestVote, trace.InstallSnapshot:
-		m.Readable = f.term != nil && f.index != nil && f.entryTerm != nil
+	case trace.RequestVote:
+		readPosition("lastLog")
+		if r.has(preVoteRole) && isTrue(r.get(preVoteRole, "preVote")) {
+			m.Class = trace.OtherRPC // it changes no vote
+		}
+	case trace.InstallSnapshot:
+		if meta := Field(r.value, "Snapshot", "Metadata"); Int(Field(meta, "Index")) > 0 {
+			m.Index, m.EntryTerm = Int(Field(meta, "Index")), Int(Field(meta, "Term"))
+		} else if readPosition("lastIncluded"); r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
+			r.problem = cmp.Or(r.problem, "has no field for lastIncludedIndex")
+		}
+		if r.has(doneRole) && !isTrue(r.get(doneRole, "done")) {
+			m.Class = trace.OtherRPC // a partial snapshot changes no log
+		}
 	case trace.AppendEntries, trace.Heartbeat:
-		m.Readable = f.term != nil && f.index != nil && f.entryTerm != nil && f.commit != nil
+		readPosition("prevLog")
+		m.Commit = Int(r.get(commitRole, "leaderCommit"))
+	case trace.OtherRPC:
+	}
+	m.Readable = m.Class != trace.OtherRPC && r.problem == ""
+	if m.Class == trace.AppendEntries {
+		if r.has(entriesRole) || !containsAny(normalizeName(method), "heartbeat") {
+			m.Entries = r.readEntries()
+		}
 		if len(m.Entries) == 0 {
 			m.Class = trace.Heartbeat
 		}
-	case trace.OtherRPC:
+	}
+	if r.problem != "" {
+		m.Problem = fmt.Sprintf("the request of %s %s", method, r.problem)
 	}
 	return m
 }
 
-// ReadReply extracts the term and the success flag from an RPC's reply. class is the RPC's type, such as RequestVote.
-func ReadReply(class trace.Class, reply any) Message {
-	m, f := readMessage(class, reply)
-	m.Readable = f.ok != nil || class == trace.InstallSnapshot
+// ReadReply extracts the term and the success flag from the reply to request.
+func ReadReply(method string, request *Message, reply any) Message {
+	r := newReader(reflect.ValueOf(reply))
+	m := Message{Class: request.Class}
+	if r.has(termRole) {
+		m.Term = Int(r.get(termRole, "term"))
+	}
+	switch {
+	case m.Class == trace.OtherRPC:
+		return m
+	case m.Class == trace.InstallSnapshot:
+	case r.has(rejectRole) && !r.has(successRole):
+		// Neither an empty reply nor one that only announces a newer term is a success.
+		m.OK = !isTrue(r.get(rejectRole, "reject")) && m.Term == request.Term
+		if m.Term == 0 {
+			r.problem = cmp.Or(r.problem, "has no term")
+		}
+		// etcd's raft ignores its log for heartbeats, and for entries that begin before its commit index.
+		short := r.has(indexRole) && Int(Field(r.value, "Index")) < request.Index+len(request.Entries)
+		m.LogSkipped = containsAny(r.kind(), "heartbeat") || m.OK && short && containsAny(r.kind(), "app")
+	case m.Class == trace.RequestVote:
+		m.OK = isTrue(r.get(successRole, "voteGranted"))
+	default:
+		m.OK = isTrue(r.get(successRole, "success"))
+	}
+	if m.Readable = r.problem == ""; !m.Readable {
+		m.OK, m.Problem = false, fmt.Sprintf("the reply of %s %s", method, r.problem)
+	}
 	return m
 }
 
-// readMessage extracts Raft's standard fields from a request or reply struct. The second result tells which fields
-// were found.
-func readMessage(class trace.Class, message any) (Message, *fieldPaths) {
-	v := reflect.ValueOf(message)
-	for v.Kind() == reflect.Pointer && !v.IsNil() {
-		v = v.Elem()
-	}
-	f := fieldPathsOf(v.Type())
-	m := Message{
-		Class:     class,
-		Term:      intField(v, f.term),
-		Index:     intField(v, f.index),
-		EntryTerm: intField(v, f.entryTerm),
-		Commit:    intField(v, f.commit),
-		OK:        boolField(v, f.ok),
-	}
-	preVote := class == trace.RequestVote && boolField(v, f.preVote)
-	partialSnapshot := class == trace.InstallSnapshot && f.done != nil && !boolField(v, f.done)
-	if preVote || partialSnapshot {
-		m.Class = trace.OtherRPC // pre-votes and partial snapshots change neither vote nor log
-	}
-	if f.entries != nil {
-		m.Entries = readEntries(v.FieldByIndex(f.entries))
-	}
-	return m, f
-}
-
-// readEntries extracts the term and command of each element of list, a slice of user-defined log entries.
-func readEntries(list reflect.Value) []Entry {
-	entries := make([]Entry, list.Len())
-	for i := range entries {
-		v := list.Index(i)
-		for v.Kind() == reflect.Pointer && !v.IsNil() {
-			v = v.Elem()
+// readEntries extracts the term and command of each log entry in the message.
+func (r *reader) readEntries() (entries []Entry) {
+	list := r.get(entriesRole, "entries")
+	for i := 0; list.IsValid() && i < list.Len(); i++ {
+		e, role := newReader(list.Index(i)), termRole
+		if !e.has(role) { // the field has a name such as LogTerm
+			role = entryTermRole
 		}
-		f := fieldPathsOf(v.Type())
-		entries[i] = Entry{Term: intField(v, f.term)}
-		if f.term == nil { // the field has a name such as LogTerm
-			entries[i].Term = intField(v, f.entryTerm)
+		entries = append(entries, Entry{Term: Int(e.get(role, "term"))})
+		if command := e.get(commandRole, "command", "cmd", "data"); command.IsValid() {
+			entries[i].Command = FormatCommand(command.Interface())
 		}
-		if f.command != nil {
-			entries[i].Command = FormatCommand(v.FieldByIndex(f.command).Interface())
+		if e.problem != "" {
+			r.problem = cmp.Or(r.problem, "has an entry that "+e.problem)
 		}
 	}
 	return entries
@@ -157,21 +192,4 @@ func FormatCommand(command any) string {
 	default:
 	}
 	return fmt.Sprint(command)
-}
-
-// boolField returns the bool v.FieldByIndex(fieldPath), or false if fieldPath is nil.
-func boolField(v reflect.Value, fieldPath []int) bool {
-	return fieldPath != nil && v.FieldByIndex(fieldPath).Bool()
-}
-
-// intField returns v.FieldByIndex(fieldPath), which may have any integer type, or 0 if fieldPath is nil.
-func intField(v reflect.Value, fieldPath []int) int {
-	if fieldPath == nil {
-		return 0
-	}
-	f := v.FieldByIndex(fieldPath)
-	if f.CanInt() {
-		return int(f.Int())
-	}
-	return int(f.Uint()) //nolint:gosec // terms and indices of a short run are small
 }

@@ -72,7 +72,7 @@ func TestRequests(t *testing.T) {
 				LogEntries              []*entry
 				LeaderCommittedIndex    int
 			}{5, 7, 4, nil, 6},
-			Message{Class: trace.Heartbeat, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Entries: []Entry{}, Readable: true},
+			Message{Class: trace.Heartbeat, Term: 5, Index: 7, EntryTerm: 4, Commit: 6, Readable: true},
 		},
 		{
 			"Raft.Sync",
@@ -85,7 +85,7 @@ func TestRequests(t *testing.T) {
 		},
 		{
 			"Raft.AppendEntries", struct{ Term, LeaderId int }{5, 2}, // as long as only elections exist
-			Message{Class: trace.Heartbeat, Term: 5},
+			Message{Class: trace.Heartbeat, Term: 5, Problem: "the request of Raft.AppendEntries has no field for prevLogIndex"},
 		},
 		{
 			"Raft.InstallSnapshot",
@@ -104,7 +104,7 @@ func TestRequests(t *testing.T) {
 			Message{Class: trace.OtherRPC, Term: 5, Index: 7, EntryTerm: 4},
 		},
 	} {
-		if got := ReadRequest(Classify(x.method, x.args), x.args); !reflect.DeepEqual(got, x.want) {
+		if got := ReadRequest(x.method, x.args); !reflect.DeepEqual(got, x.want) {
 			t.Errorf("%s(%+v)\n is %+v\nnot %+v", x.method, x.args, got, x.want)
 		}
 	}
@@ -129,12 +129,12 @@ func TestReplies(t *testing.T) {
 		{trace.AppendEntries, &struct {
 			ConflictTerm, ConflictIndex, Term int
 			Success                           bool
-		}{3, 2, 5, false}, Message{Term: 5, Index: 2, EntryTerm: 3, Readable: true}},
-		{trace.AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5}},
+		}{3, 2, 5, false}, Message{Term: 5, Readable: true}},
+		{trace.AppendEntries, &struct{ Term, MatchIndex int }{5, 7}, Message{Term: 5, Problem: "the reply of M has no field for success"}},
 		{trace.InstallSnapshot, &struct{ CurrentTerm int }{5}, Message{Term: 5, Readable: true}},
 	} {
 		x.want.Class = x.class
-		if got := ReadReply(x.class, x.reply); !reflect.DeepEqual(got, x.want) {
+		if got := ReadReply("M", &Message{Class: x.class}, x.reply); !reflect.DeepEqual(got, x.want) {
 			t.Errorf("%s: %+v\n is %+v\nnot %+v", x.class, x.reply, got, x.want)
 		}
 	}
@@ -151,7 +151,7 @@ func TestClassify(t *testing.T) {
 		"Raft.PreVote": nil, "Raft.RequestPreVote": nil, "Raft.PreElection": nil, "Raft.TimeoutNow": struct{ Term int }{}, "Raft.ReadIndex": struct{}{},
 		"Raft.RequestVoteReply": nil, "Raft.AppendEntriesResponse": nil, "Raft.Step": everything,
 	} {
-		if class := Classify(method, args); class != trace.OtherRPC {
+		if class := ReadRequest(method, args).Class; class != trace.OtherRPC {
 			t.Errorf("%s is taken for %s", method, class)
 		}
 	}
