@@ -31,11 +31,12 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	var setupErr error
 	before := runtime.NumGoroutine()
 	go synctest.Test(t, func(*testing.T) {
-		rand.Seed(int64(seed)) //nolint:staticcheck,gosec // only Seed controls the global source
-		c := newCluster(start, seed, plan)
+		rand.Seed(int64(faults.BaseSeed(seed))) //nolint:staticcheck,gosec // only Seed controls the global source
+		c := newCluster(start, faults.BaseSeed(seed), plan)
 		configure(c)
 		c.run()
 		run, setupErr = c.buildTrace(), c.setupErr
+		run.Seed = seed
 		c.stop()
 		done <- struct{}{}
 		if runtime.NumGoroutine() > before+2 { // the bubble's main goroutine, and the one that waits for it

@@ -74,6 +74,7 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 	o := c.generateOperation(client, rng)
 	client.currentOp = o
 	c.history = append(c.history, o)
+	c.record(trace.Event{Kind: trace.ClientCall, Member: -1, Peer: -1, Text: clients.Name(o.Client) + " calls"})
 	go func() {
 		response, outcome := clerk.Do(o)
 		c.post(client.node.id, func() {
@@ -198,11 +199,11 @@ func (c *cluster) formatClients(ids []int) string {
 }
 
 // checkHistory describes why the clients' history is not linearizable, or returns nil if it finds no violation. If the
-// underlying Raft has violated a rule of the Raft paper, that is reported as the cause.
+// underlying Raft has violated a rule of the Raft paper, that is mentioned.
 func (c *cluster) checkHistory() *trace.Finding {
 	f := clients.Check(c.history, c.snapshotEvery > 0)
 	if f != nil {
-		f.AddCause(c.checker.Deviation())
+		c.checker.AddEvidence(f)
 	}
 	c.undecided = f == nil && !clients.IsDecided(c.history)
 	return f
@@ -217,13 +218,12 @@ func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arriv
 	f.Steps = []trace.Step{{
 		At:     arrivalTime,
 		Member: stuckCall.to,
+		Kind:   trace.ClientRequest,
 		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
 			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}
 	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm {
-		f.Steps = append(f.Steps, trace.Step{
-			At: c.now(), Member: stuckCall.to, Text: fmt.Sprintf("is in term %d", now),
-		})
+		f.Notes = append(f.Notes, fmt.Sprintf("Member %d has since reached term %d.", stuckCall.to, now))
 		clients.TermChanged.Explain(f)
 	}
 }

@@ -98,6 +98,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		appliedHashes: map[int]uint64{},
 	}
 	c.network.seedHash.Word(seed)
+	c.checker.OnDeviation = c.followDeviation
 	for _, f := range plan.Faults {
 		text := ""
 		switch f.Action {
@@ -187,8 +188,8 @@ func (c *cluster) processOutputs() {
 	}
 }
 
-// finish ends the run with failure f. A nil f means success, but the run still fails if a member has violated a
-// safety rule of the Raft paper's Figure 2.
+// finish ends the run with failure f. A nil f means success, with a warning if a member has deviated from
+// the Raft paper's Figure 2.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	if f == nil {

@@ -28,13 +28,13 @@ func TestSameSeed(t *testing.T) {
 		t.Run(style.name, func(t *testing.T) {
 			const seeds = 4
 			if os.Getenv("CASTAWAY_ALONE") != "" {
-				t.Logf("hash %s", rafttest.HashOf(t, style.start, seeds-1))
+				t.Logf("hash %s", rafttest.TraceOf(t, style.start, seeds-1).Hash)
 				return
 			}
 			hashes := map[uint64]string{}
 			for range 2 {
 				for seed := range uint64(seeds) {
-					hash := rafttest.HashOf(t, style.start, seed)
+					hash := rafttest.TraceOf(t, style.start, seed).Hash
 					if first, ok := hashes[seed]; ok && first != hash {
 						t.Errorf("seed %d: the first run has the hash %s, and the second one %s", seed, first, hash)
 					}

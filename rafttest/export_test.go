@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// HashOf runs a seed in this process and returns the run's hash.
-func HashOf(t *testing.T, start Start, seed uint64) string {
+// TraceOf runs a seed in this process and returns its trace.
+func TraceOf(t *testing.T, start Start, seed uint64) *trace.Run {
 	t.Helper()
 	run, err := simulate(t, start, seed, faults.Generate(seed, 0), func(*cluster) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return run.Hash
+	return run
 }

@@ -31,6 +31,9 @@ type triggerEvent struct {
 // first leader is elected.
 func (c *cluster) scheduleFaults() {
 	for _, f := range c.network.plannedFaults {
+		if f.When == faults.OnDeviation {
+			continue
+		}
 		c.after(c.electionTimeouts(f.After), func() {
 			if f.When == faults.Immediately {
 				c.inject(f, triggerEvent{member: c.checker.Leader(), peer: -1})
@@ -65,6 +68,19 @@ func (c *cluster) fireTrigger(event triggerEvent) {
 		c.after(1, func() { c.inject(f, event) })
 		return true
 	})
+}
+
+// followDeviation injects the faults that wait for the first deviation from Figure 2, which member has just made. Their
+// peer is whoever leads when they begin.
+func (c *cluster) followDeviation(member int) {
+	c.checker.OnDeviation = nil
+	for _, f := range c.network.plannedFaults {
+		if f.When == faults.OnDeviation {
+			c.after(c.electionTimeouts(f.After), func() {
+				c.inject(f, triggerEvent{f.When, member, c.checker.Leader()})
+			})
+		}
+	}
 }
 
 // observeRequest infers from call's request whether its sender has just become candidate or leader. If so, it records

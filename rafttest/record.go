@@ -18,8 +18,10 @@ type recorder struct {
 	events  []recordedEvent
 	faults  []trace.Fault
 	finding *trace.Finding
-	// stream, if set, is called with each event and fault as it is recorded, so that the trace survives a panic.
-	stream func(workerRecord)
+	// stream, if set, is called with each fault as it is recorded, so that it survives a panic. With streamEvents, it
+	// is called with each event, too.
+	stream       func(workerRecord)
+	streamEvents bool
 }
 
 // recordedEvent is an event of the trace. For a message, only At, Kind and call are set until fillFromCall is called.
@@ -44,7 +46,7 @@ func (c *cluster) record(e trace.Event) {
 // addEvent appends an event to the trace.
 func (s *recorder) addEvent(t recordedEvent) {
 	s.events = append(s.events, t)
-	if s.stream != nil {
+	if s.streamEvents {
 		t.fillFromCall()
 		s.stream(workerRecord{Event: &t.Event})
 	}

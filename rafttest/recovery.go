@@ -210,6 +210,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		f.Steps = []trace.Step{{
 			At:     at,
 			Member: pending.to,
+			Kind:   trace.RequestArrived,
 			Text:   fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
 		}}
 		f.Rule = "A member handles requests at any time, even while it waits for replies or applies entries."
@@ -217,12 +218,9 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		f.Consequence = "Two members that wait for each other's replies wait forever."
 	case c.replayStale && c.lastCampaign < c.recovery.start:
 		check.TimerAlwaysReset.Explain(f)
-		f.Steps = []trace.Step{
-			{At: c.recovery.start, Member: -1, Text: "The leader is down. Requests of stale terms keep arriving."},
-			{At: c.now(), Member: -1, Text: "No member has started an election."},
-		}
+		f.Notes = append(f.Notes, "The leader is down, stale requests keep arriving, and no member starts an election.")
 	default:
-		f.AddCause(c.checker.Deviation())
+		c.checker.ExplainNoProgress(f, (c.recovery.start+c.now())/2)
 	}
 	return f
 }

@@ -17,8 +17,8 @@ import (
 // maxReportedMessages is how many of the last messages before a failure are printed in the test's output.
 const maxReportedMessages = 12
 
-// reportFailure prints the failure of run, saves its HTML report and fails t. plannedFaults is the number of faults
-// before shrinking.
+// reportFailure prints the finding of run and saves its HTML report. It fails t unless the finding is a warning.
+// plannedFaults is the number of faults before shrinking.
 func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	t.Helper()
 	run.Test = t.Name()
@@ -27,8 +27,16 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 		numbers = append(numbers, f.Number)
 	}
 	command := seedtest.Command(t.Name(), seedtest.SeedFlag(run.Seed), seedtest.FaultsFlag(numbers))
-	logf(t, "%s\nReport: %s\nTo repeat it: %s", formatFailure(run, plannedFaults), saveHTML(t, run, command), command)
-	t.Fail()
+	label := "To repeat it"
+	if run.Unrepeatable {
+		label = "To try it again"
+	} else if run.Members == 0 { // a data race belongs to no run
+		label, command = "To search again", seedtest.Command(t.Name(), "-race")
+	}
+	logf(t, "%s\nReport: %s\n%s: %s", formatFailure(run, plannedFaults), saveHTML(t, run, command), label, command)
+	if !run.Finding.DeviationOnly {
+		t.Fail()
+	}
 }
 
 // saveHTML writes the HTML report of a run. It returns the name of the file, or the error as text.
@@ -45,10 +53,13 @@ func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 func formatFailure(run *trace.Run, plannedFaults int) string {
 	var b strings.Builder
 	f := run.Finding
+	if f.DeviationOnly {
+		b.WriteString("Warning: ")
+	}
 	b.WriteString(f.Summary)
 	switch {
 	case f.DeviationOnly:
-		b.WriteString(" No property was violated yet, but this is unsafe.\n")
+		b.WriteString(" That differs from Figure 2, but no property was violated.\n")
 	case f.Property == "NoPanic" || f.Property == "Exit" || f.Property == "DataRace":
 		b.WriteString("\n")
 	default:
@@ -56,6 +67,8 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 	}
 	if f.Mistake != "" {
 		fmt.Fprintf(&b, "\nThe likely mistake: %s.\n", f.Mistake)
+	} else {
+		b.WriteString("\nThe cause is unknown.\n")
 	}
 	steps := slices.SortedStableFunc(slices.Values(f.Steps), func(a, b trace.Step) int {
 		return cmp.Compare(a.At, b.At)
@@ -67,7 +80,7 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 		}
 		fmt.Fprintf(&b, "  %9s  %s%s\n", formatTime(s.At), who, s.Text)
 	}
-	for _, line := range f.Locations {
+	for _, line := range slices.Concat(f.Locations, f.Notes) {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if f.Rule != "" {
@@ -76,11 +89,17 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 	if f.Consequence != "" {
 		fmt.Fprintf(&b, "Why it matters: %s\n", f.Consequence)
 	}
+	if run.Unrepeatable {
+		fmt.Fprintf(&b, "\n%s\n", report.Unrepeatable)
+	}
+	if run.Members == 0 {
+		return b.String()
+	}
 	fmt.Fprintf(&b, "\nSeed %d, %d members. ", run.Seed, run.Members)
 	switch n := len(run.Faults); {
-	case n == 0:
-		b.WriteString("It fails without any fault.\n")
-	case n < plannedFaults:
+	case n == 0 && !run.Unrepeatable:
+		b.WriteString("It happens without any fault.\n")
+	case n < plannedFaults && !run.Unrepeatable:
 		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", plannedFaults)
 	default:
 		b.WriteString("The faults:\n")

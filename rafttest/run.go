@@ -41,7 +41,7 @@ func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 func Decode(decode func(message any) any) Option { return func(s *settings) { s.decode = decode } }
 
 // Run tests a Raft with many seeds, each with different faults. It fails the test if a run violates a property of the
-// paper, or deviates from Figure 2 in a way that can lead to a violation.
+// paper, panics or deadlocks. A deviation from Figure 2 that leads to no violation is printed as a warning.
 //
 // Seeds run in child processes, so that Run survives panics, deadlocks and leaks. With -castaway.seed, that one seed
 // runs in the test's own process, where its output is visible and a debugger can stop it.

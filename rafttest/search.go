@@ -15,20 +15,13 @@ import (
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
-	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-const (
-	// seedsPerWorker is the number of seeds that one child process runs. It is small because goroutines leaked by the
-	// Raft under test accumulate in the process.
-	seedsPerWorker = 20
-	// seedsAfterDeviation is how many more seeds are tried after a run breaks a rule in Figure 2 of the Raft paper
-	// without harm, in the hope of finding a run that violates a property.
-	seedsAfterDeviation = 100
-)
+// seedsPerWorker is the number of seeds that one child process runs. It is small because goroutines leaked by the Raft
+// under test accumulate in the process.
+const seedsPerWorker = 20
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -41,19 +34,15 @@ type seedSearch struct {
 	runs int
 	// firstViolation is the run with the lowest seed that violated a property, or nil if none did.
 	firstViolation *trace.Run
-	// firstDeviation is the run with the lowest seed that broke a rule of the Raft paper without violating a property,
-	// or nil if none did.
-	firstDeviation *trace.Run
+	// warnings holds, for each mistake, the run with the lowest seed that deviated from Figure 2 without a violation.
+	warnings []*trace.Run
 	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
-	// noReentrancy is set after a deadlock in Apply. In later seeds, state machines then don't call back into the
-	// Raft, so that other mistakes can be found.
-	noReentrancy bool
-	dataRace     *trace.Finding
-	setupError   string
-	fileCount    int
+	dataRace      *trace.Finding
+	setupError    string
+	fileCount     int
 }
 
 // newSeedSearch prepares a search for a failing seed among the seeds that s selects.
@@ -66,12 +55,7 @@ func newSeedSearch(t *testing.T, s settings) *seedSearch {
 func (s *seedSearch) run() {
 	s.t.Helper()
 	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
-	found := cmp.Or(s.firstViolation, s.firstDeviation)
-	if found != nil {
-		found = s.shrink(found)
-	} else if s.dataRace != nil {
-		found = &trace.Run{Finding: s.dataRace}
-	}
+	found := s.conclude()
 	s.writeJSON(found)
 	switch {
 	case s.setupError != "":
@@ -95,7 +79,7 @@ func (s *seedSearch) run() {
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()
-		t.To, t.NoReentrancy = min(t.To, s.queue.End()), s.noReentrancy
+		t.To = min(t.To, s.queue.End())
 		s.mu.Unlock()
 		r := s.spawnWorker(t)
 		s.mu.Lock()
@@ -117,21 +101,38 @@ func (s *seedSearch) runBatch(t workerTask) {
 	}
 }
 
-// addFailure records a failed run, and cancels higher seeds, since only the lowest failing seed is reported. The
-// caller holds s.mu.
+// addFailure records a run with a finding. A violation cancels higher seeds, since only the lowest failing seed is
+// reported. The caller holds s.mu.
 func (s *seedSearch) addFailure(run *trace.Run) {
 	if run.Finding.DeviationOnly {
-		s.noReentrancy = s.noReentrancy || run.Hash == "" // a deadlocked run has no hash
-		if s.firstDeviation == nil || run.Seed < s.firstDeviation.Seed {
-			s.firstDeviation = run
-			s.queue.StopAt(run.Seed + seedsAfterDeviation)
-		}
+		s.warnings = append(s.warnings, run)
+		slices.SortFunc(s.warnings, func(a, b *trace.Run) int {
+			return cmp.Or(cmp.Compare(a.Finding.Mistake, b.Finding.Mistake), cmp.Compare(a.Seed, b.Seed))
+		})
+		s.warnings = slices.CompactFunc(s.warnings, sameFinding)
 		return
 	}
-	if s.firstViolation == nil || run.Seed < s.firstViolation.Seed {
+	if base := faults.BaseSeed(run.Seed); s.firstViolation == nil || base < faults.BaseSeed(s.firstViolation.Seed) {
 		s.firstViolation = run
-		s.queue.StopAt(run.Seed)
+		s.queue.StopAt(base)
 	}
+}
+
+// conclude returns the failed run to report, with as few faults as possible. If there is none, it prints the warnings.
+func (s *seedSearch) conclude() *trace.Run {
+	s.t.Helper()
+	if s.firstViolation != nil {
+		s.warnings = nil
+		return s.shrink(s.firstViolation)
+	}
+	for i, run := range s.warnings {
+		s.warnings[i] = s.shrink(run)
+		reportFailure(s.t, s.warnings[i], len(faults.Generate(run.Seed, s.settings.members).Faults))
+	}
+	if s.dataRace != nil {
+		return &trace.Run{Finding: s.dataRace}
+	}
+	return nil
 }
 
 // spawnWorker runs a task in a child process and returns its results.
@@ -163,51 +164,65 @@ func (s *seedSearch) newResultFile() string {
 	return filepath.Join(s.dir, fmt.Sprint(s.fileCount))
 }
 
-// shrink repeats failedRun with fewer and fewer faults, and returns the smallest run that still violates the same
-// property.
+// shrink repeats failedRun with fewer and fewer faults, and returns the smallest run with the same finding. That run
+// has happened twice with exactly the faults that it lists, or else it is failedRun, marked as unrepeatable.
 func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
-	plan := faults.Generate(failedRun.Seed, s.settings.members)
-	best := failedRun
-	stream := len(failedRun.Events) == 0
-	if stream {
-		best = cmp.Or(s.rerun(failedRun.Seed, &plan, true), failedRun)
-	}
-	// Start shrinking from only the faults that the failing run injected. Other planned faults may have been disabled
-	// in that run, and including them would change it.
-	needed := slices.DeleteFunc(plan.Faults, func(f faults.Fault) bool {
-		return !slices.ContainsFunc(best.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
-	})
-	fails := func(list []faults.Fault) bool {
-		run := s.rerun(failedRun.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
-		same := run != nil && run.Finding.Property == failedRun.Finding.Property &&
-			run.Finding.DeviationOnly == failedRun.Finding.DeviationOnly
-		if same {
-			best, needed = run, list
+	best := s.repeat(failedRun)
+	if best != nil {
+		fails := func(list []faults.Fault) bool {
+			run := s.rerun(failedRun, list)
+			same := run != nil && sameFinding(best, run)
+			if same {
+				best = run
+			}
+			return same
 		}
-		return same
-	}
-	for list := needed; ; { // removing one fault can make an earlier one removable
-		shorter := minimize.List(list, fails)
-		if len(shorter) == len(list) {
-			break
+		for list := []faults.Fault(nil); !slices.Equal(list, s.injectedFaults(best)); {
+			list = s.injectedFaults(best) // removing one fault can make an earlier one removable
+			minimize.List(slices.Clone(list), fails)
 		}
-		list = shorter
+		best = s.repeat(best)
 	}
-	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Action == faults.Snapshots })
-	f := best.Finding
-	explained := f.Mistake == failure.StaleIndices || f.Mistake == failure.IndexBeforeLog
-	if snapshots && f.Property == "NoPanic" && !explained {
-		check.WrongIndexAfterSnapshot.Explain(f)
-	} else if snapshots && f.Mistake == "" {
-		f.Mistake = "something about snapshots: without them, the run passes"
+	if best == nil {
+		failedRun.Unrepeatable = true
+		return failedRun
+	}
+	isSnapshots := func(f faults.Fault) bool { return f.Action == faults.Snapshots }
+	if f := best.Finding; f.Mistake == "" && slices.ContainsFunc(s.injectedFaults(best), isSnapshots) {
+		f.Notes = append(f.Notes, "Without snapshots, this run does not fail in this way.")
 	}
 	return best
 }
 
-// rerun runs seed with the faults of plan in a child process, and returns the trace, or nil if the run passes. stream
-// makes the trace survive a crash of that process.
-func (s *seedSearch) rerun(seed uint64, plan *faults.Plan, stream bool) *trace.Run {
-	r := s.spawnWorker(workerTask{From: seed, To: seed + 1, Plan: plan, Stream: stream})
+// sameFinding reports whether b violates the same property as a, and keeps the evidence for a's mistake, if it has one.
+func sameFinding(a, b *trace.Run) bool {
+	f, g := a.Finding, b.Finding
+	return f.Property == g.Property && (f.Mistake == "" || f.Mistake == g.Mistake)
+}
+
+// injectedFaults returns the planned faults that happened in run. These are what its replay command selects.
+func (s *seedSearch) injectedFaults(run *trace.Run) []faults.Fault {
+	return slices.DeleteFunc(faults.Generate(run.Seed, s.settings.members).Faults, func(f faults.Fault) bool {
+		return !slices.ContainsFunc(run.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
+	})
+}
+
+// repeat does what the replay command of run does. It returns the new trace, or nil if something else happens.
+func (s *seedSearch) repeat(run *trace.Run) *trace.Run {
+	again := s.rerun(run, s.injectedFaults(run))
+	if again == nil || !sameFinding(run, again) || len(run.Events) > 0 && run.Length != again.Length {
+		return nil
+	}
+	return again
+}
+
+// rerun runs the seed of run with the given faults in a child process, and returns the trace, or nil if it has no
+// finding.
+func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
+	r := s.spawnWorker(workerTask{
+		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
+		Stream: run.Hash == "",
+	})
 	if len(r.failures) == 0 {
 		return nil
 	}
@@ -227,6 +242,10 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run) {
 		run := *failedRun
 		run.Events = nil
 		r.Failure = &run
+	}
+	for _, run := range s.warnings {
+		r.Warnings = append(r.Warnings, *run)
+		r.Warnings[len(r.Warnings)-1].Events = nil
 	}
 	line, err := json.Marshal(r)
 	if err != nil {

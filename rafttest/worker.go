@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"os"
-	"slices"
 	"testing"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
@@ -29,9 +28,6 @@ type workerTask struct {
 	Plan *faults.Plan
 	// ResultFile is the path of the file in which the worker process records the start and the end of each run.
 	ResultFile string
-	// NoReentrancy stops state machines from calling State or Snapshot during Apply. A Raft that holds its lock while
-	// it applies entries would deadlock in each such run.
-	NoReentrancy bool
 	// Stream writes every event immediately, so that the trace survives a crash of the process.
 	Stream bool
 }
@@ -42,7 +38,7 @@ type workerRecord struct {
 	Seed uint64
 	// StartedMembers is the cluster size. It is set only in the record that marks the start of a run.
 	StartedMembers int `json:",omitempty"`
-	// Event and Fault carry one item of the run's trace. They are written only if workerTask.Stream is set.
+	// Event and Fault carry one item of the run's trace. Events are written only if workerTask.Stream is set.
 	Event *trace.Event `json:",omitempty"`
 	Fault *trace.Fault `json:",omitempty"`
 	// Stall is set if virtual time has stopped advancing, and diagnoses the deadlock, busy loop or blocking I/O.
@@ -83,31 +79,44 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		write(workerRecord{Stall: f})
 		os.Exit(0)
 	})
-	for seed := task.From; seed < task.To; seed++ {
+	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
 		plan := task.plan(seed)
 		write(workerRecord{Seed: seed, StartedMembers: plan.Members})
 		var c *cluster
 		run, err := simulate(t, start, seed, plan, func(made *cluster) {
 			c = made
 			c.noCrashes = task.NoCrashes
-			if task.Stream {
-				c.recorder.stream = write
-				for _, f := range c.recorder.faults { // settings that apply to the whole run
-					write(workerRecord{Fault: &f})
-				}
+			c.recorder.stream, c.recorder.streamEvents = write, task.Stream
+			for _, f := range c.recorder.faults { // settings that apply to the whole run
+				write(workerRecord{Fault: &f})
 			}
 		})
 		if err != nil {
 			write(workerRecord{SetupError: err.Error()})
-			return
+			return nil, false
 		}
 		l := workerRecord{Seed: seed, ElectionsOnly: c.electionsOnly, Undecided: c.undecided}
-		if run.Finding != nil {
+		if run.Finding != nil && (!run.Finding.DeviationOnly || seed < task.To) { // a follow-up's warning is not new
 			l.Run = run
 		}
 		write(l)
-		if run.Finding != nil && !run.Finding.DeviationOnly {
-			return
+		return run.Finding, run.Finding == nil || run.Finding.DeviationOnly
+	})
+}
+
+// forEachSeed calls run for the seeds of the task until it returns false. A seed with a deviation from Figure 2 is a
+// lead, and gets follow-ups. Their number is limited, because a correct Raft may deviate in every run.
+func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok bool)) {
+	const followUpsPerLead, leadsPerWorker = 4, 4
+	leads := 0
+	for seed, ok := t.From, true; seed < t.To && ok; seed++ {
+		var f *trace.Finding
+		if f, ok = run(seed); f == nil || t.Plan != nil || leads == leadsPerWorker {
+			continue
+		}
+		leads++
+		for i := uint64(1); i <= followUpsPerLead && ok; i++ {
+			_, ok = run(seed + i*faults.FollowUp)
 		}
 	}
 }
@@ -117,11 +126,6 @@ func (t *workerTask) plan(seed uint64) faults.Plan {
 	plan := faults.Generate(seed, t.Members)
 	if t.Plan != nil {
 		plan = *t.Plan
-	}
-	if t.NoReentrancy {
-		plan.Faults = slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool {
-			return f.Action == faults.QueryOnApply || f.Action == faults.Snapshots
-		})
 	}
 	return plan
 }
@@ -176,7 +180,9 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			r.setupError = l.SetupError
 		case l.StartedMembers != 0:
 			run = &trace.Run{Seed: l.Seed, Members: l.StartedMembers}
-			r.nextSeed = l.Seed + 1
+			if l.Seed < t.To { // not a follow-up
+				r.nextSeed = l.Seed + 1
+			}
 		case l.Event != nil:
 			run.Events = append(run.Events, *l.Event)
 			run.Length = l.Event.At

@@ -3,129 +3,153 @@ package check
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // Applied records that member id has applied command at index, and checks the order of applies and State Machine
 // Safety.
 func (c *Checker) Applied(id, index int, command string) {
-	m := c.members[id]
+	m := c.begin(id, trace.Applied)
+	e := committedEntry{c.now, index, command, position{index: c.logIndex(index)}, c.maxLeaderTerm}
+	if p, ok := c.positions[command]; ok && c.isProposed(command) {
+		e.position = p
+	}
 	if m.applyStarted && index < m.nextApply {
-		c.reportReapplied(m, index)
+		c.reportReapplied(m, e)
 	}
 	for skipped := m.nextApply; m.applyStarted && skipped < index; skipped++ {
-		c.checkSkipped(m, skipped, index)
+		c.checkSkipped(m, skipped, e)
 	}
 	m.applyStarted, m.nextApply, m.justRestored = true, index+1, false
-	logKnown := c.logIsKnown(m)
-	switch {
-	case logKnown && m.leader:
-		c.checkCommit(m, index)
-	case logKnown && index > m.commit:
-		c.reportAppliedPastCommit(m, index)
+	if e.term != 0 {
+		c.checkCommitted(m, e.index)
 	}
-	m.commit = max(m.commit, index)
-	known, ok := c.committed[index]
+	known, ok := c.applied[index]
 	if !ok {
-		entry := message.Entry{Command: command}
-		if logKnown {
-			entry.Term = m.log.entries[index].Term
+		c.applied[index] = e
+		if e.term != 0 {
+			c.committed[e.index] = e
 		}
-		c.committed[index] = committedEntry{entry, id, max(m.term, m.maxReceivedTerm), c.now}
 		if by, ok := c.skippedBy[index]; ok {
-			c.violate("ApplyOrder",
-				fmt.Sprintf("Member %d has never applied entry %d, but member %d has.", by, index, id))
+			c.violate("ApplyOrder", entryScope(e.index, e.index),
+				fmt.Sprintf("Member %d has never applied entry %d, but member %d has.", by.member, index, id),
+				by.step("applies a later entry instead of entry %d", index), e.applyStep())
 		}
-		c.checkAppliedOnce(id, index, command)
-		return
-	}
-	if known.Command != command {
-		c.violate("StateMachineSafety",
-			fmt.Sprintf("Members %d and %d have applied different commands as entry %d.",
-				known.member, id, index),
-			step(known.at, known.member, "applies entry %d: “%s”", index, known.Command),
-			step(c.now, id, "applies entry %d: “%s”", index, command))
+		c.checkAppliedOnce(e)
+	} else if known.command != command {
+		c.violate("StateMachineSafety", c.scopeOf(known, e),
+			fmt.Sprintf("Members %d and %d have applied different commands as entry %d.", known.member, id, index),
+			known.applyStep(), e.applyStep())
 	}
 }
 
-// reportReapplied records a violation: m has applied the entry at index, which its state machine already included.
-func (c *Checker) reportReapplied(m *memberModel, index int) {
+// applyStep describes the event at which e was applied.
+func (e committedEntry) applyStep() trace.Step {
+	return e.step("applies entry %d: “%s”", e.applyIndex, e.command)
+}
+
+// scopeOf returns the scope of a violation that involves two entries: their indices, and all terms since the older one.
+func (c *Checker) scopeOf(a, b committedEntry) scope {
+	return scope{entries: between(a.index, b.index), terms: between(min(a.term, b.term), c.maxLeaderTerm)}
+}
+
+// logIndex converts an index of Apply to a log index. For an entry that no message has shown, the result is an estimate
+// from the entries before it, so it may serve the model, but no violation.
+func (c *Checker) logIndex(applyIndex int) int {
+	for i := applyIndex; i >= 0; i-- {
+		if e, ok := c.applied[i]; ok {
+			return e.index + applyIndex - i
+		}
+	}
+	return applyIndex
+}
+
+// reportReapplied records a violation: m has applied e, which its state machine already included.
+func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
+	summary := fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, e.applyIndex, m.nextApply-1)
 	if m.justRestored {
-		c.violate("ApplyOrder",
-			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
-				m.id, m.nextApply-1, index))
-	} else {
-		c.violate("ApplyOrder",
-			fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, index, m.nextApply-1))
+		summary = fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
+			m.id, m.nextApply-1, e.applyIndex)
 	}
+	c.violate("ApplyOrder", entryScope(e.index, e.index), summary, e.applyStep())
 }
 
-// checkSkipped checks that m was allowed to apply the entry at index without applying the entry at skippedIndex first.
-// Only entries without a command, such as no-ops, may be skipped.
-func (c *Checker) checkSkipped(m *memberModel, skippedIndex, index int) {
-	_, applied := c.committed[skippedIndex]
-	e, ok := m.log.entries[skippedIndex]
-	if applied || ok && c.logIsKnown(m) && c.isProposed(e.Command) {
-		c.violate("ApplyOrder",
+// checkSkipped checks that m was allowed to apply e without applying the entry at skipped first. Only entries without
+// a command, such as no-ops, may be skipped. There is a command if another member has applied one, or if the leader
+// that accepted e had accepted one at that index.
+func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
+	_, applied := c.applied[skipped]
+	if p := c.proposals[e.command]; applied || p != nil && c.assigned[position{skipped, p.term}] != nil {
+		c.violate("ApplyOrder", entryScope(c.logIndex(skipped), e.index),
 			fmt.Sprintf("After entry %d, member %d has applied entry %d. Entry %d is missing.",
-				m.nextApply-1, m.id, index, skippedIndex))
+				m.nextApply-1, m.id, e.applyIndex, skipped), e.applyStep())
 	}
-	c.skippedBy[skippedIndex] = m.id
+	c.skippedBy[skipped] = c.now
 }
 
 // isProposed reports whether text is a command that the test proposed, and not an internal or re-encoded one.
 func (c *Checker) isProposed(text string) bool { return c.proposals[text] != nil }
 
-// checkAppliedOnce checks that the command text, which member id has applied at index, was applied at no other index,
-// and that Propose had returned this index.
-func (c *Checker) checkAppliedOnce(id, index int, text string) {
-	known, ok := c.proposals[text]
+// checkAppliedOnce checks that e's command was applied at no other index, and that Propose had returned this index.
+func (c *Checker) checkAppliedOnce(e committedEntry) {
+	p, ok := c.proposals[e.command]
 	switch {
 	case !ok: // not proposed by the test: an internal entry, such as a no-op
 		return
-	case known.appliedIndex != noIndex:
-		c.violate("AppliedOnce",
+	case p.appliedIndex != noIndex:
+		c.violate("AppliedOnce", entryScope(e.index, c.logIndex(e.applyIndex)),
 			fmt.Sprintf("Member %d has applied “%s” as entry %d. It was already entry %d.",
-				id, text, index, known.appliedIndex))
-	case known.assignedIndex != index:
-		c.violate("Index",
+				e.member, e.command, e.applyIndex, p.appliedIndex),
+			c.applied[p.appliedIndex].applyStep(), e.applyStep())
+	case p.index != e.applyIndex:
+		c.violate("Index", entryScope(e.index, c.logIndex(e.applyIndex)),
 			fmt.Sprintf("Member %d has applied “%s” as entry %d, but its leader had said that it is entry %d.",
-				id, text, index, known.assignedIndex))
+				e.member, e.command, e.applyIndex, p.index),
+			p.step("accepts “%s” as entry %d", p.command, p.index), e.applyStep())
 	}
-	known.appliedIndex = index
+	p.appliedIndex = e.applyIndex
 }
 
-// reportAppliedPastCommit records a Raft rule violation: follower m has applied the entry at index, although no
-// leader's AppendEntries has allowed it to commit that far.
-func (c *Checker) reportAppliedPastCommit(m *memberModel, index int) {
-	if e := m.log.entries[index]; e.Term != 0 {
-		c.deviate(CommitBeyondMatch, "A follower has applied an entry that it had not compared with its leader's log.",
-			step(e.at, m.id, "has entry %d of term %d", index, e.Term),
-			step(c.now, m.id, "applies it; only entries up to %d were compared and committed", m.commit))
+// checkCommitted checks that m, which has applied the entry at the given log index, could know that it is committed.
+func (c *Checker) checkCommitted(m *memberModel, index int) {
+	switch e := m.log.entries[index]; {
+	case !c.logIsKnown(m):
+	case m.leader:
+		c.checkCommit(m, index)
+	case index > m.commit && e.Term != 0:
+		c.deviate(CommitBeyondMatch, entryScope(index, index),
+			"A follower has applied an entry that it had not compared with its leader's log.",
+			e.step("has entry %d of term %d", index, e.Term),
+			c.now.step("applies it; only entries up to %d were compared and committed", m.commit))
 	}
+	m.commit = max(m.commit, index)
 }
 
 // SnapshotTaken records that member id has a snapshot ending at index, and so may compact its log that far.
 func (c *Checker) SnapshotTaken(id, index int) {
 	l := &c.members[id].log
-	l.snapshotIndex = max(l.snapshotIndex, index)
+	l.snapshotIndex = max(l.snapshotIndex, c.logIndex(index))
 }
 
 // SnapshotApplied records that member id has installed a snapshot ending at index, and checks that its state machine
 // has not moved backward.
 func (c *Checker) SnapshotApplied(id, index int) {
-	m := c.members[id]
+	m := c.begin(id, trace.SnapshotApplied)
+	last := c.logIndex(index)
 	if m.applyStarted && index < m.nextApply-1 {
-		c.violate("ApplyOrder",
+		c.violate("ApplyOrder", scope{},
 			fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.",
-				id, m.nextApply-1, index))
+				id, m.nextApply-1, index),
+			c.now.step("applies a snapshot of entries up to %d", index))
 	}
-	if !m.hasApplied(index) {
-		m.log.installSnapshot(index, c.committed[index].Term, c.now)
+	if !c.hasApplied(m, last) {
+		m.log.installSnapshot(last, c.applied[index].term, c.now)
 	}
 	m.applyStarted, m.nextApply, m.justRestored = true, index+1, true
-	m.commit = max(m.commit, index)
+	m.commit = max(m.commit, last)
 }
 
-// hasApplied reports whether the member's state machine includes the entry at index.
-func (m *memberModel) hasApplied(index int) bool { return m.applyStarted && index < m.nextApply }
+// hasApplied reports whether m's state machine includes the entry at the given log index.
+func (c *Checker) hasApplied(m *memberModel, index int) bool {
+	return m.applyStarted && index <= c.logIndex(m.nextApply-1)
+}

@@ -1,5 +1,7 @@
 package check
 
+import "github.com/castaway-kv/castaway/rafttest/internal/trace"
+
 // maxCommittable returns the highest commit index that Raft's commit rule allows leader m, given the members' logs.
 func (c *Checker) maxCommittable(m *memberModel) int {
 	reached := m.commit
@@ -29,17 +31,23 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 	e := m.log.entries[commitIndex]
 	p := position{commitIndex, e.Term}
 	copies := c.countReplicas(m, p)
+	s := entryScope(m.commit+1, commitIndex)
+	had := e.step("has entry %d of term %d", p.index, p.term)
 	switch {
 	case e.Term == 0: // the entry was seen in no message
 	case copies <= len(c.members)/2:
-		c.deviate(CommitWithoutMajority, "A leader has committed an entry that most members don't have.",
-			step(e.at, m.id, "has entry %d of term %d", p.index, p.term),
-			step(c.now, m.id, "counts it as committed; %d of %d members have it", copies, len(c.members)))
+		mistake, steps := CommitWithoutMajority, []trace.Step{had}
+		misled := func(d *deviation) bool {
+			return d.mistake == HeartbeatNotCompared && d.terms.from == m.term && d.entries.to > commitIndex
+		}
+		if d := c.best(misled); d != nil {
+			mistake, steps = d.mistake, append(steps, d.Steps...)
+		}
+		c.deviate(mistake, s, "A leader has committed an entry that most members don't have.", append(steps,
+			c.now.step("counts entry %d as committed; %d of %d members have it", p.index, copies, len(c.members)))...)
 	case e.Term < m.term:
-		c.deviate(OldTermCommit, "A leader has committed an entry of an earlier term by counting its copies.",
-			step(e.at, m.id, "has entry %d of term %d", p.index, p.term),
-			step(c.now, m.id, "leads term %d, and counts the old entry as committed", m.term),
-			step(c.now, m.id, "has no entry of its own term on a majority yet"))
+		c.deviate(OldTermCommit, s, "A leader has committed an entry of an earlier term by counting its copies.", had,
+			c.now.step("counts it as committed in term %d; no entry of that term is on a majority yet", m.term))
 	}
 }
 

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -13,7 +14,7 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	if r.Term <= m.campaignTerm {
 		return // this campaign was already checked, with an earlier request
 	}
-	m.campaignTerm = r.Term
+	m.campaignTerm, m.campaign = r.Term, c.now
 	c.checkSingleVote(m, m.id, r.Term)
 	if r.Term == m.term {
 		c.checkCandidateLog(m, r)
@@ -24,44 +25,51 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 // candidate in term.
 func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	earlier, ok := m.votes[term]
-	m.votes[term] = vote{candidate, c.now}
+	m.votes[term] = vote{c.now, candidate}
 	if !ok || earlier.candidate == candidate {
 		return
 	}
-	first := step(earlier.at, m.id, "votes for member %d in term %d", earlier.candidate, term)
-	second := step(c.now, m.id, "votes for member %d in the same term", candidate)
-	switch {
-	case m.restartedAt > earlier.at:
-		c.deviate(VoteNotSaved, "A member has voted twice in one term.",
-			first, step(m.restartedAt, m.id, "restarts with what it has saved"), second)
+	first := earlier.step("votes for member %d in term %d", earlier.candidate, term)
+	second := c.now.step("votes for member %d in the same term", candidate)
+	switch s := electionScope(term); {
+	case m.restart.at > earlier.at && c.hasDeviation(TermNotSaved):
+		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
+	case m.restart.at > earlier.at:
+		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
-		c.hint(CandidateVotesForRival, "A candidate has given its vote to another one.",
-			step(earlier.at, m.id, "becomes a candidate in term %d, and votes for itself", term), second)
+		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.",
+			earlier.step("becomes a candidate in term %d, and votes for itself", term), second)
 	default:
-		c.deviate(VotesTwice, "A member has voted twice in one term.", first, second)
+		c.deviate(VotesTwice, s, "A member has voted twice in one term.", first, second)
 	}
+}
+
+// restartStep describes m's last restart.
+func (m *memberModel) restartStep() trace.Step {
+	return m.restart.step("restarts with what it has saved")
 }
 
 // checkVoteAllowed checks that m was allowed to grant candidate's RequestVote r: r's term is not stale, candidate's
 // log is up to date, and m has voted for no one else in that term.
 func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Message) {
 	if r.Term < m.term {
-		c.deviate(OldTermAccepted, "A member has voted in a stale term.",
-			step(c.now, m.id, "votes for member %d in term %d, although it knows term %d", candidate, r.Term, m.term))
+		c.deviate(OldTermAccepted, termScope(r.Term, r.Term), "A member has voted in a stale term.",
+			c.now.step("votes for member %d in term %d, although it knows term %d", candidate, r.Term, m.term))
 	}
-	last, ok := c.lastEntry(m)
-	if ok && (r.EntryTerm < last.term || r.EntryTerm == last.term && r.Index < last.index) {
-		had := step(m.log.entries[last.index].at, m.id, "has entry %d of term %d", last.index, last.term)
-		vote := step(c.now, m.id, "votes for member %d, whose %s", candidate, r.FormatLastEntry())
-		switch {
-		case m.restartedAt > had.At && c.hasDeviation(LogNotSaved):
-			c.deviate(LogNotSaved, "A member has forgotten entries.",
-				had, step(m.restartedAt, m.id, "restarts with what it has saved"), vote)
-		case m.log.shortAppendTime > had.At && r.Index >= m.log.shortAppendEnd && r.EntryTerm == last.term:
-			c.deviate(TruncateAlways, "A member has deleted entries without a conflict.",
+	if had, missing, ok := c.entriesBeyond(m, r); ok {
+		vote := c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry())
+		switch l := &m.log; {
+		case m.restart.at > had.At && c.hasDeviation(LogNotSaved):
+			c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), vote)
+		case l.shortAppend.at > had.At && l.shortAppendEnd < missing.entries.from && r.Index < l.last &&
+			!c.hasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
+			c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
 				had, c.truncationStep(m), vote)
+		case l.last == l.snapshotIndex && l.discardedLast > l.last:
+			c.hint(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, vote)
 		default:
-			c.deviate(LogsNotCompared, "A member has voted for a candidate whose log is behind its own.", had, vote)
+			c.deviate(LogsNotCompared, missing, "A member has voted for a candidate whose log is behind its own.",
+				had, vote)
 		}
 	}
 	c.checkSingleVote(m, candidate, r.Term)
@@ -74,44 +82,67 @@ func (c *Checker) checkLeader(m *memberModel, term int) {
 		m.leader = true
 		c.checkElected(m, term)
 	}
-	if other, ok := c.leaders[term]; ok && other != m.id {
-		c.violate("ElectionSafety", fmt.Sprintf("Members %d and %d have both led term %d.", other, m.id, term))
-	}
-	c.leaders[term] = m.id
+	c.checkOnlyLeader(term)
 }
 
 // ClaimedLeadership records that Raft.State of member id reports it as leader of term, and checks that the term has no
 // other leader.
 func (c *Checker) ClaimedLeadership(id, term int) {
-	if other, ok := c.leaders[term]; ok && other != id {
-		c.violate("ElectionSafety", fmt.Sprintf("Members %d and %d have both led term %d.", other, id, term))
+	c.begin(id, "") // the trace has no event for it
+	c.checkOnlyLeader(term)
+}
+
+// checkOnlyLeader checks that only the member of the current event has led term.
+func (c *Checker) checkOnlyLeader(term int) {
+	first, ok := c.leaders[term]
+	if !ok {
+		c.leaders[term], c.maxLeaderTerm = c.now, max(c.maxLeaderTerm, term)
+	} else if first.member != c.now.member {
+		steps := []trace.Step{first.step("leads term %d", term), c.now.step("leads term %d, too", term)}
+		c.violate("ElectionSafety", electionScope(term),
+			fmt.Sprintf("Members %d and %d have both led term %d.", first.member, c.now.member, term),
+			slices.DeleteFunc(steps, func(s trace.Step) bool { return s.Kind == "" })...)
 	}
-	c.leaders[term] = id
 }
 
 // checkElected checks that m, which has begun to act as leader of term, received votes from a majority in it.
 func (c *Checker) checkElected(m *memberModel, term int) {
-	if got := len(m.votesReceived[term]); c.votesReadable && got+1 <= len(c.members)/2 {
-		steps := append([]trace.Step{step(m.votes[term].at, m.id, "becomes a candidate in term %d", term)},
-			c.staleVoteSteps(m, term)...)
-		steps = append(steps,
-			step(c.now, m.id, "leads term %d, but only %d of %d members have voted for it in this term",
-				term, got+1, len(c.members)))
-		c.deviate(StaleVotesCounted, "A member leads without the votes of a majority.", steps...)
+	voters := map[int]bool{m.id: true}
+	var stale []trace.Step
+	for _, v := range m.votesReceived {
+		leader, led := c.leaders[v.term]
+		if v.term == term {
+			voters[v.voter] = true
+		} else if v.at > m.campaign.at || v.term == term-1 && (!led || leader.member != m.id) {
+			stale = append(stale, v.step("gets the vote of member %d for term %d", v.voter, v.term))
+		}
+	}
+	missing := len(c.members)/2 + 1 - len(voters)
+	if !c.votesReadable || missing <= 0 {
+		return
+	}
+	const summary = "A member leads without the votes of a majority."
+	began := m.campaign.step("becomes a candidate in term %d", term)
+	leads := c.now.step("leads term %d, but only %d of %d members have voted for it in this term",
+		term, len(voters), len(c.members))
+	switch s := termScope(term, term); {
+	case m.campaignTerm != term:
+		c.deviate(NotElected, s, summary, c.now.step("acts as leader of term %d, in which it was no candidate", term))
+	case len(stale) >= missing && !c.hasDeviation(TooFewVotes):
+		c.deviate(StaleVotesCounted, s, summary, append(stale[len(stale)-missing:], began, leads)...)
+	case len(voters) == 1 && c.hasLed(m):
+		c.deviate(NotElected, s, summary, began, leads)
+	default:
+		c.deviate(TooFewVotes, s, summary, began, leads)
 	}
 }
 
-// staleVoteSteps returns a line for the failure report about the latest vote that m received in an earlier term, and
-// probably counted toward the given term. It returns nil if there is no such vote.
-func (c *Checker) staleVoteSteps(m *memberModel, term int) []trace.Step {
-	for t := term - 1; t > 0; t-- {
-		for id := range c.members {
-			if m.votesReceived[t][id] {
-				return []trace.Step{step(c.now, m.id, "has a stale vote from member %d, for term %d", id, t)}
-			}
-		}
-	}
-	return nil
+// hasLed reports whether m has led any term since its last restart.
+func (c *Checker) hasLed(m *memberModel) bool {
+	return slices.ContainsFunc(m.votesReceived, func(v receivedVote) bool {
+		leader, led := c.leaders[v.term]
+		return led && leader.member == m.id
+	})
 }
 
 // checkReplyTerm checks that the term in m's reply to request r is at least the term that m is known to have.
@@ -120,8 +151,8 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 		return // the reply has no term, or may just repeat the request's
 	}
 	if reply.Term < m.term && m.term > m.termBeforeRestart {
-		c.deviate(TermDecreases, "The term of a member has decreased.",
-			step(c.now, m.id, "was in term %d, and is in term %d now", m.term, reply.Term))
+		c.deviate(TermDecreases, termScope(reply.Term, m.term), "The term of a member has decreased.",
+			c.now.step("replies in term %d, although it was in term %d before", reply.Term, m.term))
 	}
 	c.observeTerm(m, reply.Term)
 }
@@ -131,9 +162,9 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 func (c *Checker) observeTerm(m *memberModel, term int) {
 	if term < m.term { // within one incarnation, this is just a retry of an old message
 		if term < m.termBeforeRestart {
-			c.deviate(TermNotSaved, "A member has forgotten its term.",
-				step(m.restartedAt, m.id, "restarts; it had been in term %d", m.termBeforeRestart),
-				step(c.now, m.id, "is in term %d", term))
+			c.deviate(TermNotSaved, termScope(term, m.termBeforeRestart), "A member has forgotten its term.",
+				m.restart.step("restarts; it had been in term %d", m.termBeforeRestart),
+				c.now.step("is in term %d", term))
 		}
 		return
 	}
@@ -145,43 +176,59 @@ func (c *Checker) observeTerm(m *memberModel, term int) {
 // truncationStep returns an explanation line about the AppendEntries after which m has probably truncated its log by
 // mistake.
 func (c *Checker) truncationStep(m *memberModel) trace.Step {
-	return step(m.log.shortAppendTime, m.id,
-		"gets AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
+	return m.log.shortAppend.step(
+		"accepts AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
 }
 
 // checkCandidateLog checks that candidate m has lost no entries: the last entry in its RequestVote r must be at least
 // as up to date as the last entry in the model of its log.
 func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	l := &m.log
-	last, ok := c.lastEntry(m)
-	if !ok || r.EntryTerm > last.term || r.EntryTerm == last.term && r.Index >= last.index {
+	had, missing, ok := c.entriesBeyond(m, r)
+	if !ok {
 		return
 	}
-	accepted := l.entries[last.index].at
-	had := step(accepted, m.id, "has entry %d of term %d", last.index, last.term)
-	now := step(c.now, m.id, "says that its %s", r.FormatLastEntry())
+	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
-	case last.index == l.snapshotIndex:
-		had.Text = fmt.Sprintf("has a snapshot of entries up to %d", last.index)
-		c.deviate(WrongIndexAfterSnapshot, "The log of a member ends before its snapshot does.", had, now)
-	case l.shortAppendTime > accepted && l.shortAppendEnd == r.Index:
-		c.deviate(TruncateAlways, "A member has deleted entries without a conflict.", had, c.truncationStep(m), now)
-	case m.restartedAt > accepted:
-		c.deviate(LogNotSaved, "A member has forgotten entries.",
-			had, step(m.restartedAt, m.id, "restarts with what it has saved"), now)
+	case l.last == l.snapshotIndex && r.Index > l.last && r.Index <= l.discardedLast:
+		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
+	case l.last == l.snapshotIndex:
+		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)
+	case l.shortAppend.at > had.At && l.shortAppendEnd == r.Index:
+		c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
+			had, c.truncationStep(m), now)
+	case m.restart.at > had.At:
+		c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), now)
 	case l.snapshotIndex != noIndex:
-		c.deviate(WrongIndexAfterSnapshot,
+		c.deviate(WrongIndexAfterSnapshot, missing,
 			"A member has lost entries of its log since it deleted those in its snapshot.", had, now)
 	default:
-		c.deviate(EntriesLost, "A member has lost entries of its log.", had, now)
+		c.deviate(EntriesLost, missing, "A member has lost entries of its log.", had, now)
 	}
 	l.truncate(r.Index + 1)
 }
 
-// lastEntry returns the index and term of the last entry in the model of m's log. known is false if the model is
-// unreliable or empty, or ends in a snapshot that m has not applied yet.
-func (c *Checker) lastEntry(m *memberModel) (p position, known bool) {
+// entriesBeyond reports whether m's log is known to be more up to date than the one in the RequestVote r. If so, it
+// describes m's last entry, and returns the scope of the entries that the other log lacks.
+func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.Step, missing scope, ok bool) {
 	l := &m.log
-	settled := l.last > l.snapshotIndex || l.last != noIndex && l.last < m.nextApply
-	return position{l.last, l.entries[l.last].Term}, c.logIsKnown(m) && settled
+	beyond := func(index int) bool {
+		e, ok := l.entries[index]
+		return ok && (e.Term > r.EntryTerm || e.Term == r.EntryTerm && index > r.Index)
+	}
+	last := l.entries[l.last]
+	settled := l.last > l.snapshotIndex || c.hasApplied(m, l.last) // a member may ignore a snapshot silently
+	// An entry of r's own term can have arrived after r was built.
+	if !c.logIsKnown(m) || !settled || !beyond(l.last) || last.Term >= r.Term {
+		return had, missing, false
+	}
+	first := l.last
+	for beyond(first - 1) {
+		first--
+	}
+	had = last.step("has entry %d of term %d", l.last, last.Term)
+	if last.Command == "" && l.last == l.snapshotIndex {
+		had = last.step("gets a snapshot that ends with entry %d of term %d", l.last, last.Term)
+	}
+	return had, entryScope(first, l.last), true
 }

@@ -1,20 +1,20 @@
 package check
 
-import (
-	"time"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/message"
-)
+import "github.com/castaway-kv/castaway/rafttest/internal/message"
 
 // logModel is a member's log as inferred from its messages. Entries that no message has revealed are missing.
 type logModel struct {
 	entries map[int]logEntry
 	// last is the index of the last entry, and snapshotIndex the last compacted index. Both can be noIndex.
 	last, snapshotIndex int
+	// maybeLast is the highest index at which the member may have an entry that it has not acknowledged.
+	maybeLast int
+	// discardedLast is the highest index that was discarded because a snapshot contradicted the log.
+	discardedLast int
 	// writeCount counts the entries ever added to the log, to detect whether a request has changed it.
 	writeCount int
-	// shortAppendTime is when the member last accepted an AppendEntries that ended before the end of its log.
-	shortAppendTime time.Duration
+	// shortAppend is when the member last accepted an AppendEntries that ended before the end of its log.
+	shortAppend event
 	// shortAppendEnd is the last index of the latest AppendEntries that ended before the end of the member's log. A
 	// faulty Raft truncates its log after that index.
 	shortAppendEnd int
@@ -23,10 +23,10 @@ type logModel struct {
 // noIndex stands for no log index. It is lower than the first index, whether a Raft counts from 0 or from 1.
 const noIndex = -1
 
-// logEntry is an entry in the model of a member's log, with the virtual time at which the member wrote it.
+// logEntry is an entry in the model of a member's log, with the event at which the member wrote it.
 type logEntry struct {
 	message.Entry
-	at time.Duration
+	event
 	// writtenAsLeader is set if the member wrote the entry as leader. It may replicate such an entry before it has
 	// saved it.
 	writtenAsLeader bool
@@ -71,7 +71,7 @@ func (l *logModel) truncate(index int) {
 }
 
 // appendEntries applies Figure 2's rules for a receiver of AppendEntries. It returns the index of the last new entry.
-func (l *logModel) appendEntries(m *message.Message, now time.Duration) int {
+func (l *logModel) appendEntries(m *message.Message, now event) int {
 	if len(m.Entries) > 0 { // many followers accept heartbeats without checking their log
 		l.last = max(l.last, m.Index) // entries before Index may have been seen in no message
 	}
@@ -82,22 +82,29 @@ func (l *logModel) appendEntries(m *message.Message, now time.Duration) int {
 	}
 	end := m.Index + len(m.Entries)
 	for i, e := range m.Entries {
-		l.set(m.Index+1+i, logEntry{Entry: e, at: now})
+		l.set(m.Index+1+i, logEntry{Entry: e, event: now})
+	}
+	for i := end; len(m.Entries) > 0 && i >= 0; i-- { // the member has acknowledged its whole log up to end
+		if e := l.entries[i]; e.writtenAsLeader {
+			e.writtenAsLeader = false
+			l.entries[i] = e
+		}
 	}
 	if end < l.last {
-		l.shortAppendTime, l.shortAppendEnd = now, end
+		l.shortAppend, l.shortAppendEnd = now, end
 	}
 	return end
 }
 
 // installSnapshot compacts the log up to index, and keeps later entries if they match. term is 0 if unknown.
-func (l *logModel) installSnapshot(index, term int, now time.Duration) {
+func (l *logModel) installSnapshot(index, term int, now event) {
 	if index <= l.snapshotIndex {
 		return
 	}
 	if e, ok := l.entries[index]; term != 0 && (!ok || e.Term != term) {
+		l.discardedLast = max(l.discardedLast, l.last, l.maybeLast)
 		l.truncate(index)
-		l.entries[index] = logEntry{Entry: message.Entry{Term: term}, at: now}
+		l.entries[index] = logEntry{Entry: message.Entry{Term: term}, event: now}
 	}
 	l.snapshotIndex, l.last = index, max(l.last, index)
 }
@@ -106,7 +113,7 @@ func (l *logModel) installSnapshot(index, term int, now time.Duration) {
 // match.
 func (l *logModel) mayContain(p position) bool {
 	e, ok := l.entries[p.index]
-	return p.index < l.snapshotIndex || p.index <= l.last && (!ok || e.Term == p.term)
+	return p.index < l.snapshotIndex || p.index <= max(l.last, l.maybeLast) && (!ok || e.Term == p.term)
 }
 
 // restart models a member's restart. snapshotIndex is the last index of its persisted snapshot, or noIndex. Entries
@@ -115,6 +122,7 @@ func (l *logModel) restart(snapshotIndex, commitIndex int) {
 	l.snapshotIndex = snapshotIndex
 	for i := max(commitIndex, l.snapshotIndex) + 1; i <= l.last; i++ {
 		if l.entries[i].writtenAsLeader {
+			l.maybeLast = max(l.maybeLast, l.last)
 			l.truncate(i)
 		}
 	}

@@ -24,6 +24,11 @@ const (
 	CommitBeyondMatch
 	WrongIndexAfterSnapshot
 	TimerAlwaysReset
+	TooFewVotes
+	NotElected
+	NoSecondElection
+	HeartbeatNotCompared
+	SuffixKept
 )
 
 // mistakeText holds the sentences with which a failure report explains a Mistake.
@@ -164,5 +169,36 @@ var mistakeTexts = map[Mistake]mistakeText{
 		ruleSource:  "Section 7; InstallSnapshot",
 		consequence: "Members compare the wrong entries, and apply some twice or never.",
 		relatedBug:  "snapshot-truncates-newer",
+	},
+	TooFewVotes: {
+		diagnosis:   "a candidate wins with too few votes",
+		rule:        "A candidate needs granted votes from more than half of all members, and counts each member once.",
+		ruleSource:  "Rules for servers, candidates",
+		consequence: "Two candidates can both win the same term, or one can win without committed entries.",
+		relatedBug:  "quorum-miscounted",
+	},
+	NotElected: {
+		diagnosis:   "a member acts as leader of a term that it has not won",
+		rule:        "Only the winner of a term sends AppendEntries in it. Check the role whenever you take the lock.",
+		ruleSource:  "Rules for servers, leaders",
+		consequence: "A goroutine that a leader has started can run after the term has changed.",
+	},
+	NoSecondElection: {
+		diagnosis:   "a candidate does not try again",
+		rule:        "If its election timeout elapses, a candidate starts a new election.",
+		ruleSource:  "Rules for servers, candidates",
+		consequence: "After a split vote or lost messages, all members remain candidates.",
+	},
+	HeartbeatNotCompared: {
+		diagnosis:   "a heartbeat is accepted without comparing the logs",
+		rule:        "A heartbeat is an AppendEntries like any other: it is rejected if prevLogTerm does not match.",
+		ruleSource:  "AppendEntries, receiver, 2",
+		consequence: "The leader believes that the member has entries which it lacks, and counts them.",
+	},
+	SuffixKept: {
+		diagnosis:   "entries after a snapshot that contradicts them are kept",
+		rule:        "A member that lacks the last entry of a snapshot discards its whole log.",
+		ruleSource:  "Figure 13, receiver, 6 and 7",
+		consequence: "The log ends in an older term than its snapshot, so the member votes for outdated candidates.",
 	},
 }

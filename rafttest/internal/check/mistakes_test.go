@@ -1,6 +1,10 @@
 package check
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
 
 // mistakeScripts has a script with each mistake, and a nearly identical correct one. There are five members.
 var mistakeScripts = map[Mistake]struct{ wrong, right func(script) }{
@@ -102,6 +106,22 @@ var mistakeScripts = map[Mistake]struct{ wrong, right func(script) }{
 			s.apply("a1 b1", 2, 1)
 		},
 	},
+	TooFewVotes: {
+		func(s script) { s.elect(0, 1, "", 1); s.send(0, 1, "", 0, 0) },
+		func(s script) { s.elect(0, 1, "", 1, 2); s.send(0, 1, "", 0, 0) },
+	},
+	NotElected: {
+		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 2, "a1", 0, 0) },
+		func(s script) { s.replicate("a1"); s.elect(1, 2, "a1", 0); s.send(0, 1, "a1", 0, 0) },
+	},
+	HeartbeatNotCompared: {
+		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 2) },
+		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 1) },
+	},
+	SuffixKept: {
+		func(s script) { s.contradictLog(); s.elect(1, 3, "b2 -1 -1") },
+		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
+	},
 	WrongIndexAfterSnapshot: {
 		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1") },
 		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1 b1 c1") },
@@ -129,9 +149,39 @@ func (s script) compactFollower(log string, index, follower int) {
 	s.SnapshotTaken(follower, index)
 }
 
+// contradictLog gives member 1 three entries of term 1, and then a snapshot that ends with entry 1 of term 2.
+func (s script) contradictLog() {
+	s.replicate("x1 y1 z1", 1)
+	s.elect(2, 2, "", 3, 4)
+	s.propose(2, "b2")
+	s.send(2, 2, "b2", 0, 0, 3, 4)
+	s.apply("b2", 1, 2)
+	s.call(2, 1, snapshotRequest(2, 1, 2))
+	s.SnapshotApplied(1, 1)
+}
+
+// likelyCause returns the first deviation, or else the first hint.
+func (s script) likelyCause() *trace.Finding {
+	if d := s.best(func(*deviation) bool { return true }); d != nil {
+		return &d.Finding
+	}
+	return nil
+}
+
+func TestNoSecondElection(t *testing.T) {
+	s := script{New(3)}
+	s.elect(0, 1, "", 1)
+	var recent, silent trace.Finding
+	s.ExplainNoProgress(&recent, s.now.at)
+	s.ExplainNoProgress(&silent, s.now.at+1)
+	if recent.Mistake != "" || silent.Mistake != mistakeTexts[NoSecondElection].diagnosis {
+		t.Errorf("a recent candidate gives %q, and a silent one %q", recent.Mistake, silent.Mistake)
+	}
+}
+
 func TestMistakes(t *testing.T) {
 	for m, x := range mistakeTexts {
-		if m == TimerAlwaysReset {
+		if m == TimerAlwaysReset || m == NoSecondElection {
 			continue // no message shows it
 		}
 		t.Run(x.diagnosis, func(t *testing.T) {

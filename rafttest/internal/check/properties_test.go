@@ -51,8 +51,8 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"LeaderCompleteness", "a leader has another entry",
-			func(s script) { s.commitFirstEntry(); s.elect(3, 3, "-2", 1, 4); s.send(3, 3, "-2", 1, 0) },
-			func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(3, 3, "-2", 1, 4); s.send(3, 3, "-2 -3", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1 -3", 1, 0) },
 		},
 		{
 			"LeaderAppendOnly", "a leader replaces its entry",
@@ -230,10 +230,36 @@ func TestNoFalsePositives(t *testing.T) {
 			s.call(2, 1, appendRequest(2, "-2 -2 -2", 2, 0), rejected(2))
 			s.elect(1, 3, "a1")
 		}},
-		{"a follower accepts heartbeats without checking its log", func(s script) {
+		{"a vote is repeated without comparing the logs again", func(s script) {
 			s.replicate("a1", 1, 2)
-			s.send(0, 1, "a1", 1, 0, 3)
-			s.elect(3, 2, "")
+			s.call(0, 1, voteRequest(1, ""))
+		}},
+		{"a former leader acknowledges the next one, and restarts", func(s script) {
+			s.replicate("a1", 1)
+			s.elect(1, 2, "a1", 2, 3)
+			s.propose(1, "a1 b2")
+			s.send(1, 2, "a1 b2", 1, 0, 0)
+			s.restart(0)
+			s.send(1, 2, "a1 b2", 0, 0, 2)
+			s.apply("a1 b2", 1, 1)
+			s.apply("a1 b2", 2, 1)
+		}},
+		{"the indices of Propose and Apply don't count no-ops", func(s script) {
+			s.elect(0, 1, "", 1, 2)
+			s.Proposed(0, 1, 1, "a")
+			s.send(0, 1, "-1 a1", 0, 0, 1, 2)
+			s.Applied(0, 1, "a")
+			s.elect(1, 2, "-1 a1", 0, 2)
+			s.Proposed(1, 2, 2, "b")
+			s.send(1, 2, "-1 a1 -2 b2", 0, 0, 0, 2)
+			s.Proposed(1, 3, 2, "c")
+			s.Applied(1, 1, "a")
+			s.Applied(1, 2, "b")
+		}},
+		{"a deposed leader accepts a command, and its successor's messages can't be read", func(s script) {
+			s.Proposed(0, 1, 1, "a")
+			s.Applied(2, 2, "no-op")
+			s.Proposed(0, 2, 1, "b")
 		}},
 		{"a follower commits on a heartbeat but replies false", func(s script) {
 			s.replicate("a1", 1, 2)
@@ -302,6 +328,30 @@ func snapshotRequest(term, index, entryTerm int) message.Message {
 	return message.Message{Class: trace.InstallSnapshot, Term: term, Index: index, EntryTerm: entryTerm}
 }
 
+// A deviation explains a violation only if both concern the same term or entry.
+func TestUnrelatedDeviation(t *testing.T) {
+	s := script{New(5)}
+	s.elect(0, 1, "", 1)
+	s.elect(2, 1, "", 1)
+	s.Proposed(3, 1, 7, "a")
+	s.deviations = s.deviations[:1] // only the second vote of term 1 remains
+	s.ClaimedLeadership(4, 7)
+	if f := s.Violation(); f == nil || f.Mistake != "" || len(f.Notes) != 1 {
+		t.Errorf("got %+v, want a violation without a mistake, and with a note", f)
+	}
+}
+
+// Many followers accept heartbeats without checking their log. That is harmless by itself.
+func TestUncheckedHeartbeat(t *testing.T) {
+	s := script{New(5)}
+	s.replicate("a1", 1, 2)
+	s.send(0, 1, "a1", 1, 0, 3)
+	s.elect(3, 2, "")
+	if f := s.Deviation(); f != nil {
+		t.Errorf("false positive: %+v", *f)
+	}
+}
+
 // A member may wait for its disk before it replies, and meanwhile handle other requests and apply entries.
 func TestDelayedReplies(t *testing.T) {
 	s := script{New(3)}
@@ -317,7 +367,7 @@ func TestDelayedReplies(t *testing.T) {
 	candidate := begin(1, voteRequest(2, "a1"))
 	s.apply("a1", 1, 1)
 	s.elect(1, 3, "a1")
-	s.SetTime(s.now + time.Millisecond)
+	s.SetTime(s.now.at + time.Millisecond)
 	for _, r := range []*message.Message{candidate, second, first} {
 		reply := accepted(r.Term)
 		s.RequestHandled(1, 0, r, &reply, false)

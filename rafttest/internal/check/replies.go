@@ -7,9 +7,7 @@ import (
 
 // RequestArrived records that member id starts to handle request r.
 func (c *Checker) RequestArrived(id int, r *message.Message) {
-	m := c.members[id]
-	m.maxReceivedTerm = max(m.maxReceivedTerm, r.Term)
-	m.pendingRequests[r] = c.now
+	c.members[id].pendingRequests[r] = c.now.at
 }
 
 // RequestAborted records that member id will not reply to request r, although r may already have changed its log and
@@ -24,6 +22,7 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 	case trace.AppendEntries, trace.Heartbeat:
 		if len(r.Entries) > 0 {
 			m.log.markUnknown(r.Index + 1)
+			m.log.maybeLast = max(m.log.maybeLast, r.Index+len(r.Entries))
 		}
 		m.commit = max(m.commit, min(r.Commit, r.Index+len(r.Entries)))
 	case trace.InstallSnapshot:
@@ -36,14 +35,13 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 // RequestHandled checks the reply of member id to request r from member senderID. saved is true if the replying
 // member's persisted state has changed since r arrived.
 func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, saved bool) {
-	m := c.members[id]
-	c.replyDelayed = m.pendingRequests[r] < c.now
+	m := c.begin(id, trace.ReplySent)
+	c.replyDelayed = m.pendingRequests[r] < c.now.at
 	defer func() { c.replyDelayed = false }()
 	delete(m.pendingRequests, r)
 	if !r.Readable {
 		return
 	}
-	c.alignIndices(r)
 	if !reply.Readable {
 		c.logsUnreadable = c.logsUnreadable || r.Class != trace.RequestVote
 		return
@@ -52,7 +50,7 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
 		c.checkVoteGranted(m, senderID, r, saved)
-	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !m.hasApplied(r.Index):
+	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !c.hasApplied(m, r.Index):
 		m.log.installSnapshot(r.Index, r.EntryTerm, c.now)
 		m.commit = max(m.commit, r.Index)
 	case r.Class != trace.AppendEntries && r.Class != trace.Heartbeat:
@@ -72,12 +70,14 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 // set if m wrote to disk before replying.
 func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Message, saved bool) {
 	c.votesReadable = true
-	_, again := m.votes[r.Term]
+	earlier, again := m.votes[r.Term]
+	if again && earlier.candidate == candidate {
+		return // the same reply as before needs no new comparison
+	}
 	c.checkVoteAllowed(m, candidate, r)
 	if !again && !saved {
-		c.hint(VoteNotSaved, "A member has voted without saving its vote.",
-			step(c.now, m.id, "votes for member %d in term %d, and has not written that to its disk",
-				candidate, r.Term))
+		c.hint(VoteNotSaved, electionScope(r.Term), "A member has voted without saving its vote.",
+			c.now.step("votes for member %d in term %d, and has not written that to its disk", candidate, r.Term))
 	}
 }
 
@@ -85,23 +85,30 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 // m's log. saved is true if m wrote to disk before replying.
 func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.Message, saved bool) {
 	if r.Term < m.term {
-		c.deviate(OldTermAccepted, "A member has accepted a request from the leader of a stale term.",
-			step(c.now, m.id, "accepts AppendEntries of term %d from member %d, although it knows term %d",
+		c.deviate(OldTermAccepted, termScope(r.Term, m.term), "A member has accepted a request of a stale term.",
+			c.now.step("accepts AppendEntries of term %d from member %d, although it knows term %d",
 				r.Term, leaderID, m.term))
 		return
 	}
-	inLog := c.logIsKnown(m) && r.Index > m.log.snapshotIndex && r.Index <= m.log.last
-	if e, ok := m.log.entries[r.Index]; ok && inLog && e.Term != r.EntryTerm && len(r.Entries) > 0 {
-		c.deviate(PreviousNotCompared, "A member has accepted entries that don't match its log.",
-			step(e.at, m.id, "has entry %d of term %d", r.Index, e.Term),
-			step(c.now, leaderID, "sends entries that follow entry %d of term %d", r.Index, r.EntryTerm),
-			step(c.now, m.id, "accepts them"))
+	unverified := entryScope(min(m.commit+1, r.Index), r.Index+len(r.Entries))
+	switch e, ok := m.log.entries[r.Index]; {
+	case !c.logIsKnown(m) || r.Index <= m.log.snapshotIndex || r.EntryTerm <= 0:
+	case m.log.mayContain(position{r.Index, r.EntryTerm}):
+	case len(r.Entries) == 0: // harmless if the leader draws no conclusion from the reply
+		unverified.terms = between(r.Term, r.Term)
+		c.hint(HeartbeatNotCompared, unverified, "A member has accepted a heartbeat that does not match its log.",
+			c.now.step("accepts a heartbeat of member %d that follows entry %d of term %d, which it does not have",
+				leaderID, r.Index, r.EntryTerm))
+	case ok:
+		c.deviate(PreviousNotCompared, unverified, "A member has accepted entries that don't match its log.",
+			e.step("has entry %d of term %d", r.Index, e.Term),
+			c.now.step("accepts entries of member %d that follow entry %d of term %d", leaderID, r.Index, r.EntryTerm))
 	}
 	before := m.log.writeCount
 	m.commit = max(m.commit, min(r.Commit, m.log.appendEntries(r, c.now)))
 	if m.log.writeCount > before && !saved && c.logIsKnown(m) {
-		c.hint(LogNotSaved, "A member has accepted entries without saving them.",
-			step(c.now, m.id, "accepts entries up to %d from member %d, and has not written them to its disk",
+		c.hint(LogNotSaved, entryScope(r.Index+1, m.log.last), "A member has accepted entries without saving them.",
+			c.now.step("accepts entries up to %d from member %d, and has not written them to its disk",
 				r.Index+len(r.Entries), leaderID))
 	}
 }
@@ -118,11 +125,13 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		return
 	}
 	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
-	if m.restartedAt > e.at {
-		c.hint(LogNotSaved, "A member has forgotten entries.",
-			step(e.at, m.id, "has entry %d of term %d", r.Index, e.Term),
-			step(m.restartedAt, m.id, "restarts with what it has saved"),
-			step(c.now, m.id, "rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm))
+	had := e.step("has entry %d of term %d", r.Index, e.Term)
+	rejects := c.now.step("rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm)
+	switch s := (scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)}); {
+	case m.restart.at > e.at:
+		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
+	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
+		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, c.truncationStep(m), rejects)
 	}
 }
 
@@ -131,14 +140,11 @@ func (c *Checker) ReplyArrived(id, peerID int, r, reply *message.Message) {
 	if !r.Readable {
 		return
 	}
-	m := c.members[id]
+	m := c.begin(id, trace.ReplyArrived)
 	switch {
 	case !reply.OK:
 	case r.Class == trace.RequestVote:
-		if m.votesReceived[r.Term] == nil {
-			m.votesReceived[r.Term] = map[int]bool{}
-		}
-		m.votesReceived[r.Term][peerID] = true
+		m.votesReceived = append(m.votesReceived, receivedVote{c.now, peerID, r.Term})
 	case m.leader:
 		m.commit = c.maxCommittable(m)
 	}

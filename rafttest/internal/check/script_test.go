@@ -39,7 +39,7 @@ func (s script) call(from, to int, r message.Message, replies ...message.Message
 		reply = replies[0]
 	}
 	r.Readable = true
-	s.SetTime(s.now + time.Millisecond)
+	s.SetTime(s.now.at + time.Millisecond)
 	s.RequestSent(from, &r)
 	s.RequestArrived(to, &r)
 	s.RequestHandled(to, from, &r, &reply, true)
@@ -98,9 +98,9 @@ func (s script) apply(log string, index int, members ...int) {
 
 // restart lets a member crash and start again, without a snapshot.
 func (s script) restart(id int) {
-	s.SetTime(s.now + time.Millisecond)
+	s.SetTime(s.now.at + time.Millisecond)
 	s.Restarted(id, 0, false)
-	s.SetTime(s.now + time.Millisecond)
+	s.SetTime(s.now.at + time.Millisecond)
 }
 
 // accepted and rejected return the replies of a member in the given term.

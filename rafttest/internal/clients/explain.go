@@ -43,12 +43,13 @@ func formatViolation(cause Cause, affectedOp, badOp *Operation, conflicting []*O
 // operationStep describes o and its response, if any, as one line of a failure's explanation.
 func operationStep(o *Operation) trace.Step {
 	if o.Outcome != Completed {
-		return trace.Step{At: o.Call, Member: -1, Text: fmt.Sprintf("client %s begins: %v", Name(o.Client), o)}
+		text := fmt.Sprintf("client %s begins: %v", Name(o.Client), o)
+		return trace.Step{At: o.Call, Member: -1, Kind: trace.ClientCall, Text: text}
 	}
 	text := fmt.Sprintf("responds to client %s, which called at %.4f s: %v: %s",
 		Name(o.Client), o.Call.Seconds(), o, o.FormatResult())
 	if o.Attempts > 1 {
 		text += fmt.Sprintf(" (sent %d times)", o.Attempts)
 	}
-	return trace.Step{At: o.Return, Member: o.Member, Text: text}
+	return trace.Step{At: o.Return, Member: o.Member, Kind: trace.ClientResponse, Text: text}
 }

@@ -101,7 +101,6 @@ func (b lockWait) explain(s *sourceCache) *trace.Finding {
 		Locations:   b.locations(),
 	}
 	waiter := b.waiter.Frames[b.waiter.userFrame]
-	f.DeviationOnly = b.cause == heldDuringApply // harmless if the state machine never calls the member
 	holder := waiter
 	if b.holder != nil {
 		holder = b.holder.Frames[b.holder.userFrame]

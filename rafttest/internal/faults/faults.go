@@ -38,6 +38,8 @@ const (
 	OnPropose
 	// OnApply triggers a fault when a member applies a command.
 	OnApply
+	// OnDeviation triggers a fault Fault.After election timeouts after a member first deviates from Figure 2.
+	OnDeviation
 )
 
 // Action is what a fault does, such as isolating members or dropping messages.

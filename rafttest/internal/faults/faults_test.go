@@ -2,6 +2,7 @@ package faults
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -53,6 +54,16 @@ func TestGenerateCoversAllKinds(t *testing.T) {
 	for w := Self; w <= Minority; w++ {
 		if !targets[w] {
 			t.Errorf("target %d never occurs", w)
+		}
+	}
+}
+
+func TestFollowUpsExtendTheirBase(t *testing.T) {
+	for seed := range uint64(50) {
+		base, followUp := Generate(seed, 0), Generate(seed+2*FollowUp, 0)
+		followUp.Faults = slices.DeleteFunc(followUp.Faults, func(f Fault) bool { return f.When == OnDeviation })
+		if !reflect.DeepEqual(base, followUp) || reflect.DeepEqual(base, Generate(seed+2*FollowUp, 0)) {
+			t.Errorf("seed %d: a follow-up must add faults, and only such that wait for a deviation", seed)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type Plan struct {
 // Generate derives a fault plan from seed, for a cluster of the given size. If members is 0, the seed also chooses the
 // size.
 func Generate(seed uint64, members int) Plan {
-	r := &rng{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // must be reproducible
+	r := &rng{rand.New(rand.NewPCG(BaseSeed(seed), 0))} //nolint:gosec // must be reproducible
 	p := Plan{Members: members}
 	if five := r.oneIn(3); members == 0 {
 		p.Members = 3
@@ -45,10 +45,33 @@ func Generate(seed uint64, members int) Plan {
 	}
 	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // never injected
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
+	if seed != BaseSeed(seed) {
+		r = &rng{rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // must be reproducible
+		p.Faults = append(p.Faults, exploitDeviation(r)...)
+	}
 	for i := range p.Faults {
 		p.Faults[i].Number = i + 1
 	}
 	return p
+}
+
+// FollowUp is the distance between a seed and its follow-ups. Their runs are the same as the seed's until a member
+// deviates from Figure 2. Then they inject more faults, to turn the deviation into a violation.
+const FollowUp = 1_000_000
+
+// BaseSeed returns the seed that seed is a follow-up of, or seed itself.
+func BaseSeed(seed uint64) uint64 { return seed % FollowUp }
+
+// exploitDeviation generates faults that remove the member which has deviated, or others, so that the rest must elect
+// leaders from what they have.
+func exploitDeviation(r *rng) (list []Fault) {
+	for at := 0.0; len(list) < 4; at += 2 * r.Float64() * float64(r.IntN(2)) {
+		list = append(list, Fault{
+			After: at, When: OnDeviation, Action: pick(r, Isolate, Crash, IsolateExceptOne),
+			Target: pick(r, Self, Peer, Peer, Other, Minority), For: r.skewedBetween(0.3, 4),
+		})
+	}
+	return list
 }
 
 // strategies lists the fault generators, each aimed at particular mistakes. A generator that is listed twice is chosen

@@ -22,9 +22,6 @@ type Message struct {
 	Commit           int
 	// OK is the voteGranted field of a RequestVote reply, or the success field of an AppendEntries reply.
 	OK bool
-	// Aligned is set once Index and Commit have been converted to the indices that the state machine sees. Some Rafts
-	// count from 0 in messages, but apply from 1.
-	Aligned bool
 	// Readable is set if reflection found all the fields that the Raft paper requires for this RPC.
 	Readable bool
 	// LogSkipped is set in a reply whose sender has not compared the request with its log.

@@ -4,6 +4,7 @@ import (
 	"encoding"
 	"encoding/gob"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -23,12 +24,19 @@ func UnexportedFields(receiver any) []string {
 	return s.found
 }
 
-// BlameUnexportedFields attributes failure f to the given unexported fields of RPC types, which gob does not transmit.
-// It replaces any other diagnosis, which is probably just a consequence.
+// paperField matches the names of fields that carry something from Figures 2 and 13. The bookkeeping of generated code,
+// such as protobuf's state and sizeCache, does not.
+var paperField = regexp.MustCompile(
+	`(?i)\..*(term|vote|grant|success|index|entr|log|commit|command|cmd|candidate|leader|snapshot|data|key|value|err)`)
+
+// BlameUnexportedFields attributes failure f to those of the given unexported fields that the protocol needs, if there
+// are any. gob does not transmit them, so any other diagnosis is just a consequence.
 func BlameUnexportedFields(f *trace.Finding, fields []string) {
-	if f.Mistake != "" {
-		f.Steps, f.Rule, f.RuleSource = nil, "", ""
+	fields = slices.DeleteFunc(slices.Clone(fields), func(name string) bool { return !paperField.MatchString(name) })
+	if len(fields) == 0 {
+		return
 	}
+	f.Rule, f.RuleSource, f.RelatedBug = "", "", ""
 	f.Mistake = "an unexported (lowercase) field of an RPC is never sent"
 	f.Consequence = "Package gob, which encodes RPCs, skips such fields. The receiver sees the zero value."
 	slices.Sort(fields)

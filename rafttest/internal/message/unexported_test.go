@@ -34,7 +34,16 @@ func TestUnexportedFields(t *testing.T) {
 func TestBlameFields(t *testing.T) {
 	f := trace.Finding{Summary: "Two logs differ.", Mistake: "the log is not saved", Rule: "Save the log.", Steps: []trace.Step{{Text: "saves nothing"}}}
 	BlameUnexportedFields(&f, []string{"b.term", "a.term", "b.term"})
-	if f.Summary != "Two logs differ." || f.Rule != "" || f.Steps != nil || !slices.Equal(f.Locations, []string{"a.term", "b.term"}) {
+	if f.Summary != "Two logs differ." || f.Rule != "" || !slices.Equal(f.Locations, []string{"a.term", "b.term"}) {
 		t.Errorf("got %+v, which still has parts of another mistake", f)
+	}
+}
+
+// Every message of protobuf has unexported fields, which carry nothing.
+func TestBookkeepingFieldsAreNotBlamed(t *testing.T) {
+	f := trace.Finding{Mistake: "the vote is not saved"}
+	BlameUnexportedFields(&f, []string{"VoteRequest.state", "VoteRequest.sizeCache", "LogEntry.unknownFields"})
+	if f.Mistake != "the vote is not saved" {
+		t.Errorf("the diagnosis was replaced by %q", f.Mistake)
 	}
 }

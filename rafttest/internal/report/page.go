@@ -17,6 +17,10 @@ import (
 // narrativesURL is the base URL of the Markdown pages that explain known bugs.
 const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/examples/bugs/"
 
+// Unrepeatable explains a run that did not happen again with the same seed and faults.
+const Unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
+	"in the code does not follow the seed: its own random source, math/rand/v2, the order of a map, or a select."
+
 // Write writes the HTML report of a failed run to out, including rerunCommands, the shell commands that reproduce it.
 // It returns an error if the run passed or the write fails.
 func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
@@ -72,7 +76,7 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	w.Printf(`<section class="top"><div>`)
 	switch {
 	case f.DeviationOnly:
-		w.Printf(`<p class="result">No property is violated yet, but this differs from Figure 2</p>`)
+		w.Printf(`<p class="result">Warning: this differs from Figure 2, but no property is violated</p>`)
 	case f.Property == "NoPanic":
 		w.Printf(`<p class="result violation">✗ Your program panics</p>`)
 	default:
@@ -84,6 +88,11 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	w.Printf(">%s</h1>\n", markup.Clip(headline, 200))
 	if f.Mistake != "" {
 		w.Printf(`<p class="mistake">The likely mistake: <b>%s</b>.</p>`+"\n", f.Mistake)
+	} else {
+		w.Printf(`<p class="mistake">The cause is unknown.</p>` + "\n")
+	}
+	for _, note := range f.Notes {
+		w.Printf("<p>%s</p>\n", note)
 	}
 	if rest != "" {
 		w.Printf("<pre>%s</pre>\n", rest)
@@ -186,6 +195,9 @@ func writeFaults(w *markup.Writer, run *trace.Run) {
 // writeRerun writes the commands that reproduce the run.
 func writeRerun(w *markup.Writer, run *trace.Run, rerunCommands []string) {
 	w.Printf("<section><h2>Run it again</h2>\n")
+	if run.Unrepeatable {
+		w.Printf("<p>%s</p>\n", Unrepeatable)
+	}
 	for _, command := range rerunCommands {
 		w.Printf(`<pre>%s</pre>`+"\n", command)
 	}

@@ -23,6 +23,8 @@ type Run struct {
 	Faults []Fault
 	// Finding describes the run's failure. It is nil if the run passed.
 	Finding *Finding
+	// Unrepeatable is set if the same seed and faults gave another run when they were tried again.
+	Unrepeatable bool `json:",omitempty"`
 }
 
 // Kind is the type of an Event. The string values are hashed into Run.Hash, so they must not be reworded.
@@ -57,6 +59,8 @@ const (
 
 // The kinds of events that occur only in tests of a key-value service.
 const (
+	// ClientCall means that a client has begun an operation.
+	ClientCall Kind = "client call"
 	// ClientRequest means that a client's request has arrived at a member, or that the reply was sent or lost.
 	ClientRequest Kind = "client request"
 	// ClientResponse means that a client's operation has returned.
@@ -133,8 +137,8 @@ type Fault struct {
 type Finding struct {
 	// Property names the violated property, such as ElectionSafety.
 	Property string
-	// DeviationOnly is set if no property was violated, but the implementation broke a rule in Figure 2 of the Raft
-	// paper in an unsafe way.
+	// DeviationOnly is set if no property was violated, but the messages suggest that the implementation broke a rule
+	// in Figure 2 of the Raft paper. That is a warning, not a failure.
 	DeviationOnly bool `json:"Differs"`
 	// Summary says what happened: "Members 0 and 2 both led term 5."
 	Summary string `json:"Sentence"`
@@ -142,6 +146,8 @@ type Finding struct {
 	Mistake string
 	// Steps are the few events that led to the failure.
 	Steps []Step
+	// Notes are observations that may help to find the cause, but don't establish it.
+	Notes []string `json:",omitempty"`
 	// Rule states the rule of Raft that the implementation broke.
 	Rule string
 	// RuleSource says where the Raft paper states the violated rule, such as "RequestVote, receiver, 2".
@@ -172,7 +178,9 @@ type Step struct {
 	At time.Duration
 	// Member is the ID of the member whose action Text describes, or -1 if Text stands alone.
 	Member int
-	Text   string
+	// Kind is the kind of the event that the step describes. For the arrival of a message, Member is the receiver.
+	Kind Kind
+	Text string
 }
 
 // Result is the outcome of one call of rafttest.Run, as -castaway.json writes it.
@@ -182,6 +190,8 @@ type Result struct {
 	Runs int
 	// Failure is the failed run that the test reported, without its events. It is nil if no run failed.
 	Failure *Run `json:"Found"`
+	// Warnings holds a run, without its events, for each kind of deviation from Figure 2. It is empty if a run failed.
+	Warnings []Run `json:",omitempty"`
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:"Problem"`
 }
