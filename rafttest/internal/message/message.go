@@ -54,7 +54,9 @@ func (r *reader) kind() string {
 }
 
 // IsResponse reports whether the field for the kind of a message, such as Type, calls it a response.
-func IsResponse(message reflect.Value) bool { return containsAny(newReader(message).kind(), "resp", "reply") }
+func IsResponse(message reflect.Value) bool {
+	return containsAny(newReader(message).kind(), "resp", "reply")
+}
 
 // classify infers the type of an RPC from the names of its method and its kind, or else from its fields.
 func (r *reader) classify(method string) trace.Class {

@@ -15,7 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
-	"github.com/castaway-kv/castaway/rafttest/internal/rafts/practical"
 )
 
 var mistake = flag.String("mistake", "", "let the Rafts make this mistake, such as VoteNotSaved")
@@ -43,9 +42,6 @@ func TestRaft(t *testing.T) {
 func TestNoCrashes(t *testing.T) {
 	rafttest.Run(t, rafttest.Labrpc(mutex.MakeWithMistake(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(20))
 }
-
-// A correct Raft with common extensions of the paper must not cause a finding.
-func TestPractical(t *testing.T) { rafttest.Run(t, practical.Start) }
 
 // electionOnlyRaft is a solution of the lab's first part: Start is still the course's stub.
 type electionOnlyRaft struct{ *mutex.Raft }

@@ -1,6 +1,9 @@
 package practical
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // VoteArgs is a request for a vote or a pre-vote in Term.
 type VoteArgs struct {
@@ -15,15 +18,25 @@ type VoteReply struct {
 	VoteGranted bool
 }
 
-// ticker starts a pre-vote after an election timeout without contact from a leader.
+// ticker starts an election after an election timeout without contact from a leader.
 func (r *Raft) ticker() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for !r.stopped {
 		timeout := electionTimeout()
 		r.withoutLock(func() { time.Sleep(timeout) })
-		if r.role != leader && time.Since(r.lastLeaderContact) >= timeout {
+		recent := func(t time.Time) bool { return time.Since(t) < timeout }
+		switch {
+		case r.role == leader:
+			r.heard[r.node.ID()] = time.Now()
+			if r.has(checkQuorum) && !recent(slices.SortedFunc(slices.Values(r.heard), time.Time.Compare)[(len(r.heard)-1)/2]) {
+				r.role = follower
+			}
+		case recent(r.lastLeaderContact) || recent(r.lastVote):
+		case r.has(preVote):
 			r.requestVotes(true)
+		default:
+			r.campaign()
 		}
 	}
 }
@@ -33,22 +46,23 @@ func (r *Raft) campaign() {
 	r.becomeFollower(r.Term + 1)
 	r.role, r.Vote = candidate, r.node.ID()
 	term := r.Term
+	r.changed()
 	r.sync()
 	if r.role == candidate && r.Term == term {
 		r.requestVotes(false)
 	}
 }
 
-// requestVotes asks all peers in parallel for a vote or, if preVote is set, for a pre-vote for the next term.
-func (r *Raft) requestVotes(preVote bool) {
+// requestVotes asks all peers in parallel for a vote or, if isPreVote is set, for a pre-vote for the next term.
+func (r *Raft) requestVotes(isPreVote bool) {
 	args := VoteArgs{
-		PreVote:      preVote,
+		PreVote:      isPreVote,
 		Term:         r.Term,
 		Candidate:    r.node.ID(),
-		LastLogIndex: len(r.Log) - 1,
-		LastLogTerm:  r.termBefore(len(r.Log)),
+		LastLogIndex: r.last(),
+		LastLogTerm:  r.at(r.last()).Term,
 	}
-	if preVote {
+	if isPreVote {
 		args.Term++
 	}
 	votes := 1
@@ -59,14 +73,14 @@ func (r *Raft) requestVotes(preVote bool) {
 	}
 }
 
-// sendRequestVote requests peer's vote or pre-vote, with retries, and acts on a majority. votes is the election's
+// sendRequestVote requests peer's vote or pre-vote, and acts on a majority. votes is the election's
 // shared tally, guarded by r.mu.
 func (r *Raft) sendRequestVote(peer int, args VoteArgs, votes *int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var reply VoteReply
 	for ok := false; !ok && !r.stopped && r.Term <= args.Term; {
-		r.withoutLock(func() { ok = r.node.Call(peer, "RequestVote", args, &reply) })
+		r.withoutLock(func() { ok = r.node.Call(peer, "RequestVote", args, &reply) || !r.has(retriedVotes) })
 	}
 	if reply.Term > r.Term {
 		r.becomeFollower(reply.Term)
@@ -93,11 +107,14 @@ func (r *Raft) RequestVote(args *VoteArgs, reply *VoteReply) error {
 	return nil
 }
 
-// handleVote decides whether to grant a vote or pre-vote. It refuses if a leader has been heard from recently.
+// handleVote decides whether to grant a vote or pre-vote.
 func (r *Raft) handleVote(args *VoteArgs) VoteReply {
-	lastTerm := r.termBefore(len(r.Log))
-	upToDate := args.LastLogTerm > lastTerm || args.LastLogTerm == lastTerm && args.LastLogIndex >= len(r.Log)-1
-	if r.role == leader || time.Since(r.lastLeaderContact) < minElectionTimeout {
+	lastTerm := r.at(r.last()).Term
+	upToDate := args.LastLogTerm > lastTerm || args.LastLogTerm == lastTerm && args.LastLogIndex >= r.last()
+	if r.has(repeatedVotes) && !args.PreVote && args.Term == r.Term && r.Vote == args.Candidate {
+		return VoteReply{Term: r.Term, VoteGranted: true}
+	}
+	if r.has(stickyLeader) && (r.role == leader || time.Since(r.lastLeaderContact) < minElectionTimeout) {
 		return VoteReply{Term: r.Term} // the leader is alive
 	}
 	if args.PreVote {
@@ -109,7 +126,7 @@ func (r *Raft) handleVote(args *VoteArgs) VoteReply {
 	if args.Term < r.Term || r.Vote != noVote && r.Vote != args.Candidate || !upToDate {
 		return VoteReply{Term: r.Term}
 	}
-	r.Vote = args.Candidate
-	r.changes++
+	r.Vote, r.lastVote = args.Candidate, time.Now()
+	r.changed()
 	return VoteReply{Term: r.Term, VoteGranted: true}
 }
