@@ -60,7 +60,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 // service takes snapshots by log size, not by entry count.
 func (c *cluster) describeSnapshotLimit(bytes int) {
 	for _, f := range c.plan.Faults {
-		if f.Action == faults.Snapshots {
+		if f.Action == faults.Snapshots && c.snapshotEvery > 0 {
 			i := slices.IndexFunc(c.recorder.faults, func(r trace.Fault) bool { return r.Number == f.Number })
 			c.recorder.faults[i].Text = fmt.Sprintf("maxraftstate is %d", bytes)
 		}
@@ -139,6 +139,9 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 		Peer:   -1,
 		Text:   fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult()),
 	})
+	for _, m := range c.members {
+		c.countSnapshot(m)
+	}
 	if c.recovery.start == 0 || client.recoveryOps <= len(clientKeys) {
 		return
 	}
@@ -214,7 +217,7 @@ func (c *cluster) checkHistory() *trace.Finding {
 func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arrivalTime time.Duration) {
 	name := clients.Name(stuckCall.operation.Client)
 	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
-		name, recoveryTimeout.Seconds())
+		name, (c.now() - c.recovery.start).Seconds())
 	f.Steps = []trace.Step{{
 		At:     arrivalTime,
 		Member: stuckCall.to,

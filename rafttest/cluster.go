@@ -37,6 +37,9 @@ type cluster struct {
 	decode func(message any) any
 	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
+	coverage      trace.Coverage
+	// ledTerms holds the terms that had a leader.
+	ledTerms map[int]bool
 	// undecided is set if the linearizability checker ran out of budget.
 	undecided bool
 	startTime time.Time
@@ -48,6 +51,9 @@ type cluster struct {
 	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first
 	// leader is elected.
 	measuredTimeout time.Duration
+	// lastRequest is when a member last sent a request. longestWait is the longest time that the fault-free cluster
+	// has needed for its next request or its first leader.
+	lastRequest, longestWait time.Duration
 	// finished stops the event loop.
 	finished bool
 	// setupErr is set if the Raft can't be started at all.
@@ -96,6 +102,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		checker:       check.New(plan.Members),
 		wake:          make(chan struct{}, 1),
 		appliedHashes: map[int]uint64{},
+		ledTerms:      map[int]bool{},
 	}
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
@@ -103,6 +110,9 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		text := ""
 		switch f.Action {
 		case faults.Snapshots:
+			if testedPart < trace.Snapshots {
+				continue
+			}
 			c.snapshotEvery = int(f.Strength)
 			text = fmt.Sprintf("state machines take a snapshot after every %d entries", c.snapshotEvery)
 			if c.snapshotEvery == 1 {
@@ -134,11 +144,7 @@ func (c *cluster) run() {
 	for _, m := range c.members {
 		c.after(startDelay(1+m.id), func() { c.boot(m) })
 	}
-	c.after(firstLeaderTimeout, func() {
-		if c.measuredTimeout == 0 {
-			c.reportNoLeader()
-		}
-	})
+	c.awaitProgress(0, c.explainNoLeader)
 	c.after(50*time.Millisecond, c.proposeCommands)
 	for !c.finished && len(c.queue) > 0 {
 		c.step()

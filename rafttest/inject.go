@@ -54,7 +54,7 @@ func (c *cluster) electionTimeouts(n float64) time.Duration {
 // electionTimeout returns the estimated election timeout of the Raft under test.
 func (c *cluster) electionTimeout() time.Duration {
 	if c.measuredTimeout == 0 {
-		return 100 * time.Millisecond
+		return max(minObservation, c.now()/10) // so that a long wait for the first leader needs few events
 	}
 	return c.measuredTimeout
 }
@@ -115,10 +115,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 			Term:   r.Term,
 			Text:   fmt.Sprintf("leads term %d", r.Term),
 		})
-		if c.measuredTimeout == 0 {
-			c.measuredTimeout = min(max(c.lastCampaign, 100*time.Millisecond), time.Second)
-			c.scheduleFaults()
-		}
+		c.leaderSeen(r.Term)
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
 	case trace.OtherRPC:
 	}
@@ -127,6 +124,9 @@ func (c *cluster) observeRequest(call *rpcCall) {
 // observeReply injects any faults whose trigger is a granted vote or an accepted AppendEntries, if reply grants a vote
 // or accepts entries.
 func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
+	if len(c.clients) > 0 && call.request.Class == trace.InstallSnapshot && reply.Term <= call.request.Term {
+		c.coverage.SnapshotsInstalled++ // a service does not show what it applies
+	}
 	if !reply.OK {
 		return
 	}

@@ -99,7 +99,7 @@ func (n *Node) restoreSnapshot() (index int, saved bool) {
 	}
 	index, hash, ok := decodeSnapshot(n.snapshot)
 	if ok {
-		n.machine = stateMachine{index: index, hash: hash}
+		n.machine, n.restoredIndex = stateMachine{index: index, hash: hash}, index
 	}
 	return index, ok
 }
@@ -140,6 +140,7 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 // snapshotTaken tells the safety checker and the trace that node n has taken a snapshot of the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
+	c.countSnapshot(c.members[n.id])
 	c.record(trace.Event{
 		Kind:   trace.SnapshotTaken,
 		Member: n.id,
@@ -160,6 +161,9 @@ func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 		Text:   fmt.Sprintf("applies a snapshot of entries up to %d", index),
 	})
 	c.checker.SnapshotApplied(n.id, index)
+	if index > n.restoredIndex { // some Rafts apply their own snapshot after a restart
+		c.coverage.SnapshotsInstalled++
+	}
 	if want, ok := c.appliedHashes[index]; ok && want != hash {
 		c.finish(&trace.Finding{
 			Property: "StateMachineSafety",

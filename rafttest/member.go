@@ -33,6 +33,7 @@ func (c *cluster) boot(m *member) {
 	m.node = node
 	m.incarnation++
 	if m.incarnation > 1 {
+		c.coverage.Restarts++
 		index, saved := node.restoreSnapshot()
 		c.checker.Restarted(m.id, index, saved)
 	}

@@ -129,6 +129,8 @@ func (c *cluster) sendRequest(call *rpcCall) {
 		call.request = message.ReadRequest(call.method, call.decoded[0])
 	}
 	c.recordMessage(call, trace.RequestSent)
+	c.noteUnreadable(&call.request)
+	c.noteActivity(call)
 	c.observeRequest(call)
 	c.checker.RequestSent(call.from, &call.request)
 	c.keepForReplay(call)
@@ -202,6 +204,8 @@ func (c *cluster) sendReply(h handledCall) {
 	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
 	if call.operation != nil {
 		call.operation.RepliedLocally = arrived == c.now()
+	} else {
+		c.noteUnreadable(&reply)
 	}
 	c.recordMessage(call, trace.ReplySent)
 	c.observeReply(call, &reply)

@@ -37,6 +37,8 @@ type Node struct {
 	id      int
 	// pendingCalls maps the requests that the member is still handling to their arrival times.
 	pendingCalls map[*rpcCall]time.Duration
+	// restoredIndex is the last index of the snapshot with which the member has started, or 0.
+	restoredIndex int
 	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
 	raft    Raft
 	crashed bool

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -87,10 +86,7 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 		Text: fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
 	})
 	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
-	if c.measuredTimeout == 0 { // the leader's messages could not be parsed, so assume a typical election timeout
-		c.measuredTimeout = 300 * time.Millisecond
-		c.scheduleFaults()
-	}
+	c.leaderSeen(term)
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }
 

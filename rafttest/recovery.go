@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -25,13 +26,80 @@ type recoveryPhase struct {
 	// waitingFor holds the IDs of the members that have not applied targetIndex yet or, for a key-value service, of
 	// the clients that have not finished their operations. The run ends when it is empty.
 	waitingFor map[int]bool
+	// deposed is the leader that stays down so that the others must replace it, or nil. It has led deposedTerm.
+	deposed     *member
+	deposedTerm int
+	// replayed is set once a stale request has been redelivered.
+	replayed bool
 }
 
-// These liveness deadlines are far longer than a correct Raft needs.
 const (
-	firstLeaderTimeout = 20 * time.Second
-	recoveryTimeout    = 20 * time.Second
+	// minObservation is how long a Raft is observed before its election timeout is estimated. An earlier leader may
+	// mean a short timeout, or that the first election has started at once.
+	minObservation = 100 * time.Millisecond
+	// livenessTimeouts is how many election timeouts the cluster gets to make progress. Even if four of five elections
+	// end in a split vote, a correct Raft needs longer in only one of a billion runs.
+	livenessTimeouts = 100
+	minLivenessLimit = 20 * time.Second
+	// maxSilence is the longest election timeout that is supported.
+	maxSilence = 10 * time.Minute
 )
+
+// leaderSeen notes that term has a leader. The first leader gives an estimate of the election timeout, and starts the
+// faults. One that has not talked to anybody does not count.
+func (c *cluster) leaderSeen(term int) {
+	c.ledTerms[term] = true
+	if c.measuredTimeout > 0 || c.lastRequest == 0 && len(c.members) > 1 {
+		return
+	}
+	if c.now() < minObservation {
+		c.after(minObservation-c.now(), func() { c.leaderSeen(term) })
+		return
+	}
+	// Split votes delay the last campaign, but don't lengthen the silence before an election.
+	silence := max(c.longestWait, min(c.now()-c.lastRequest, minObservation))
+	estimate := min(cmp.Or(c.lastCampaign, silence), max(silence, time.Second))
+	c.measuredTimeout = max(estimate, min(2*silence, minObservation))
+	c.longestWait = max(c.longestWait, c.now())
+	c.scheduleFaults()
+}
+
+// noteActivity measures the silence that the request of call ends, unless faults may have caused it.
+func (c *cluster) noteActivity(call *rpcCall) {
+	if call.operation != nil {
+		return
+	}
+	if c.measuredTimeout == 0 || c.recovery.start > 0 {
+		c.longestWait = max(c.longestWait, c.now()-max(c.lastRequest, c.recovery.start))
+	}
+	c.lastRequest = c.now()
+}
+
+// awaitProgress ends the run with the result of explain if the phase that began at since takes too long: the wait for
+// the first leader, or the recovery. The limit grows if the Raft turns out to be slower than it seemed.
+func (c *cluster) awaitProgress(since time.Duration, explain func() *trace.Finding) {
+	limit := max(livenessTimeouts*min(c.longestWait, maxSilence), minLivenessLimit)
+	if c.measuredTimeout <= minObservation && c.now()-c.lastRequest > minLivenessLimit/2 {
+		silence := maxSilence // the first timeout may still be running, and waiting in silence is cheap
+		if len(c.clients) > 0 {
+			silence /= 10 // clients keep retrying
+		}
+		limit = max(limit, silence)
+	}
+	switch left := since + limit - c.now(); {
+	case since == 0 && c.measuredTimeout > 0:
+	case left > 0:
+		c.after(min(left, minLivenessLimit), func() { c.awaitProgress(since, explain) })
+	default:
+		c.finish(explain())
+	}
+}
+
+// depose crashes m, the leader of term, for the rest of the run. The other members must be a majority.
+func (c *cluster) depose(m *member, term int) {
+	c.recovery.deposed, c.recovery.deposedTerm = m, term
+	c.crash(m)
+}
 
 // startRecovery ends all faults, restarts crashed members, and sets a deadline for the cluster to make progress. If
 // the run redelivers stale requests (faults.ReplayStale), it also crashes the leader to force an election.
@@ -41,14 +109,14 @@ func (c *cluster) startRecovery() {
 	}
 	c.network.activeFaults, c.armedFaults = nil, nil
 	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
-	leader := c.checker.Leader()
+	if leader := c.checker.Leader(); c.replayStale && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
+		c.depose(c.members[leader], c.checker.Term(leader))
+	}
 	for i, m := range c.members {
-		if c.replayStale && i == leader {
-			c.crash(m)
-			continue
+		if m != c.recovery.deposed {
+			c.recovery.waitingFor[i] = true
+			c.after(startDelay(i), func() { c.boot(m) })
 		}
-		c.recovery.waitingFor[i] = true
-		c.after(startDelay(i), func() { c.boot(m) })
 	}
 	if len(c.clients) > 0 { // a service's progress is visible only to its clients
 		clear(c.recovery.waitingFor)
@@ -56,7 +124,7 @@ func (c *cluster) startRecovery() {
 	for _, k := range c.clients {
 		c.recovery.waitingFor[k.node.id] = true
 	}
-	c.after(recoveryTimeout, func() { c.finish(c.explainNoProgress()) })
+	c.awaitProgress(c.recovery.start, c.explainNoProgress)
 	if c.replayStale {
 		c.replayStaleRequests()
 	}
@@ -94,7 +162,10 @@ func (c *cluster) proposeCommands() {
 		command, raft := c.lastCommand, m.raft
 		node := m.node
 		go func() {
-			index, term, ok := raft.Propose(command)
+			index, term, ok := -1, 0, true
+			if testedPart > trace.Elections {
+				index, term, ok = raft.Propose(command)
+			}
 			if ok && index < 0 {
 				if term, ok = raft.State(); ok {
 					c.post(m.id, func() { c.leadershipClaimed(node, term) })
@@ -108,19 +179,20 @@ func (c *cluster) proposeCommands() {
 }
 
 // leadershipClaimed handles a member that claims to lead term but assigns no index to commands. A Raft behaves like
-// that after the first part of MIT's lab, when only elections can be tested.
+// that after the first part of MIT's lab, when only elections can be tested. Its progress is to replace a leader.
 func (c *cluster) leadershipClaimed(node *Node, term int) {
 	if node.crashed {
 		return
 	}
 	c.electionsOnly = true
 	c.checker.ClaimedLeadership(node.id, term)
-	if c.measuredTimeout == 0 {
-		c.measuredTimeout = 300 * time.Millisecond
-		c.scheduleFaults()
-	}
-	if c.recovery.start > 0 && c.now() > c.recovery.start+recoveryTimeout/2 && !c.finished {
-		c.finish(nil)
+	c.leaderSeen(term)
+	switch r := &c.recovery; {
+	case r.start == 0 || c.now() <= r.start+startDelay(len(c.members)) || c.finished: // members are still starting
+	case r.deposed == nil && len(c.members) >= 3:
+		c.depose(c.members[node.id], term)
+	case term > r.deposedTerm:
+		c.finish(c.checker.Violation())
 	}
 }
 
@@ -128,6 +200,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 func (c *cluster) replayStaleRequests() {
 	for i, call := range c.network.staleRequests {
 		if call.request.Term < c.checker.Term(call.to) {
+			c.recovery.replayed = true
 			c.after(startDelay(i), func() {
 				copied := *call
 				copied.isDuplicate = true
@@ -148,23 +221,19 @@ func (c *cluster) keepForReplay(sentCall *rpcCall) {
 	}
 }
 
-// reportNoLeader ends a run in which no leader was elected even before the first fault.
-func (c *cluster) reportNoLeader() {
-	f := &trace.Finding{
-		Property: "Liveness",
-		Summary: fmt.Sprintf("No member became leader in the first %.0f seconds, without any fault.",
-			firstLeaderTimeout.Seconds()),
+// explainNoLeader describes a run in which no leader was elected even before the first fault.
+func (c *cluster) explainNoLeader() *trace.Finding {
+	text := fmt.Sprintf("No member was elected in the first %.0f seconds, without any fault.", c.now().Seconds())
+	if c.lastRequest == 0 {
+		text += " No member has sent a request."
 	}
-	if c.network.callCount == 0 {
-		f.Summary += " No member has sent a request."
-	}
-	c.finish(f)
+	return &trace.Finding{Property: "Liveness", Summary: text}
 }
 
-// oldestStuckCall returns the oldest request whose handler has been blocked for more than half of recoveryTimeout, and
+// oldestStuckCall returns the oldest request whose handler has been blocked for more than half of the recovery, and
 // its arrival time. It returns nil if there is none.
 func (c *cluster) oldestStuckCall() (oldest *rpcCall, arrivalTime time.Duration) {
-	arrivalTime = c.now() - recoveryTimeout/2
+	arrivalTime = (c.recovery.start + c.now()) / 2
 	for _, m := range c.members {
 		if m.node == nil {
 			continue
@@ -178,16 +247,18 @@ func (c *cluster) oldestStuckCall() (oldest *rpcCall, arrivalTime time.Duration)
 	return oldest, arrivalTime
 }
 
-// explainNoProgress diagnoses a cluster that has not made progress within recoveryTimeout after all faults ended.
+// explainNoProgress diagnoses a cluster that has not made progress in time after all faults ended.
 func (c *cluster) explainNoProgress() *trace.Finding {
 	if f := c.checkHistory(); f != nil {
 		return f
 	}
-	text := "No new command was committed"
-	switch {
-	case c.recovery.targetIndex != math.MaxInt:
+	text, waited := "No new command was committed", c.now()-c.recovery.start
+	switch r := &c.recovery; {
+	case r.targetIndex != math.MaxInt:
 		late := slices.Sorted(maps.Keys(c.recovery.waitingFor))
 		text = fmt.Sprintf("Member %d has not caught up", late[0])
+	case r.deposed != nil && slices.Max(slices.Collect(maps.Keys(c.ledTerms))) <= r.deposedTerm:
+		text = fmt.Sprintf("Member %d, the leader, was stopped. No other member became leader", r.deposed.id)
 	case c.checker.Leader() < 0 || c.electionsOnly:
 		text = "No member became leader"
 	case len(c.clients) > 0:
@@ -196,7 +267,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	}
 	f := &trace.Finding{
 		Property: "Liveness",
-		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", recoveryTimeout.Seconds()),
+		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", waited.Seconds()),
 	}
 	switch pending, at := c.oldestStuckCall(); {
 	case pending != nil && pending.operation != nil:
@@ -216,7 +287,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		f.Rule = "A member handles requests at any time, even while it waits for replies or applies entries."
 		f.RuleSource = "Section 5.1"
 		f.Consequence = "Two members that wait for each other's replies wait forever."
-	case c.replayStale && c.lastCampaign < c.recovery.start:
+	case c.recovery.replayed && c.lastCampaign < c.recovery.start:
 		check.TimerAlwaysReset.Explain(f)
 		f.Notes = append(f.Notes, "The leader is down, stale requests keep arriving, and no member starts an election.")
 	default:

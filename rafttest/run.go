@@ -52,6 +52,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 		option(&s)
 	}
 	s.members = seedtest.Members(s.members)
+	s.noCrashes = s.noCrashes || testedPart < trace.Persistence
 	if plain := start; s.decode != nil {
 		start = func(n *Node) Raft {
 			n.cluster.post(n.id, func() { n.cluster.decode = s.decode }) // callbacks run before requests are read
@@ -83,12 +84,15 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		fmt.Fprintln(os.Stderr, formatFailure(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, plannedFaults))
 		os.Exit(1)
 	})
-	run, err := simulate(t, start, seed, plan, func(c *cluster) { c.noCrashes = s.noCrashes })
+	var c *cluster
+	run, err := simulate(t, start, seed, plan, func(made *cluster) { c, made.noCrashes = made, s.noCrashes })
 	if err != nil {
 		t.Fatal(err)
 	}
 	if run.Finding == nil {
-		logf(t, "Seed %d: no violation found in %v of virtual time.", seed, run.Length.Round(time.Millisecond))
+		length := run.Length.Round(time.Millisecond)
+		text := fmt.Sprintf("Seed %d: no violation found in %v of virtual time.", seed, length)
+		reportPass(t, text, c.finalCoverage())
 		return
 	}
 	reportFailure(t, run, len(plan.Faults))

@@ -36,8 +36,7 @@ type seedSearch struct {
 	firstViolation *trace.Run
 	// warnings holds, for each mistake, the run with the lowest seed that deviated from Figure 2 without a violation.
 	warnings []*trace.Run
-	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
-	electionsOnly bool
+	coverage trace.Coverage
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
 	dataRace      *trace.Finding
@@ -66,11 +65,8 @@ func (s *seedSearch) run() {
 		s.t.Errorf(
 			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
 			s.runs, s.undecidedRuns)
-	case s.electionsOnly:
-		logf(s.t, "%d runs: no violation found. Only elections were tested, because Start gives commands no index yet.",
-			s.runs)
 	default:
-		logf(s.t, "%d runs: no violation found.", s.runs)
+		reportPass(s.t, fmt.Sprintf("%d runs: no violation found.", s.runs), s.coverage)
 	}
 }
 
@@ -84,7 +80,7 @@ func (s *seedSearch) runBatch(t workerTask) {
 		r := s.spawnWorker(t)
 		s.mu.Lock()
 		s.runs += r.runs
-		s.electionsOnly = s.electionsOnly || r.electionsOnly
+		s.coverage.Add(r.coverage)
 		s.undecidedRuns += r.undecidedRuns
 		for _, run := range r.failures {
 			s.addFailure(run)
@@ -237,7 +233,7 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run) {
 	if *jsonFlag == "" {
 		return
 	}
-	r := trace.Result{Test: s.t.Name(), Runs: s.runs, SetupError: s.setupError}
+	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Coverage: s.coverage, SetupError: s.setupError}
 	if failedRun != nil {
 		run := *failedRun
 		run.Events = nil

@@ -45,8 +45,8 @@ type workerRecord struct {
 	Stall *trace.Finding `json:",omitempty"`
 	// Run is the full trace. It is set only if the run failed.
 	Run *trace.Run `json:",omitempty"`
-	// ElectionsOnly is set if the run tested only elections, not replication.
-	ElectionsOnly bool `json:",omitempty"`
+	// Coverage is what the run has exercised.
+	Coverage trace.Coverage `json:",omitzero"`
 	// Undecided is set if the linearizability checker ran out of budget.
 	Undecided bool `json:",omitempty"`
 	// SetupError is set if the Raft can't be started at all.
@@ -95,7 +95,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			write(workerRecord{SetupError: err.Error()})
 			return nil, false
 		}
-		l := workerRecord{Seed: seed, ElectionsOnly: c.electionsOnly, Undecided: c.undecided}
+		l := workerRecord{Seed: seed, Coverage: c.finalCoverage(), Undecided: c.undecided}
 		if run.Finding != nil && (!run.Finding.DeviationOnly || seed < task.To) { // a follow-up's warning is not new
 			l.Run = run
 		}
@@ -161,8 +161,7 @@ type workerResults struct {
 	nextSeed uint64
 	// setupError is set if the Raft or the worker can't be started at all.
 	setupError string
-	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
-	electionsOnly bool
+	coverage   trace.Coverage
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
 	// dataRace is the first report of the race detector, or nil.
@@ -192,7 +191,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			run.Finding = l.Stall
 		default:
 			r.runs++
-			r.electionsOnly = r.electionsOnly || l.ElectionsOnly
+			r.coverage.Add(l.Coverage)
 			if l.Undecided {
 				r.undecidedRuns++
 			}

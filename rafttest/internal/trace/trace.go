@@ -188,10 +188,14 @@ type Result struct {
 	Test string
 	// Runs is the number of seeds that were run.
 	Runs int
+	// Coverage says what these runs have exercised and checked.
+	Coverage Coverage
 	// Failure is the failed run that the test reported, without its events. It is nil if no run failed.
 	Failure *Run `json:"Found"`
 	// Warnings holds a run, without its events, for each kind of deviation from Figure 2. It is empty if a run failed.
 	Warnings []Run `json:",omitempty"`
+	// Untestable says why the Raft could not be tested, although it may be correct. Failure is nil then.
+	Untestable string
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:"Problem"`
 }

@@ -1,0 +1,79 @@
+package rafttest
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// testedPart is the value of -castaway.part. Later parts of the Raft may be unfinished, and are not used.
+var testedPart = trace.Service
+
+func init() {
+	flag.Var(&testedPart, "castaway.part", "rafttest: test only up to this `part`: elections, log or persistence")
+}
+
+// noteUnreadable remembers why m, the request or the reply of an RPC between members, could not be read.
+func (c *cluster) noteUnreadable(m *message.Message) {
+	if m.Problem != "" && !slices.Contains(c.coverage.Unreadable, m.Problem) {
+		c.coverage.Unreadable = append(c.coverage.Unreadable, m.Problem)
+	}
+}
+
+// countSnapshot counts the snapshot on m's disk if it is new. A call of Snapshot proves nothing: it may be a stub.
+func (c *cluster) countSnapshot(m *member) {
+	if m.raft == nil || c.snapshotEvery == 0 {
+		return
+	}
+	if _, snapshot := m.persistedState(); len(snapshot) > 0 && !bytes.Equal(snapshot, m.snapshot) {
+		m.snapshot = snapshot
+		c.coverage.SnapshotsTaken++
+	}
+}
+
+// finalCoverage returns the coverage of a finished run.
+func (c *cluster) finalCoverage() (all trace.Coverage) {
+	all.Add(c.coverage)
+	all.Elections, all.Commits, all.Operations = len(c.ledTerms), len(c.appliedHashes), len(c.history)
+	all.VotesFollowed, all.LogsFollowed = c.checker.Followed()
+	return all
+}
+
+// reportPass prints headline, and what the runs have and have not checked.
+func reportPass(t *testing.T, headline string, c trace.Coverage) {
+	work := fmt.Sprint(c.Commits, " commits")
+	if c.Operations > 0 {
+		work = fmt.Sprint(c.Operations, " operations of clients")
+	}
+	text := fmt.Sprintf("%s\nChecked: %s.\nExercised: %d elections, %s, %d restarts, %d snapshots taken, %d installed.",
+		headline, strings.Join(c.Checked(), ", "), c.Elections, work, c.Restarts, c.SnapshotsTaken,
+		c.SnapshotsInstalled)
+	gaps := append(c.Unexercised(testedPart), c.Unobserved()...)
+	if testedPart < trace.Snapshots {
+		gaps = append(gaps, "the later parts of the lab, because of -castaway.part="+testedPart.String())
+	}
+	for _, gap := range gaps {
+		text += "\nNot checked: " + gap + "."
+	}
+	if len(c.Unreadable) > 0 {
+		text += "\nDeclare the fields of these messages with rafttest.Decode."
+	}
+	if len(gaps) == 0 || testing.Verbose() || *jsonFlag != "" {
+		logf(t, "%s", text)
+		return
+	}
+	// Without -v, the log of a test that passes is dropped. "go test PACKAGE" drops its standard output, too.
+	out := os.Stdout
+	if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+		defer func() { _ = terminal.Close() }()
+		out = terminal
+	}
+	_, _ = fmt.Fprintf(out, "%s: %s\n", t.Name(), text)
+}

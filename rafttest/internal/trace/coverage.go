@@ -1,0 +1,100 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Part is a stage of a Raft lab. Each part includes those before it. A *Part is a flag.Value.
+type Part int
+
+// The parts of a lab. Service is the key-value service on top of the Raft.
+const (
+	Elections Part = iota
+	Log
+	Persistence
+	Snapshots
+	Service
+)
+
+var partNames = []string{"elections", "log", "persistence", "snapshots", "service"}
+
+func (p Part) String() string { return partNames[p] }
+
+// Set selects the part with the given name.
+func (p *Part) Set(name string) error {
+	i := slices.Index(partNames, name)
+	if i < 0 {
+		return fmt.Errorf("the parts are %s", strings.Join(partNames, ", "))
+	}
+	*p = Part(i)
+	return nil
+}
+
+// Coverage says what happened in one or more runs, and so what a pass is worth.
+type Coverage struct {
+	// Elections counts the terms that had a leader, and Operations those of a key-value service's clients.
+	Elections, Commits, Restarts, SnapshotsTaken, SnapshotsInstalled, Operations int
+	// VotesFollowed and LogsFollowed are set if the checker could reconstruct votes and logs from the messages.
+	VotesFollowed, LogsFollowed bool
+	// Unreadable says which messages could not be read, and why. Add sorts it.
+	Unreadable []string
+}
+
+// Add adds the coverage of further runs.
+func (c *Coverage) Add(o Coverage) {
+	*c = Coverage{
+		c.Elections + o.Elections, c.Commits + o.Commits, c.Restarts + o.Restarts, c.SnapshotsTaken + o.SnapshotsTaken,
+		c.SnapshotsInstalled + o.SnapshotsInstalled, c.Operations + o.Operations,
+		c.VotesFollowed || o.VotesFollowed, c.LogsFollowed || o.LogsFollowed,
+		slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable)))),
+	}
+}
+
+// Unexercised says which parts of a Raft, up to the required one, the runs have not exercised, and why.
+func (c *Coverage) Unexercised(required Part) (list []string) {
+	if c.Commits+c.Operations == 0 && required >= Log {
+		return []string{"the log, its persistence and snapshots, because no command got an index"}
+	}
+	if c.Restarts == 0 && required >= Persistence {
+		list = append(list, "persistence, because no member was restarted (NoCrashes turns that off)")
+	}
+	switch {
+	case required < Snapshots || c.SnapshotsInstalled > 0:
+	case c.SnapshotsTaken == 0:
+		list = append(list, "snapshots, because no member has saved one")
+	default:
+		list = append(list, "the installation of snapshots, because no member has needed one")
+	}
+	return list
+}
+
+// Unobserved says which checks were off or incomplete because messages could not be read.
+func (c *Coverage) Unobserved() (list []string) {
+	if !c.VotesFollowed {
+		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
+	}
+	if !c.LogsFollowed && c.Commits > 0 {
+		list = append(list, "LogMatching, LeaderCompleteness and LeaderAppendOnly, because no log could be read")
+	}
+	for _, problem := range c.Unreadable {
+		list = append(list, "the content of some messages, because "+problem)
+	}
+	return list
+}
+
+// Checked lists the properties that the runs have checked.
+func (c *Coverage) Checked() []string {
+	list := []string{"Liveness"}
+	add := func(checked bool, names ...string) {
+		if checked {
+			list = append(list, names...)
+		}
+	}
+	add(c.Elections > 0, "ElectionSafety")
+	add(c.Commits > 0 && c.LogsFollowed, "LogMatching", "LeaderCompleteness", "LeaderAppendOnly")
+	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
+	add(c.Operations > 0, "Linearizability")
+	return list
+}
