@@ -46,8 +46,8 @@ func (c *cluster) finalCoverage() (all trace.Coverage) {
 	return all
 }
 
-// reportPass prints headline, and what the runs have and have not checked.
-func reportPass(t *testing.T, headline string, c trace.Coverage) {
+// reportPass prints headline, what the runs have and have not checked, and the number of warnings.
+func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 	work := fmt.Sprint(c.Commits, " commits")
 	if c.Operations > 0 {
 		work = fmt.Sprint(c.Operations, " operations of clients")
@@ -65,7 +65,10 @@ func reportPass(t *testing.T, headline string, c trace.Coverage) {
 	if len(c.Unreadable) > 0 {
 		text += "\nDeclare the fields of these messages with rafttest.Decode."
 	}
-	if len(gaps) == 0 || testing.Verbose() || *jsonFlag != "" {
+	if warnings > 0 {
+		text += fmt.Sprintf("\nWarnings: %d. The flag -v shows them.", warnings)
+	}
+	if len(gaps)+warnings == 0 || testing.Verbose() || *jsonFlag != "" {
 		logf(t, "%s", text)
 		return
 	}

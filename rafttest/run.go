@@ -92,7 +92,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	if run.Finding == nil {
 		length := run.Length.Round(time.Millisecond)
 		text := fmt.Sprintf("Seed %d: no violation found in %v of virtual time.", seed, length)
-		reportPass(t, text, c.finalCoverage())
+		reportPass(t, text, c.finalCoverage(), 0)
 		return
 	}
 	reportFailure(t, run, len(plan.Faults))

@@ -66,7 +66,7 @@ func (s *seedSearch) run() {
 			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
 			s.runs, s.undecidedRuns)
 	default:
-		reportPass(s.t, fmt.Sprintf("%d runs: no violation found.", s.runs), s.coverage)
+		reportPass(s.t, fmt.Sprintf("%d runs: no violation found.", s.runs), s.coverage, len(s.warnings))
 	}
 }
 

@@ -13,10 +13,11 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/tail"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// defaultTest is the source of the test file that is added to each submission unless -test is given. It tests the
-// function Make of MIT's labs; %s is the package name.
+// defaultTest is the source of the test file that is added to each submission unless -test is given. The first %s
+// is the package name, and the second the call of an adapter for MIT's labs.
 const defaultTest = `package %s
 
 import (
@@ -25,7 +26,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
-func TestCastaway(t *testing.T) { rafttest.Run(t, rafttest.Labrpc(Make)) }
+func TestCastaway(t *testing.T) { rafttest.Run(t, rafttest.%s) }
 `
 
 const (
@@ -40,7 +41,8 @@ const (
 // own tests. A workspace adds rafttest to the module, which keeps its own version of the language.
 func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program string, output []byte, err error) {
 	test := filepath.Join(dir, "castaway_test.go")
-	text := fmt.Appendf(nil, defaultTest, r.name)
+	_, adapter := g.entryPoints()
+	text := fmt.Appendf(nil, defaultTest, r.name, adapter)
 	if g.test != "" {
 		if text, err = os.ReadFile(g.test); err != nil {
 			return "", nil, err
@@ -69,8 +71,8 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		return "", nil, err
 	}
 	program = filepath.Join(dir, "raft.test")
-	cmd := limitedCommand(ctx, "go", "test", "-c", "-mod=readonly", "-ldflags=-w", "-overlay",
-		filepath.Join(dir, "overlay.json"), "-o", program, ".")
+	cmd := limitedCommand(ctx, "go", "test", "-c", "-vet=off", "-mod=readonly", "-ldflags=-w",
+		"-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
 	cmd.Dir = r.dir
 	cmd.Env = append(os.Environ(), "GOWORK="+work)
 	output, err = runAndCapture(cmd)
@@ -78,6 +80,24 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		return "", output, nil
 	}
 	return program, nil, err
+}
+
+// entryPoints returns the lab's function that starts a member for the required part, and how the test calls it.
+func (g *grader) entryPoints() (constructor, adapter string) {
+	if g.part == trace.Service {
+		return "StartKVServer", "LabKV(StartKVServer, MakeClerk)"
+	}
+	return "Make", "Labrpc(Make)"
+}
+
+// hasCompileError reports whether the compiler rejects the submission even without the test. A module that can't be
+// downloaded is no such error. It must be called after build, with the same dir.
+func hasCompileError(ctx context.Context, r raftPackage, dir string) bool {
+	cmd := limitedCommand(ctx, "go", "build", "-mod=readonly", "-o", os.DevNull, ".")
+	cmd.Dir = r.dir
+	cmd.Env = append(os.Environ(), "GOWORK="+filepath.Join(dir, "go.work"))
+	output, err := runAndCapture(cmd)
+	return err != nil && strings.Contains("\n"+string(output), "\n# ") // the go command's heading for compiler output
 }
 
 // runAndCapture runs a command, kills any processes that it leaves behind, and returns the end of its output.

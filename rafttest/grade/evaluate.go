@@ -32,16 +32,28 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 			return outcome{}, err
 		}
 		if err := unpack(s.path, root); err != nil {
-			return buildFailure("The archive can't be read: "+err.Error()+".", ""), nil
+			return untestable("The archive can't be read: "+err.Error()+".", ""), nil
 		}
 	}
 	root, err := realPath(root)
 	if err != nil {
 		return outcome{}, err
 	}
-	raft, err := findRaft(root, g.pkg)
+	constructor, _ := g.entryPoints()
+	raft, err := findRaft(root, g.pkg, constructor)
 	if err != nil {
-		return buildFailure("There is nothing to test: "+err.Error()+".", ""), nil
+		return untestable("There is nothing to test: "+err.Error()+".", ""), nil
+	}
+	if raft.module == "" {
+		src := root
+		if raft.dir != root {
+			src = filepath.Dir(raft.dir)
+		}
+		root = filepath.Join(dir, "module")
+		if err := copyAsModule(src, root); err != nil {
+			return untestable("The files can't be copied: "+err.Error()+".", ""), nil
+		}
+		raft.module, raft.dir = root, root+strings.TrimPrefix(raft.dir, src)
 	}
 	program, output, err := g.build(ctx, raft, dir)
 	switch {
@@ -51,7 +63,11 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		return outcome{}, err
 	case program == "":
 		text := strings.ReplaceAll(string(output), root+string(filepath.Separator), "")
-		return buildFailure(firstError(text), text), nil
+		if !hasCompileError(ctx, raft, dir) {
+			return untestable(firstError(text), text), nil
+		}
+		f := &trace.Finding{Summary: firstError(text), Mistake: "the program does not compile"}
+		return fallbackOutcome(resultFailed, 0, f, []byte(text)), nil
 	}
 	return g.runTest(ctx, program, dir)
 }
@@ -63,7 +79,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return outcome{}, err
 	}
 	result, page := filepath.Join(dir, "result.json"), filepath.Join(dir, "page.html")
-	cmd := limitedCommand(ctx, program, "-test.failfast",
+	cmd := limitedCommand(ctx, program, "-test.failfast", "-castaway.part="+g.part.String(),
 		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
 	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
@@ -83,15 +99,15 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return g.timeoutOutcome(output), nil
 	}
 	r, err := readResult(result)
+	text, _ := os.ReadFile(page) // the row is useful even without a report
 	switch {
-	case err == nil && r.SetupError != "":
-		return buildFailure(r.SetupError, ""), nil
+	case err == nil && r.SetupError+r.Untestable != "":
+		return untestable(cmp.Or(r.SetupError, r.Untestable), ""), nil
 	case err != nil, r.Runs == 0, r.Failure == nil && failed != nil: // the test binary crashed or exited early
 		return fallbackOutcome(resultFailed, r.Runs, failure.Crash(output), output), nil
 	case r.Failure == nil:
-		return outcome{row: row{Result: resultPassed, Runs: r.Runs}}, nil
+		return outcome{g.passRow(r), text}, nil
 	}
-	text, _ := os.ReadFile(page) // the row is useful even without a report
 	return outcome{failureRow(r), text}, nil
 }
 
@@ -110,8 +126,31 @@ func readResult(name string) (all trace.Result, err error) {
 			return all, err
 		}
 		all.Runs += r.Runs
-		all.Failure, all.SetupError = r.Failure, r.SetupError
+		all.Coverage.Add(r.Coverage)
+		all.Warnings = append(all.Warnings, r.Warnings...)
+		all.Failure, all.SetupError, all.Untestable = r.Failure, r.SetupError, r.Untestable
 	}
+}
+
+// passRow converts r, in which no run has failed, to a row of results.csv.
+func (g *grader) passRow(r trace.Result) row {
+	x := row{Result: resultPassed, Runs: r.Runs}
+	missing := r.Coverage.Unexercised(g.part)
+	if g.part == trace.Service && r.Coverage.Operations == 0 {
+		missing = append(missing, "the service, because the test has no clients")
+	}
+	if len(missing) > 0 {
+		x.Result = resultIncomplete
+	}
+	var remarks []string
+	for _, gap := range append(missing, r.Coverage.Unobserved()...) {
+		remarks = append(remarks, "Not checked: "+gap+".")
+	}
+	for _, w := range r.Warnings {
+		remarks = append(remarks, fmt.Sprintf("Warning (seed %d): %s", w.Seed, w.Finding.Summary))
+	}
+	x.Remark = strings.Join(remarks, " ")
+	return x
 }
 
 // failureRow converts r, the result of a failed test, to a row of results.csv. r.Failure must not be nil.
@@ -121,9 +160,6 @@ func failureRow(r trace.Result) row {
 		Result: resultFailed, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary,
 		Seed: strconv.FormatUint(r.Failure.Seed, 10), Runs: r.Runs,
 	}
-	if f.DeviationOnly {
-		x.Result = resultDeviates
-	}
 	var numbers []string
 	for _, f := range r.Failure.Faults {
 		numbers = append(numbers, strconv.Itoa(f.Number))
@@ -132,10 +168,10 @@ func failureRow(r trace.Result) row {
 	return x
 }
 
-// buildFailure returns the outcome of a submission that can't be built or started. summary gives the reason in one
-// sentence, and output is the compiler's output, if any.
-func buildFailure(summary, output string) outcome {
-	return fallbackOutcome(resultBuildFailed, 0, &trace.Finding{Summary: summary}, []byte(output))
+// untestable returns the outcome of a submission that the test can't run, although it may be correct. summary gives
+// the reason in one sentence, and output is the go command's output, if any.
+func untestable(summary, output string) outcome {
+	return fallbackOutcome(resultUntestable, 0, &trace.Finding{Summary: summary}, []byte(output))
 }
 
 // timeoutOutcome returns the outcome of a submission that timed out. output holds the test's goroutine dump, or is nil
@@ -145,11 +181,11 @@ func (g *grader) timeoutOutcome(output []byte) outcome {
 	if f == nil {
 		f = &trace.Finding{Summary: fmt.Sprintf("There is no result after %v.", g.timeout)}
 	}
-	return fallbackOutcome(resultTimedOut, 0, f, nil)
+	return fallbackOutcome(resultUntestable, 0, f, nil)
 }
 
 // fallbackOutcome returns the outcome of a submission whose test wrote no HTML report, with a minimal report of f and
-// output. result is a value of the result column, such as resultTimedOut.
+// output. result is a value of the result column, such as resultFailed.
 func fallbackOutcome(result string, runs int, f *trace.Finding, output []byte) outcome {
 	r := row{Result: result, Property: f.Property, Mistake: f.Mistake, Sentence: f.Summary, Runs: runs}
 	return outcome{r, fallbackReport(r, f, output)}

@@ -128,10 +128,10 @@ func TestGrade(t *testing.T) {
 		{ID: "Zoë [7], B.Sc.", Result: resultPassed, Runs: 5},
 		{ID: "bob", Result: resultFailed, Property: "Liveness", Mistake: "the election timer is reset by every request", Seed: "2"},
 		{ID: "carol", Result: resultFailed, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
-		{ID: "dan", Result: resultBuildFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
+		{ID: "dan", Result: resultFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
 		{ID: "eve", Result: resultFailed, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},
 		{ID: "frank", Result: resultFailed, Property: "NoPanic", Sentence: "init() panics: not today."},
-		{ID: "grace", Result: resultBuildFailed, Sentence: "There is nothing to test: no package has the labs' function Make."},
+		{ID: "grace", Result: resultUntestable, Sentence: "There is nothing to test: no package has the labs' function Make."},
 	} {
 		got := rows[want.ID]
 		if got.Result != want.Result || got.Property != want.Property || got.Seed != want.Seed && want.Seed != "" ||
@@ -162,7 +162,7 @@ func TestGrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	test := filepath.Join(t.TempDir(), "my_test.go")
-	if err := os.WriteFile(test, fmt.Appendf(nil, defaultTest, "mutex"), 0o600); err != nil {
+	if err := os.WriteFile(test, fmt.Appendf(nil, defaultTest, "mutex", "Labrpc(Make)"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	again := grade(t, out, append([]string{"-test", test, "-package", "rafts/mutex"}, submissions...)...)
@@ -173,6 +173,25 @@ func TestGrade(t *testing.T) {
 	carol.Seconds = rows["carol"].Seconds
 	if carol != rows["carol"] {
 		t.Errorf("the same submission has another result:\n%+v\n%+v", rows["carol"], carol)
+	}
+}
+
+// A submission is incomplete if it lacks a required part, and is not blamed for a part that is not required.
+func TestParts(t *testing.T) {
+	goOffline(t)
+	dir := t.TempDir()
+	const snapshot = "func (rf *Raft) Snapshot(index int, snapshot []byte) {"
+	writeSubmission(t, dir+"/stub", snapshot, snapshot+"\nreturn") // go vet would reject it
+	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`)
+	writeSubmission(t, dir+"/download", `"slices"`, `"slices"; _ "example.com/missing"`)
+	for _, c := range []struct{ id, part, result, remark string }{
+		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member has saved one."},
+		{"panics", "persistence", resultPassed, ""},
+		{"download", "log", resultUntestable, ""},
+	} {
+		if got := grade(t, t.TempDir(), "-part", c.part, dir+"/"+c.id)[c.id]; got.Result != c.result || got.Remark != c.remark {
+			t.Errorf("got %+v, want %+v", got, c)
+		}
 	}
 }
 
@@ -187,7 +206,7 @@ func TestTimeout(t *testing.T) {
 	goOffline(t)
 	dir := t.TempDir()
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
-	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != resultTimedOut {
+	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != resultUntestable {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -210,7 +229,7 @@ func TestInterrupt(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("run returned %v", err)
 	}
-	if rows := rowsOf(t, out); len(rows) != 1 || rows["grace"].Result != resultBuildFailed {
+	if rows := rowsOf(t, out); len(rows) != 1 || rows["grace"].Result != resultUntestable {
 		t.Errorf("the table has %v", rows)
 	}
 }

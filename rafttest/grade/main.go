@@ -18,6 +18,8 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 func main() {
@@ -40,18 +42,20 @@ func main() {
 // options holds the values of the command-line flags.
 type options struct {
 	test, pkg, out string
+	part           trace.Part
 	runs, parallel int
 	timeout        time.Duration
 }
 
 // run parses the command-line arguments args and grades the submissions that they name.
 func run(ctx context.Context, args []string, stdout io.Writer) error {
-	var o options
+	o := options{part: trace.Snapshots}
 	flags := flag.NewFlagSet("grade", flag.ContinueOnError)
 	flags.StringVar(&o.test, "test", "",
 		"the `file` with the test that calls rafttest.Run (default: a test of the function Make of MIT's labs)")
 	flags.StringVar(&o.pkg, "package", "",
 		"the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
+	flags.Var(&o.part, "part", "the last required `part` of the lab: elections, log, persistence, snapshots or service")
 	flags.StringVar(&o.out, "out", "grades", "the `directory` for the results")
 	flags.IntVar(&o.runs, "runs", 500, "test each submission with this `number` of seeds")
 	flags.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "test this `number` of submissions at the same time")
@@ -59,7 +63,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	flags.Usage = func() {
 		_, _ = fmt.Fprint(flags.Output(),
 			"Usage: grade [flags] SUBMISSION…\n\n",
-			"Each submission is a directory, a .zip or a .tar.gz with a Go module.\n\n")
+			"Each submission is a directory, a .zip or a .tar.gz.\n\n")
 		flags.PrintDefaults()
 	}
 	if err := flags.Parse(args); err != nil {

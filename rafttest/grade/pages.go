@@ -12,10 +12,10 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// formatResultCounts formats the number of submissions with each result: "passed: 131, broken: 48, timed out: 2".
+// formatResultCounts formats the number of submissions with each result: "passed: 131, failed: 48, incomplete: 2".
 func formatResultCounts(rows []row) string {
 	var parts []string
-	for _, result := range []string{resultPassed, resultFailed, resultDeviates, resultBuildFailed, resultTimedOut} {
+	for _, result := range []string{resultPassed, resultFailed, resultIncomplete, resultUntestable} {
 		n := 0
 		for _, r := range rows {
 			if r.Result == result {
@@ -75,7 +75,7 @@ func writeIndex(name string, rows []row) error {
 	for _, r := range rows {
 		w.Printf("<tr><td>")
 		writeLink(w, r)
-		w.Printf("<td>%s<td>%s<td>%s\n", r.Result, r.Mistake, r.Sentence)
+		w.Printf("<td>%s<td>%s<td>%s\n", r.Result, r.Mistake, cmp.Or(r.Sentence, r.Remark))
 	}
 	w.Printf("</table>\n")
 	return os.WriteFile(name, []byte(w.String()), 0o644)

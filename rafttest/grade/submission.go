@@ -50,7 +50,7 @@ func listSubmissions(paths []string) ([]submission, error) {
 
 // raftPackage is the package of a submission that contains the Raft.
 type raftPackage struct {
-	// module is the directory that contains the submission's go.mod.
+	// module is the directory that contains the submission's go.mod. It is empty if there is none.
 	module string
 	// dir is the directory of the package to test.
 	dir string
@@ -58,17 +58,20 @@ type raftPackage struct {
 	name string
 }
 
-// makeFuncPattern matches the declaration of Make, the Raft constructor in MIT's labs.
-var makeFuncPattern = regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`)
+// constructors match the declarations of the functions that start a Raft and a replicated service in MIT's labs.
+var constructors = map[string]*regexp.Regexp{
+	"Make":          regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`),
+	"StartKVServer": regexp.MustCompile(`(?m)^func StartKVServer\([^)]*\bmaxraftstate\b`),
+}
 
 // findRaft locates the package to test in the submission at root. pkg is its directory relative to root; if pkg is
-// empty, findRaft searches for the Raft constructor Make of MIT's labs.
-func findRaft(root, pkg string) (raftPackage, error) {
+// empty, findRaft searches for the function named constructor.
+func findRaft(root, pkg, constructor string) (raftPackage, error) {
 	files, err := goFiles(filepath.Join(root, pkg), false)
 	missing := "there is no Go file in " + pkg
 	if pkg == "" {
-		files, err = findFilesWithMake(root)
-		missing = "no package has the labs' function Make"
+		files, err = findFiles(root, constructors[constructor])
+		missing = "no package has the labs' function " + constructor
 	}
 	if err != nil {
 		return raftPackage{}, err
@@ -79,8 +82,8 @@ func findRaft(root, pkg string) (raftPackage, error) {
 	r := raftPackage{dir: filepath.Dir(files[0])}
 	for _, file := range files {
 		if dir := filepath.Dir(file); dir != r.dir {
-			return r, fmt.Errorf("there is a function Make in %s and in %s",
-				displayPath(r.dir, root), displayPath(dir, root))
+			return r, fmt.Errorf("there is a function %s in %s and in %s",
+				constructor, displayPath(r.dir, root), displayPath(dir, root))
 		}
 	}
 	source, err := parser.ParseFile(token.NewFileSet(), files[0], nil, parser.PackageClauseOnly)
@@ -93,7 +96,8 @@ func findRaft(root, pkg string) (raftPackage, error) {
 			return r, nil
 		}
 		if r.module == root {
-			return r, fmt.Errorf("there is no go.mod for the package in %s", displayPath(r.dir, root))
+			r.module = ""
+			return r, nil
 		}
 	}
 }
@@ -109,8 +113,8 @@ func goFiles(dir string, tests bool) (files []string, err error) {
 	return files, err
 }
 
-// findFilesWithMake returns the Go files below root that declare Make, the Raft constructor in MIT's labs.
-func findFilesWithMake(root string) (files []string, err error) {
+// findFiles returns the Go files below root that match pattern.
+func findFiles(root string, pattern *regexp.Regexp) (files []string, err error) {
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		name := entry.Name()
 		switch {
@@ -122,7 +126,7 @@ func findFilesWithMake(root string) (files []string, err error) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
-		if makeFuncPattern.Match(text) {
+		if pattern.Match(text) {
 			files = append(files, path)
 		}
 		return err

@@ -5,9 +5,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestUnpack(t *testing.T) {
@@ -84,6 +87,31 @@ func packTar(t *testing.T, files ...string) []byte {
 		t.Fatal(err)
 	}
 	return text.Bytes()
+}
+
+func TestCopyAsModule(t *testing.T) {
+	const imports = `package raft
+
+import "labrpc"
+import (
+	old "../labrpc"
+	"example.com/me/labrpc" // a comment
+	"net/rpc"
+	"log"
+)
+
+var name = "labrpc"
+`
+	src, dst := t.TempDir(), filepath.Join(t.TempDir(), "module")
+	files := fstest.MapFS{"raft/raft.go": {Data: []byte(imports)}, "labrpc/a.go": {}, "rpc/a.go": {}, "log/1.txt": {}}
+	if err := errors.Join(os.CopyFS(src, files), copyAsModule(src, dst)); err != nil {
+		t.Fatal(err)
+	}
+	want := strings.NewReplacer(`import "labrpc`, `import "lab/labrpc`, "../", "lab/", "example.com/me/", "lab/").Replace(imports)
+	got := readTree(t, dst)
+	if raft := got[filepath.Join(dst, "raft", "raft.go")]; raft != want || got[filepath.Join(dst, "go.mod")] == "" {
+		t.Errorf("got %q, want a go.mod and %q", got, want)
+	}
 }
 
 func TestList(t *testing.T) {

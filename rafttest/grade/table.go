@@ -15,11 +15,10 @@ import (
 
 // The values of the column "result" in results.csv.
 const (
-	resultPassed      = "passed"
-	resultFailed      = "broken"
-	resultDeviates    = "differs"
-	resultBuildFailed = "does not build"
-	resultTimedOut    = "timed out"
+	resultPassed     = "passed"
+	resultFailed     = "failed"
+	resultIncomplete = "incomplete"
+	resultUntestable = "could not be tested"
 )
 
 // row is the line of results.csv for one submission.
@@ -34,10 +33,14 @@ type row struct {
 	Seconds      float64
 	// Page is the file name of the HTML report, or empty.
 	Page string
+	// Remark has the warnings about a submission that has not failed, and says what was not checked.
+	Remark string
 }
 
 // columns is the header row of results.csv.
-var columns = []string{"id", "result", "property", "mistake", "sentence", "seed", "faults", "runs", "seconds", "page"}
+var columns = []string{
+	"id", "result", "property", "mistake", "sentence", "seed", "faults", "runs", "seconds", "page", "remark",
+}
 
 // fields returns r as a CSV record, in the order of columns.
 func (r *row) fields() []string {
@@ -51,30 +54,26 @@ func (r *row) fields() []string {
 		r.Faults,
 		strconv.Itoa(r.Runs),
 		fmt.Sprintf("%.1f", r.Seconds), r.Page,
+		sanitizeCell(r.Remark),
 	}
 }
 
 // groupName returns the heading under which index.html groups this row: usually the likely mistake, or "" if the
-// submission passed.
+// submission has not failed.
 func (r *row) groupName() string {
 	switch {
-	case r.Result == resultPassed:
+	case r.Result != resultFailed:
 		return ""
 	case r.Mistake != "":
 		return r.Mistake
-	case r.Property != "":
-		return r.Property + " is violated"
 	default:
-		return "the program " + r.Result
+		return r.Property + " is violated"
 	}
 }
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.
 func (r *row) formatResult() string {
-	if r.Result == resultPassed || r.Result == resultTimedOut {
-		return r.Result
-	}
-	return r.Result + ": " + cmp.Or(r.Mistake, r.Sentence)
+	return strings.TrimSuffix(r.Result+": "+cmp.Or(r.Mistake, r.Sentence, r.Remark), ": ")
 }
 
 // parseRow parses one record of results.csv.
@@ -82,7 +81,7 @@ func parseRow(fields []string) (r row, err error) {
 	for i, f := range []*string{&r.ID, &r.Result, &r.Property, &r.Mistake, &r.Sentence, &r.Seed, &r.Faults} {
 		*f = fields[i]
 	}
-	r.Page = fields[9]
+	r.Page, r.Remark = fields[9], fields[10]
 	r.Runs, err = strconv.Atoi(fields[7])
 	if err != nil {
 		return r, err
