@@ -107,12 +107,12 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
 	for _, f := range plan.Faults {
+		if testedPart < trace.Snapshots && (f.Action == faults.Snapshots || f.Action == faults.QueryOnApply) {
+			continue // until then, the lab's state machine never calls the Raft
+		}
 		text := ""
 		switch f.Action {
 		case faults.Snapshots:
-			if testedPart < trace.Snapshots {
-				continue
-			}
 			c.snapshotEvery = int(f.Strength)
 			text = fmt.Sprintf("state machines take a snapshot after every %d entries", c.snapshotEvery)
 			if c.snapshotEvery == 1 {

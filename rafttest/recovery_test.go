@@ -203,8 +203,10 @@ func TestCoverage(t *testing.T) {
 		{"complete", Labrpc(mutex.Make), false, 9, nil},
 		{"no crashes", Labrpc(mutex.Make), true, 9, []string{"persistence"}},
 		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 3, nil},
-		{"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,
-			[]string{"no command got an index", "rules for votes", "Heartbeat has no field for prevLogIndex"}},
+		{
+			"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,
+			[]string{"no command got an index", "rules for votes", "Heartbeat has no field for prevLogIndex"},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c, f := runSeeds(t, test.start, 4, test.noCrashes)

@@ -182,7 +182,7 @@ func TestParts(t *testing.T) {
 	dir := t.TempDir()
 	const snapshot = "func (rf *Raft) Snapshot(index int, snapshot []byte) {"
 	writeSubmission(t, dir+"/stub", snapshot, snapshot+"\nreturn") // go vet would reject it
-	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`)
+	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`, "rafts.None", "rafts.ApplyUnderLock")
 	writeSubmission(t, dir+"/download", `"slices"`, `"slices"; _ "example.com/missing"`)
 	for _, c := range []struct{ id, part, result, remark string }{
 		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member has saved one."},
