@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/rafttest/internal/drive"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -20,6 +21,8 @@ type member struct {
 	// state and snapshot hold the contents of the disk while the member is down.
 	state, snapshot []byte
 	incarnation     int
+	// coreDisk is used only if Drive starts the member.
+	coreDisk drive.Disk
 }
 
 // boot starts or restarts m from its persisted state. It does nothing if m is running.

@@ -58,18 +58,25 @@ func (n *Node) Members() int { return len(n.cluster.members) }
 // returns false if no reply came: the request or the reply was lost, or the other member has crashed. Arguments and
 // replies are encoded with encoding/gob, so that only exported fields arrive.
 func (n *Node) Call(peer int, method string, args, reply any) bool {
+	return n.prepare(peer, method, args)(reply)
+}
+
+// prepare encodes args, which may change afterwards, and returns the rest of Call.
+func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 	data, err := gobEncode(args)
 	if err != nil {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
-	encodedReply, ok := n.callEncoded(peer, method, data)
-	if !ok {
-		return false
+	return func(reply any) bool {
+		encodedReply, ok := n.callEncoded(peer, method, data)
+		if !ok {
+			return false
+		}
+		if err := gobDecode(encodedReply, reply); err != nil {
+			panic(fmt.Sprintf("rafttest: the reply of %s can't be read: %v", method, err))
+		}
+		return true
 	}
-	if err := gobDecode(encodedReply, reply); err != nil {
-		panic(fmt.Sprintf("rafttest: the reply of %s can't be read: %v", method, err))
-	}
-	return true
 }
 
 // Client returns a client of net/rpc for another member. A call without a reply returns an error.

@@ -50,8 +50,9 @@ soak-long-runs: ## Serve real clients for hours and by the thousand within a mem
 soak-determinism: ## Check that programs under etcdtest have the same hash in 200 runs of each seed.
 	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch)$$' -repeats $(or $(RUNS),200)
 
-soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every injected mistake.
+soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
+	cd tools/compat && $(SOAK_TEST) ./libraries -castaway.seeds=$(or $(RUNS),2000)
 
 soak-compat: ## Run 10,000 random programs on etcd and on our store.
 	cd tools/compat && $(SOAK_TEST) . -v -run '^TestPrograms$$' -rapid.checks=$(or $(RUNS),10000)

@@ -12,7 +12,7 @@ import (
 func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	c.lastRequest = c.now.at
 	if !r.Readable {
-		c.logsUnreadable = c.logsUnreadable || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
+		c.logsUnreadable = c.logsUnreadable || r.Detached || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
 		return
 	}
 	m := c.begin(senderID, trace.RequestSent)

@@ -15,13 +15,17 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-const guidePath = "../../../docs/teach/your-raft.md"
+const (
+	guidePath = "../../../docs/teach/your-raft.md"
+	// driveExample runs in the module that may depend on etcd's raft.
+	driveExample = "../../../tools/compat/libraries/etcd_test.go"
+)
 
 var update = flag.Bool("update", false, "write the output and the tables into the guide")
 
 // TestCode compares the code on the guide with the files of the examples.
 func TestCode(t *testing.T) {
-	code := readAll(t, "testdata/*/*.go", "../virtual/*.go")
+	code := readAll(t, "testdata/*/*.go", "../virtual/*.go", driveExample)
 	blocks := strings.Split(read(t, guidePath), "```go\n")[1:]
 	for _, block := range blocks {
 		if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code, block) {
@@ -30,6 +34,16 @@ func TestCode(t *testing.T) {
 	}
 	if len(blocks) == 0 {
 		t.Error("there is no code")
+	}
+}
+
+func TestDriveExampleIsShort(t *testing.T) {
+	code := read(t, driveExample)
+	if lines := strings.Count(code, "\n") - strings.Count(code, "\n\n"); lines > 50 {
+		t.Errorf("the glue has %d lines that are not blank, want at most 50", lines)
+	}
+	if !strings.Contains(read(t, guidePath), code) {
+		t.Error("the guide does not show all of the glue")
 	}
 }
 

@@ -62,7 +62,11 @@ func TestRequestsOfLibraries(t *testing.T) {
 		{"Step", &union{Term: new(5), Index: new(7), LogTerm: new(4), Commit: new(6), Entries: entries}, appended},
 		{"Step", union{Type: new(msgVote), Term: new(5)}, Message{Class: trace.RequestVote, Term: 5, Readable: true}},
 		{"Step", union{Type: new(msgPreVote), Term: new(5)}, Message{Class: trace.OtherRPC}},
-		{"Step", union{Type: new(msgVoteResp), Term: new(5)}, Message{Class: trace.OtherRPC}},
+		{
+			"Step",
+			union{Type: new(msgVoteResp), Term: new(5)},
+			Message{Class: trace.OtherRPC, Detached: true, Problem: "the request of Step carries a response that can't be matched with its request"},
+		},
 		{"Step", union{Type: new(msgHeartbeat), Term: new(5), Commit: new(6)}, Message{Class: trace.Heartbeat, Term: 5, Commit: 6, Readable: true}},
 		{
 			"Step",

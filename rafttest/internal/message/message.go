@@ -26,6 +26,8 @@ type Message struct {
 	Readable bool
 	// LogSkipped is set in a reply whose sender has not compared the request with its log.
 	LogSkipped bool
+	// Detached is set in a request that carries the response to an earlier one.
+	Detached bool
 	// Problem says what could not be read. In a Readable message, it concerns the entries.
 	Problem string
 }
@@ -111,6 +113,9 @@ func ReadRequest(method string, args any) Message {
 		readPosition("prevLog")
 		m.Commit = Int(r.get(commitRole, "leaderCommit"))
 	case trace.OtherRPC:
+		if m.Detached = containsAny(r.kind(), "resp", "reply"); m.Detached {
+			r.problem = "carries a response that can't be matched with its request"
+		}
 	}
 	m.Readable = m.Class != trace.OtherRPC && r.problem == ""
 	if m.Class == trace.AppendEntries {
