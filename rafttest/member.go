@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // member is the identity and disk of one cluster member. Unlike its Node and Raft, it survives crashes and restarts.
@@ -163,7 +164,7 @@ func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 		return nil, nil
 	}
 	args := newArguments(f)
-	if err := gobDecode(data, args.Interface()); err != nil {
+	if err := wire.Decode(data, args.Interface()); err != nil {
 		return nil, nil
 	}
 	if f.Type().In(0).Kind() != reflect.Pointer {
@@ -174,7 +175,7 @@ func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 	if len(results) == 1 && results[0].Kind() == reflect.Interface && !results[0].IsNil() {
 		return nil, nil // net/rpc sends an error instead
 	}
-	reply, err := gobEncode(out.Interface())
+	reply, err := wire.Encode(out.Interface())
 	if err != nil {
 		return nil, nil
 	}

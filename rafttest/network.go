@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // rpcCall is an RPC in the simulated network, from its request to its reply.
@@ -124,7 +125,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	}
 	call.request.Class = trace.OtherRPC
 	args := c.newArgumentsFor(call.method)
-	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
+	if args != nil && call.operation == nil && wire.Decode(call.args, args) == nil {
 		call.decoded[0] = c.decode(args)
 		call.request = message.ReadRequest(call.method, call.decoded[0])
 	}

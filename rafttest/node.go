@@ -5,6 +5,8 @@ import (
 	"net/rpc"
 	"slices"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
 // Raft is one member of the implementation under test.
@@ -63,7 +65,7 @@ func (n *Node) Call(peer int, method string, args, reply any) bool {
 
 // prepare encodes args, which may change afterwards, and returns the rest of Call.
 func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
-	data, err := gobEncode(args)
+	data, err := wire.Encode(args)
 	if err != nil {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
@@ -72,7 +74,7 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 		if !ok {
 			return false
 		}
-		if err := gobDecode(encodedReply, reply); err != nil {
+		if err := wire.Decode(encodedReply, reply); err != nil {
 			panic(fmt.Sprintf("rafttest: the reply of %s can't be read: %v", method, err))
 		}
 		return true
@@ -80,7 +82,9 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 }
 
 // Client returns a client of net/rpc for another member. A call without a reply returns an error.
-func (n *Node) Client(peer int) *rpc.Client { return rpc.NewClientWithCodec(newClientCodec(n, peer)) }
+func (n *Node) Client(peer int) *rpc.Client {
+	return wire.NewClient(func(method string, args []byte) ([]byte, bool) { return n.callEncoded(peer, method, args) })
+}
 
 // Save replaces the state on the member's disk. Saved state survives a crash.
 func (n *Node) Save(state []byte) {

@@ -1,4 +1,5 @@
-package rafttest
+// Package wire encodes RPCs, and connects net/rpc to the simulated network.
+package wire
 
 import (
 	"bytes"
@@ -13,8 +14,7 @@ var errNoReply = errors.New("no reply came")
 
 // clientCodec is an rpc.ClientCodec that sends calls through the simulated network.
 type clientCodec struct {
-	node    *Node
-	peer    int
+	call    func(method string, args []byte) (reply []byte, ok bool)
 	replies chan codecReply
 	reply   codecReply
 	closed  chan struct{}
@@ -26,20 +26,20 @@ type codecReply struct {
 	data []byte
 }
 
-// newClientCodec returns a net/rpc codec for calls from n to member peer.
-func newClientCodec(n *Node, peer int) *clientCodec {
-	return &clientCodec{node: n, peer: peer, replies: make(chan codecReply), closed: make(chan struct{})}
+// NewClient returns a client that passes its encoded requests to call. ok is false if no reply came.
+func NewClient(call func(method string, args []byte) (reply []byte, ok bool)) *rpc.Client {
+	return rpc.NewClientWithCodec(&clientCodec{call: call, replies: make(chan codecReply), closed: make(chan struct{})})
 }
 
 // WriteRequest implements rpc.ClientCodec. It sends the request in a new goroutine, so that calls can overlap.
 func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
-	data, err := gobEncode(args)
+	data, err := Encode(args)
 	if err != nil {
 		return err
 	}
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
 	go func() {
-		reply, ok := c.node.callEncoded(c.peer, response.ServiceMethod, data)
+		reply, ok := c.call(response.ServiceMethod, data)
 		if !ok {
 			response.Error = errNoReply.Error()
 		}
@@ -67,7 +67,7 @@ func (c *clientCodec) ReadResponseBody(value any) error {
 	if value == nil {
 		return nil
 	}
-	return gobDecode(c.reply.data, value)
+	return Decode(c.reply.data, value)
 }
 
 // Close unblocks ReadResponseHeader and discards outstanding replies.
@@ -76,14 +76,14 @@ func (c *clientCodec) Close() error {
 	return nil
 }
 
-// gobEncode encodes a single value as a self-contained gob stream.
-func gobEncode(value any) ([]byte, error) {
+// Encode encodes a single value as a self-contained gob stream.
+func Encode(value any) ([]byte, error) {
 	var b bytes.Buffer
 	err := gob.NewEncoder(&b).Encode(value)
 	return b.Bytes(), err
 }
 
-// gobDecode decodes the gob stream in data into value, which must be a pointer.
-func gobDecode(data []byte, value any) error {
+// Decode decodes the gob stream in data into value, which must be a pointer.
+func Decode(data []byte, value any) error {
 	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
 }
