@@ -287,7 +287,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		f.Rule = "A member handles requests at any time, even while it waits for replies or applies entries."
 		f.RuleSource = "Section 5.1"
 		f.Consequence = "Two members that wait for each other's replies wait forever."
-	case c.recovery.replayed && c.lastCampaign < c.recovery.start:
+	case c.recovery.replayed && c.lastCampaign < c.recovery.start && !c.checker.HasDeviation(check.OldTermAccepted):
 		check.TimerAlwaysReset.Explain(f)
 		f.Notes = append(f.Notes, "The leader is down, stale requests keep arriving, and no member starts an election.")
 	default:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/report"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
@@ -81,7 +82,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
 	plannedFaults := len(plan.Faults)
 	go virtual.Watchdog(false, func(f *trace.Finding) {
-		fmt.Fprintln(os.Stderr, formatFailure(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, plannedFaults))
+		fmt.Fprintln(os.Stderr, report.Text(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, plannedFaults))
 		os.Exit(1)
 	})
 	var c *cluster

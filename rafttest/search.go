@@ -9,12 +9,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -184,7 +187,13 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		return failedRun
 	}
 	isSnapshots := func(f faults.Fault) bool { return f.Action == faults.Snapshots }
-	if f := best.Finding; f.Mistake == "" && slices.ContainsFunc(s.injectedFaults(best), isSnapshots) {
+	switch f := best.Finding; {
+	case !slices.ContainsFunc(s.injectedFaults(best), isSnapshots):
+	case strings.Contains(f.Summary, "out of range") &&
+		f.Mistake != failure.StaleIndices && f.Mistake != failure.IndexBeforeLog:
+		check.WrongIndexAfterSnapshot.Explain(f) // better evidence than the words in the line that panics
+		fallthrough
+	case f.Mistake == "":
 		f.Notes = append(f.Notes, "Without snapshots, this run does not fail in this way.")
 	}
 	return best

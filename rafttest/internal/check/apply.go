@@ -22,13 +22,13 @@ func (c *Checker) Applied(id, index int, command string) {
 	}
 	m.applyStarted, m.nextApply, m.justRestored = true, index+1, false
 	if e.term != 0 {
-		c.checkCommitted(m, e.index)
+		c.checkCommitted(m, e.position)
 	}
 	known, ok := c.applied[index]
 	if !ok {
 		c.applied[index] = e
 		if e.term != 0 {
-			c.committed[e.index] = e
+			c.committed[e.index], c.lastCommitted = e, e
 		}
 		if by, ok := c.skippedBy[index]; ok {
 			c.violate("ApplyOrder", entryScope(e.index, e.index),
@@ -110,10 +110,15 @@ func (c *Checker) checkAppliedOnce(e committedEntry) {
 	p.appliedIndex = e.applyIndex
 }
 
-// checkCommitted checks that m, which has applied the entry at the given log index, could know that it is committed.
-func (c *Checker) checkCommitted(m *memberModel, index int) {
+// checkCommitted checks that m, which has applied the entry at p, could know that it is committed.
+func (c *Checker) checkCommitted(m *memberModel, p position) {
+	index := p.index
 	switch e := m.log.entries[index]; {
 	case !c.logIsKnown(m):
+	case e.Term > p.term && !e.writtenAsLeader && e.at > m.restart.at && index > m.log.snapshotIndex:
+		c.deviate(ConflictKept, entryScope(index, index), "A member has applied an entry that it should have replaced.",
+			e.step("accepts entry %d of term %d", index, e.Term),
+			c.now.step("applies the entry of term %d instead", p.term))
 	case m.leader:
 		c.checkCommit(m, index)
 	case index > m.commit && e.Term != 0:

@@ -76,6 +76,10 @@ func (c *Checker) violate(property string, s scope, summary string, steps ...tra
 		return
 	}
 	c.violation = &trace.Finding{Property: property, Summary: summary, Steps: steps}
+	if e := c.lastCommitted; e.term != 0 && e.index != e.applyIndex {
+		c.violation.Notes = []string{fmt.Sprintf(
+			"Entry %d for Propose and Apply is entry %d in messages.", e.applyIndex, e.index)}
+	}
 	c.explain(c.violation, func(d *deviation) bool {
 		unsaved := d.mistake == VoteNotSaved || d.mistake == LogNotSaved
 		if unsaved && len(d.Steps) == 1 && c.members[d.member].restart.at < d.at {
@@ -123,8 +127,8 @@ func (c *Checker) Deviation() *trace.Finding {
 	return nil
 }
 
-// hasDeviation reports whether a deviation or a hint has been attributed to mistake m.
-func (c *Checker) hasDeviation(m Mistake) bool {
+// HasDeviation reports whether a deviation or a hint has been attributed to mistake m.
+func (c *Checker) HasDeviation(m Mistake) bool {
 	return slices.ContainsFunc(c.deviations, func(d deviation) bool { return d.mistake == m })
 }
 

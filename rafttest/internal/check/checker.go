@@ -31,6 +31,7 @@ type Checker struct {
 	// applied holds the entries that any member has applied, by the index of Apply. committed holds those that were
 	// also seen in a message, by log index.
 	applied, committed map[int]committedEntry
+	lastCommitted      committedEntry
 	// skippedBy maps an index of Apply to the event at which a member skipped it, by applying a later entry.
 	skippedBy map[int]event
 	// proposals holds the commands that leaders have accepted, and assigned the same by what Propose has returned.

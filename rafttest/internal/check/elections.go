@@ -32,9 +32,9 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	first := earlier.step("votes for member %d in term %d", earlier.candidate, term)
 	second := c.now.step("votes for member %d in the same term", candidate)
 	switch s := electionScope(term); {
-	case m.restart.at > earlier.at && c.hasDeviation(TermNotSaved):
+	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
-	case m.restart.at > earlier.at:
+	case m.restart.at > earlier.at && !c.HasDeviation(VotesTwice):
 		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
 		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.",
@@ -59,10 +59,10 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 	if had, missing, ok := c.entriesBeyond(m, r); ok {
 		vote := c.now.step("votes for member %d, whose %s", candidate, r.FormatLastEntry())
 		switch l := &m.log; {
-		case m.restart.at > had.At && c.hasDeviation(LogNotSaved):
+		case m.restart.at > had.At && c.HasDeviation(LogNotSaved):
 			c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), vote)
 		case l.shortAppend.at > had.At && l.shortAppendEnd < missing.entries.from && r.Index < l.last &&
-			!c.hasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
+			!c.HasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
 			c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",
 				had, c.truncationStep(m), vote)
 		case l.last == l.snapshotIndex && l.discardedLast > l.last:
@@ -128,7 +128,7 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	switch s := termScope(term, term); {
 	case m.campaignTerm != term:
 		c.deviate(NotElected, s, summary, c.now.step("acts as leader of term %d, in which it was no candidate", term))
-	case len(stale) >= missing && !c.hasDeviation(TooFewVotes):
+	case len(stale) >= missing && !c.HasDeviation(TooFewVotes):
 		c.deviate(StaleVotesCounted, s, summary, append(stale[len(stale)-missing:], began, leads)...)
 	case len(voters) == 1 && c.hasLed(m):
 		c.deviate(NotElected, s, summary, began, leads)
@@ -190,7 +190,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	}
 	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
-	case l.last == l.snapshotIndex && r.Index > l.last && r.Index <= l.discardedLast:
+	case l.last == l.snapshotIndex && r.Index > l.last && l.discardedLast > l.last:
 		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
 	case l.last == l.snapshotIndex:
 		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)

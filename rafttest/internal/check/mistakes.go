@@ -29,6 +29,7 @@ const (
 	NoSecondElection
 	HeartbeatNotCompared
 	SuffixKept
+	ConflictKept
 )
 
 // mistakeText holds the sentences with which a failure report explains a Mistake.
@@ -194,6 +195,12 @@ var mistakeTexts = map[Mistake]mistakeText{
 		rule:        "A heartbeat is an AppendEntries like any other: it is rejected if prevLogTerm does not match.",
 		ruleSource:  "AppendEntries, receiver, 2",
 		consequence: "The leader believes that the member has entries which it lacks, and counts them.",
+	},
+	ConflictKept: {
+		diagnosis:   "an entry that conflicts with the leader's is kept",
+		rule:        "An entry with the index of a new one but another term is deleted, with all that follow it.",
+		ruleSource:  "AppendEntries, receiver, 3",
+		consequence: "The member acknowledges the leader's entry, and applies that of a deposed leader.",
 	},
 	SuffixKept: {
 		diagnosis:   "entries after a snapshot that contradicts them are kept",

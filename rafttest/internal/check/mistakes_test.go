@@ -118,6 +118,10 @@ var mistakeScripts = map[Mistake]struct{ wrong, right func(script) }{
 		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 2) },
 		func(s script) { s.replicate("a1", 1); s.send(0, 1, "a1", 1, 0, 1) },
 	},
+	ConflictKept: {
+		func(s script) { s.replaceEntry(); s.apply("a1", 1, 1) },
+		func(s script) { s.replaceEntry(); s.apply("b2", 1, 1) },
+	},
 	SuffixKept: {
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2 -1 -1") },
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
@@ -147,6 +151,15 @@ func (s script) compactFollower(log string, index, follower int) {
 		s.apply(log, i+1, follower)
 	}
 	s.SnapshotTaken(follower, index)
+}
+
+// replaceEntry gives member 1 an entry of term 1, and then a committed one of term 2 in its place.
+func (s script) replaceEntry() {
+	s.replicate("a1", 1)
+	s.elect(2, 2, "", 3, 4)
+	s.propose(2, "b2")
+	s.send(2, 2, "b2", 0, 0, 3, 4)
+	s.send(2, 2, "b2", 0, 1, 1)
 }
 
 // contradictLog gives member 1 three entries of term 1, and then a snapshot that ends with entry 1 of term 2.

@@ -36,7 +36,11 @@ func Generate(seed uint64, members int) Plan {
 	if r.oneIn(5) {
 		p.Faults = append(p.Faults, Fault{Action: ReplayStale})
 	}
-	for range 1 + r.IntN(2) {
+	count := 1 + r.IntN(2)
+	if BaseSeed(seed)%16 == 7 { // other faults would disturb this sequence
+		p.Members, p.Faults, count = cmp.Or(members, 3), append(p.Faults, twoWinners(r)...), 0
+	}
+	for range count {
 		a := pick(r, strategies...)
 		p.Faults = append(p.Faults, a.generate(r)...)
 		if a.prefersFive && members == 0 {
@@ -147,6 +151,19 @@ func crashAfterAck(r *rng) []Fault {
 				Target: Self,
 				For:    r.skewedBetween(0.01, 0.2),
 			})
+	}
+	return list
+}
+
+// twoWinners generates faults that hide an election from one of three members, and restart the voter. If that has
+// lost its vote, it elects the third member in the same term.
+func twoWinners(r *rng) (list []Fault) {
+	for at := r.Float64(); at < PhaseLength-1; at += 4 + r.Float64() {
+		list = append(list,
+			Fault{After: at, Action: CrashAll, For: 0.05},
+			Fault{After: at, When: OnCampaign, Action: IsolateExceptOne, For: 0.3},
+			Fault{After: at, When: OnVote, Action: Crash, For: 0.02},
+			Fault{After: at, When: OnElected, Action: Isolate, For: 2})
 	}
 	return list
 }

@@ -1,4 +1,4 @@
-// Package report writes an HTML report on a failed run: the violation, the steps that led to it, and diagrams.
+// Package report describes a failed run, as text and as an HTML page: the violation, its steps, and diagrams.
 //
 //	trace.Run ─► replay: the members at any moment ─► figures, diagrams, tables ─► one HTML file
 //

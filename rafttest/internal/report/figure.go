@@ -106,9 +106,14 @@ func (f *figure) drawLabels(m *member, id, y int) {
 
 // drawLog draws m's log entries in the figure's index range, at height y, as boxes that show their terms.
 func (f *figure) drawLog(m *member, y int) {
+	if cells := min(m.snapshot+1, f.to) - f.from; m.snapshot > 0 && cells > 0 {
+		f.Printf(`<g class="entry snapshot applied"><rect x="%d" y="%d" width="%d" height="22" rx="4"/>`+
+			`<text x="%d" y="%d">%s</text></g>`, labelX, y, cells*cellWidth-3, labelX+cells*cellWidth/2-1, y+16,
+			[...]string{"…", "snap", "snapshot"}[min(cells, 3)-1])
+	}
 	for i := f.from; i < f.to; i++ {
 		entry, ok := m.log[i]
-		if !ok {
+		if !ok || m.snapshot > 0 && i <= m.snapshot {
 			continue
 		}
 		f.Printf(`<g class="%s"><rect x="%d" y="%d" width="%d" height="22" rx="4"/><text x="%d" y="%d">%s</text></g>`,

@@ -78,9 +78,12 @@ func writeLogs(w *markup.Writer, c *cluster, focusIndex int) {
 	w.Printf("</tr>\n")
 	for id := range c.members {
 		m := &c.members[id]
-		w.Printf(`<tr><th scope="row">member %d</th>`, id)
+		w.Printf(`<tr><th scope="row">member %d<p class="soft">%s</p></th>`, id, m.formatRole())
 		for i := from; i <= to; i++ {
-			if e, ok := m.log[i]; ok {
+			if end := min(m.snapshot, to); end > 0 && i <= end {
+				w.Printf(`<td class="entry snapshot applied" colspan="%d">snapshot</td>`, end-i+1)
+				i = end
+			} else if e, ok := m.log[i]; ok {
 				w.Printf(`<td class="%s"><b>%s</b>%s</td>`,
 					cellClass(m, i, i == focusIndex), formatTerm(e), markup.Clip(e.Command, 12))
 			} else {

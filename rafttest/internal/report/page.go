@@ -17,8 +17,8 @@ import (
 // narrativesURL is the base URL of the Markdown pages that explain known bugs.
 const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/examples/bugs/"
 
-// Unrepeatable explains a run that did not happen again with the same seed and faults.
-const Unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
+// unrepeatable explains a run that did not happen again with the same seed and faults.
+const unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
 	"in the code does not follow the seed: its own random source, math/rand/v2, the order of a map, or a select."
 
 // Write writes the HTML report of a failed run to out, including rerunCommands, the shell commands that reproduce it.
@@ -196,7 +196,7 @@ func writeFaults(w *markup.Writer, run *trace.Run) {
 func writeRerun(w *markup.Writer, run *trace.Run, rerunCommands []string) {
 	w.Printf("<section><h2>Run it again</h2>\n")
 	if run.Unrepeatable {
-		w.Printf("<p>%s</p>\n", Unrepeatable)
+		w.Printf("<p>%s</p>\n", unrepeatable)
 	}
 	for _, command := range rerunCommands {
 		w.Printf(`<pre>%s</pre>`+"\n", command)

@@ -302,3 +302,17 @@ var errFull = errors.New("full")
 type failing struct{}
 
 func (failing) Write([]byte) (int, error) { return 0, errFull }
+
+// The logs use the indices of the messages, even if Propose and Apply count differently.
+func TestReplayShiftsIndices(t *testing.T) {
+	entry := trace.Entry{Term: 1, Command: "7"}
+	c := replay(&trace.Run{Members: 2, Events: []trace.Event{
+		{Kind: trace.Proposed, Term: 1, Index: 1, Command: "7"},
+		{Kind: trace.RequestSent, Peer: 1, Class: trace.AppendEntries, Entries: []trace.Entry{{Term: 1}, entry}},
+		{Kind: trace.Applied, Index: 1, Command: "7"},
+		{Kind: trace.SnapshotApplied, Member: 1, Index: 1},
+	}}, 0)
+	if m := c.members[0]; m.log[1].Command != "" || m.log[2] != entry || m.applied != 2 || c.members[1].snapshot != 2 {
+		t.Errorf("got %+v, want the command and the end of the snapshot at index 2", c.members)
+	}
+}

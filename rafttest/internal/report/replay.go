@@ -15,6 +15,10 @@ type cluster struct {
 	leaders map[int][]int
 	// requests maps RPC numbers to their requests.
 	requests map[int]trace.Event
+	// logIndices maps each command in a message to its log index, or to -1 if it is not unique. shift is the latest
+	// difference between that and the index of Propose or Apply.
+	logIndices map[string]int
+	shift      int
 }
 
 // member is the reconstructed state of one member.
@@ -27,8 +31,9 @@ type member struct {
 	votesSinceStart int
 	log             map[int]trace.Entry
 	last            int
-	// applied is the index of the last entry of the log that was applied.
-	applied int
+	// applied is the index of the last entry of the log that was applied, and snapshot that of the last
+	// entry in a snapshot that the member has received.
+	applied, snapshot int
 }
 
 // replay reconstructs the members' state at endTime from the run's events.
@@ -45,7 +50,16 @@ func replay(run *trace.Run, endTime time.Duration) *cluster {
 
 // newCluster returns the state of run's members before the first event.
 func newCluster(run *trace.Run) *cluster {
-	c := &cluster{leaders: map[int][]int{}, requests: map[int]trace.Event{}}
+	c := &cluster{leaders: map[int][]int{}, requests: map[int]trace.Event{}, logIndices: map[string]int{}}
+	for _, e := range run.Events {
+		for i, entry := range e.Entries {
+			index := e.Index + 1 + i
+			if old, ok := c.logIndices[entry.Command]; ok && old != index {
+				index = -1
+			}
+			c.logIndices[entry.Command] = index
+		}
+	}
 	for range run.Members {
 		c.members = append(c.members, member{votes: map[int][]int{}, log: map[int]trace.Entry{}})
 	}
@@ -58,6 +72,9 @@ func (c *cluster) observe(e trace.Event) {
 		return
 	}
 	m := &c.members[e.Member]
+	if index, ok := c.logIndices[e.Command]; ok && index >= 0 && e.Command != "" {
+		c.shift = index - e.Index
+	}
 	switch e.Kind {
 	case trace.Started:
 		m.state = spacetime.Follower
@@ -75,11 +92,12 @@ func (c *cluster) observe(e trace.Event) {
 		m.observeTerm(e.Term)
 		m.vote(e.Term, e.Peer)
 	case trace.Proposed:
-		m.write(e.Index, trace.Entry{Term: e.Term, Command: e.Command})
+		m.write(e.Index+c.shift, trace.Entry{Term: e.Term, Command: e.Command})
 	case trace.Applied:
-		m.apply(e.Index, e.Command)
+		m.apply(e.Index+c.shift, e.Command)
 	case trace.SnapshotApplied:
-		m.applied, m.last = e.Index, max(m.last, e.Index)
+		m.snapshot = e.Index + c.shift
+		m.applied, m.last = m.snapshot, max(m.last, m.snapshot)
 	case trace.RequestSent:
 		c.requests[e.RPC] = e
 		if e.Class == trace.RequestVote { // a RequestVote reveals where the candidate's log ends

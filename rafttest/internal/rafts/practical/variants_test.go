@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -75,22 +77,63 @@ func TestVariants(t *testing.T) {
 					seeds = 20
 				}
 			}
-			results := filepath.Join(t.TempDir(), "results")
-			if err := flag.Set("castaway.json", results); err != nil {
-				t.Fatal(err)
-			}
-			rafttest.Run(t, v.start, rafttest.Seeds(seeds))
-			if _, single := seedtest.SingleSeed(); single {
-				return // it only prints its result
-			}
-			data, err := os.ReadFile(results)
-			if err != nil {
-				t.Fatal(err)
-			}
-			var r trace.Result
-			if err := json.Unmarshal(data, &r); err != nil || len(r.Warnings) > 0 {
-				t.Errorf("%d warnings for a correct Raft (error: %v)", len(r.Warnings), err)
+			if warnings := run(t, v.start, seeds); len(warnings) > 0 {
+				t.Errorf("%d warnings for a correct Raft", len(warnings))
 			}
 		})
+	}
+}
+
+// run tests a Raft, and returns the warnings in the JSON result.
+func run(t *testing.T, start rafttest.Start, seeds int) []trace.Run {
+	t.Helper()
+	results := filepath.Join(t.TempDir(), "results")
+	if err := flag.Set("castaway.json", results); err != nil {
+		t.Fatal(err)
+	}
+	rafttest.Run(t, start, rafttest.Seeds(seeds))
+	if _, single := seedtest.SingleSeed(); single {
+		t.SkipNow() // it only prints its result
+	}
+	var r trace.Result
+	if data, err := os.ReadFile(results); err != nil || json.Unmarshal(data, &r) != nil {
+		t.Fatalf("no result in %q: %v", data, err)
+	}
+	return r.Warnings
+}
+
+// termOne accepts entries with a reply of term 1. That looks like a decreasing term, but leaders ignore it.
+type termOne struct{ *Raft }
+
+func (r termOne) AppendEntries(args *AppendArgs, reply *AppendReply) {
+	if r.Raft.AppendEntries(args, reply); reply.Success {
+		reply.Term = 1
+	}
+}
+
+func TestHarmlessDeviationIsAWarning(t *testing.T) {
+	start := func(n *rafttest.Node) rafttest.Raft { return termOne{variant(0).start(n).(*Raft)} }
+	if warnings := run(t, start, 2); len(warnings) == 0 || !warnings[0].Finding.DeviationOnly {
+		t.Errorf("got the warnings %+v, want one about the term", warnings)
+	}
+}
+
+// A failure that does not happen again must be reported as such, with its faults.
+func TestUnrepeatableRun(t *testing.T) {
+	const env = "PRACTICAL_PANIC_ONCE"
+	if marker := os.Getenv(env); marker != "" {
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			if state, _ := n.Saved(); state != nil && os.Mkdir(marker, 0o700) == nil {
+				panic("only at the very first restart")
+			}
+			return variant(0).start(n)
+		}, rafttest.Seeds(10))
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run=^TestUnrepeatableRun$")
+	child.Env = append(os.Environ(), env+"="+filepath.Join(t.TempDir(), "marker"), "TMPDIR="+t.TempDir())
+	output, err := child.CombinedOutput()
+	if err == nil || !regexp.MustCompile(`(?s)did not repeat.* down\n.*To try it again`).Match(output) {
+		t.Errorf("got the error %v and the output:\n%s", err, output)
 	}
 }
