@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -32,6 +33,7 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	before := runtime.NumGoroutine()
 	go synctest.Test(t, func(*testing.T) {
 		rand.Seed(int64(faults.BaseSeed(seed))) //nolint:staticcheck,gosec // only Seed controls the global source
+		locks.BeginRun()
 		c := newCluster(start, faults.BaseSeed(seed), plan)
 		configure(c)
 		c.run()

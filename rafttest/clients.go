@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -169,7 +170,7 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 		}
 	case trace.ReplySent:
 		o.Member = call.to
-		e.Text, e.Fields = fmt.Sprintf("replies to client %s", name), formatFields(call.decoded[1])
+		e.Text, e.Fields = fmt.Sprintf("replies to client %s", name), message.FormatFields(call.decoded[1])
 		if !o.RepliedLocally {
 			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
 		}

@@ -1,10 +1,11 @@
 package rafttest
 
 import (
-	"container/heap"
 	"fmt"
 	"slices"
+	"sort"
 	"sync"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/pauses"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
@@ -44,10 +46,16 @@ type cluster struct {
 	undecided bool
 	startTime time.Time
 	members   []*member
-	queue     eventQueue
+	queue     []scheduledEvent // ordered by time
 	checker   *check.Checker
 	recorder  recorder
 	network   network
+	// mayPause is set if the mutexes of the code under test work in virtual time, as far as is known.
+	mayPause bool
+	// schedule chooses pauses. It is nil until the faults begin, and in runs without pauses.
+	schedule atomic.Pointer[pauses.Schedule]
+	// pauseEnds maps the end of each pause to its beginning.
+	pauseEnds map[time.Duration]trace.Step
 	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first
 	// leader is elected.
 	measuredTimeout time.Duration
@@ -73,8 +81,6 @@ type cluster struct {
 	lastCommand int
 	// appliedHashes maps a log index to the hash of all commands up to that index.
 	appliedHashes map[int]uint64
-	// scheduledCount numbers scheduled events, to order those with the same time.
-	scheduledCount int
 
 	mu sync.Mutex
 	// RPC requests, replies and callbacks that the members' goroutines have queued for the event loop. Guarded by mu.
@@ -101,6 +107,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		startTime:     time.Now(),
 		checker:       check.New(plan.Members),
 		wake:          make(chan struct{}, 1),
+		pauseEnds:     map[time.Duration]trace.Step{},
 		appliedHashes: map[int]uint64{},
 		ledTerms:      map[int]bool{},
 	}
@@ -124,6 +131,8 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		case faults.ReplayStale:
 			c.replayStale = true
 			text = "old requests are duplicated after all other faults have ended"
+		case faults.Pauses, faults.SlowDisk:
+			continue
 		default:
 			c.network.plannedFaults = append(c.network.plannedFaults, f)
 			continue
@@ -161,7 +170,7 @@ func (c *cluster) step() {
 	select {
 	case <-c.wake:
 	case <-timer.C:
-		heap.Pop(&c.queue)
+		c.queue = c.queue[1:]
 		c.checker.SetTime(c.now())
 		first.do()
 	}
@@ -198,7 +207,8 @@ func (c *cluster) processOutputs() {
 // the Raft paper's Figure 2.
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
-	if f == nil {
+	f = c.explainLocks(f)
+	if f == nil && len(c.pauseEnds) == 0 { // the model of Figure 2 assumes that handlers take no time
 		f = c.checker.Deviation()
 	}
 	if f != nil && len(c.unexportedFields) > 0 {
@@ -230,10 +240,11 @@ func (c *cluster) post(member int, fn func()) {
 	c.wakeLoop()
 }
 
-// after schedules fn to be called on the event loop after d of virtual time.
+// after schedules fn to be called on the event loop after d of virtual time. Simultaneous events keep their order.
 func (c *cluster) after(d time.Duration, fn func()) {
-	c.scheduledCount++
-	heap.Push(&c.queue, scheduledEvent{at: c.now() + max(d, 1), order: c.scheduledCount, do: fn})
+	at := c.now() + max(d, 1)
+	i := sort.Search(len(c.queue), func(i int) bool { return c.queue[i].at > at })
+	c.queue = slices.Insert(c.queue, i, scheduledEvent{at, fn})
 }
 
 // startDelay returns the delay before the i-th of several members starts, so that their timers don't fire together.
@@ -241,24 +252,6 @@ func startDelay(i int) time.Duration { return time.Duration(i) * 1_234_567 }
 
 // scheduledEvent is a function to call at a virtual time.
 type scheduledEvent struct {
-	at    time.Duration
-	order int
-	do    func()
-}
-
-// eventQueue is a min-heap of events, ordered by time.
-type eventQueue []scheduledEvent
-
-func (a eventQueue) Len() int { return len(a) }
-
-// Less orders events by time, and simultaneous events by the order in which they were scheduled.
-func (a eventQueue) Less(i, k int) bool {
-	return a[i].at < a[k].at || a[i].at == a[k].at && a[i].order < a[k].order
-}
-func (a eventQueue) Swap(i, k int) { a[i], a[k] = a[k], a[i] }
-func (a *eventQueue) Push(x any)   { *a = append(*a, x.(scheduledEvent)) } //nolint:forcetypeassert // see after
-func (a *eventQueue) Pop() any {
-	last := (*a)[len(*a)-1]
-	*a = (*a)[:len(*a)-1]
-	return last
+	at time.Duration
+	do func()
 }

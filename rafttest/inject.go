@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/pauses"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -30,6 +31,10 @@ type triggerEvent struct {
 // scheduleFaults schedules the planned faults, and the fault-free recovery phase after them. It is called when the
 // first leader is elected.
 func (c *cluster) scheduleFaults() {
+	if c.mayPause && slices.ContainsFunc(c.plan.Faults, faults.Fault.IsPause) {
+		end := c.now() + c.electionTimeouts(faults.PhaseLength)
+		c.schedule.Store(&pauses.Schedule{Seed: c.seed, Faults: c.plan.Faults, Timeout: c.electionTimeout(), End: end})
+	}
 	for _, f := range c.network.plannedFaults {
 		if f.When == faults.OnDeviation {
 			continue

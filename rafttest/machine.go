@@ -76,7 +76,11 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	contained, hash, ok := decodeSnapshot(snapshot)
 	c.mu.Lock()
 	n.machine = stateMachine{index: contained, hash: hash}
+	crashed := n.crashed
 	c.mu.Unlock()
+	if crashed {
+		return
+	}
 	c.post(n.id, func() {
 		if !ok || contained != index {
 			f := &trace.Finding{Property: "StateMachineSafety"}

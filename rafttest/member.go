@@ -7,7 +7,9 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/drive"
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/wire"
@@ -34,6 +36,7 @@ func (c *cluster) boot(m *member) {
 	node := &Node{
 		cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot,
 	}
+	node.goroutines = locks.NewMember(func() { node.pause(faults.Pauses) })
 	m.node = node
 	m.incarnation++
 	if m.incarnation > 1 {
@@ -43,6 +46,7 @@ func (c *cluster) boot(m *member) {
 	}
 	c.record(trace.Event{Kind: trace.Started, Member: m.id, Peer: -1, Text: "starts"})
 	go func() {
+		node.goroutines.Enter()
 		raft := c.start(node)
 		c.mu.Lock()
 		node.raft = raft

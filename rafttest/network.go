@@ -176,6 +176,7 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 	c.checker.RequestArrived(call.to, &call.request)
 	call.diskHashOnArrival = m.diskHash()
 	go func() {
+		node.goroutines.Enter()
 		value, reply := m.handle(call.method, call.args)
 		c.mu.Lock()
 		c.newReplies = append(c.newReplies, handledCall{call, node, value, reply})

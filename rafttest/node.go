@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/wire"
 )
 
@@ -37,6 +39,8 @@ type Start func(n *Node) Raft
 type Node struct {
 	cluster *cluster
 	id      int
+	// goroutines identifies the goroutines of this incarnation to its mutexes.
+	goroutines *locks.Member
 	// pendingCalls maps the requests that the member is still handling to their arrival times.
 	pendingCalls map[*rpcCall]time.Duration
 	// restoredIndex is the last index of the snapshot with which the member has started, or 0.
@@ -86,8 +90,9 @@ func (n *Node) Client(peer int) *rpc.Client {
 	return wire.NewClient(func(method string, args []byte) ([]byte, bool) { return n.callEncoded(peer, method, args) })
 }
 
-// Save replaces the state on the member's disk. Saved state survives a crash.
+// Save replaces the state on the member's disk. It may take some virtual time. Saved state survives a crash.
 func (n *Node) Save(state []byte) {
+	n.pause(faults.SlowDisk)
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	n.state = slices.Clone(state)
@@ -95,6 +100,7 @@ func (n *Node) Save(state []byte) {
 
 // SaveSnapshot saves state and snapshot atomically.
 func (n *Node) SaveSnapshot(state, snapshot []byte) {
+	n.pause(faults.SlowDisk)
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	n.state, n.snapshot = slices.Clone(state), slices.Clone(snapshot)

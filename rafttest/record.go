@@ -2,8 +2,6 @@ package rafttest
 
 import (
 	"fmt"
-	"reflect"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -139,7 +137,7 @@ func (t *recordedEvent) fillFromCall() {
 			}
 		}
 	}
-	t.Fields = formatFields(value)
+	t.Fields = message.FormatFields(value)
 }
 
 // formatRequest describes request r for the trace, as a phrase that follows the sender's name: "asks member 2 for its
@@ -185,18 +183,4 @@ func formatReply(c *rpcCall, reply *message.Message) string {
 	default:
 		return fmt.Sprintf("rejects the entries of member %d", c.from) + own
 	}
-}
-
-// formatFields formats a message with %+v, and truncates long results.
-func formatFields(value any) string {
-	v := reflect.Indirect(reflect.ValueOf(value))
-	if !v.IsValid() {
-		return ""
-	}
-	const maxBytes = 400
-	text := strings.Trim(fmt.Sprintf("%+v", v), "{}")
-	if len(text) > maxBytes {
-		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
-	}
-	return text
 }

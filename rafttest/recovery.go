@@ -162,6 +162,7 @@ func (c *cluster) proposeCommands() {
 		command, raft := c.lastCommand, m.raft
 		node := m.node
 		go func() {
+			node.goroutines.Enter()
 			index, term, ok := -1, 0, true
 			if testedPart > trace.Elections {
 				index, term, ok = raft.Propose(command)

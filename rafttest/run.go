@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -9,7 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/report"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
@@ -44,8 +45,9 @@ func Decode(decode func(message any) any) Option { return func(s *settings) { s.
 // Run tests a Raft with many seeds, each with different faults. It fails the test if a run violates a property of the
 // paper, panics or deadlocks. A deviation from Figure 2 that leads to no violation is printed as a warning.
 //
-// Seeds run in child processes, so that Run survives panics, deadlocks and leaks. With -castaway.seed, that one seed
-// runs in the test's own process, where its output is visible and a debugger can stop it.
+// Seeds run in child processes, so that Run survives panics, deadlocks and leaks. With -castaway.seed, the output of
+// that one seed is visible. Run builds the test again for these processes, with mutexes that work in virtual time and
+// let it pause goroutines. No source file is changed.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
 	s := settings{seeds: seedtest.DefaultSeeds(500)}
@@ -66,6 +68,12 @@ func Run(t *testing.T, start Start, options ...Option) {
 			runWorker(t, start, task)
 			os.Exit(0)
 		}
+		if *debugFlag != "" {
+			if _, err := locks.Rebuild(t.Context(), t.TempDir(), *debugFlag); err != nil {
+				t.Fatal(err)
+			}
+			t.Skipf("built %s", *debugFlag)
+		}
 		if seed, ok := seedtest.SingleSeed(); ok {
 			runSingleSeed(t, start, seed, s)
 		} else {
@@ -74,19 +82,38 @@ func Run(t *testing.T, start Start, options ...Option) {
 	})
 }
 
-// runSingleSeed runs one seed in this process.
+var debugFlag = flag.String("castaway.debug", "", "rafttest: build the test for a debugger, as this `file`")
+
+// rebuild returns the test binary with mutexes that work in virtual time. If it can't be built, it returns this binary
+// and the reason.
+func rebuild(t *testing.T) (program, failure string) {
+	program, err := locks.Rebuild(t.Context(), t.TempDir(), "")
+	if err != nil {
+		return os.Args[0], "the test can't be rebuilt: " + err.Error()
+	}
+	return program, ""
+}
+
+// runSingleSeed runs one seed, in this process if it needs no rebuild.
 func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	t.Helper()
+	program, unexplored := rebuild(t)
+	if self, _ := os.Executable(); unexplored == "" && program != self {
+		seedtest.RunIn(t, program)
+		return
+	}
 	plan := faults.Generate(seed, s.members)
 	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
-	plannedFaults := len(plan.Faults)
-	go virtual.Watchdog(false, func(f *trace.Finding) {
-		fmt.Fprintln(os.Stderr, report.Text(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, plannedFaults))
+	go virtual.Watchdog(false, func(reason string) {
+		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", reason)
 		os.Exit(1)
 	})
 	var c *cluster
-	run, err := simulate(t, start, seed, plan, func(made *cluster) { c, made.noCrashes = made, s.noCrashes })
+	run, err := simulate(t, start, seed, plan, func(made *cluster) {
+		c, made.noCrashes, made.mayPause = made, s.noCrashes, unexplored == ""
+		c.coverage.Unexplored = unexplored
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

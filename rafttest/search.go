@@ -45,12 +45,18 @@ type seedSearch struct {
 	dataRace      *trace.Finding
 	setupError    string
 	fileCount     int
+	// program is the test binary that workers run.
+	program string
+	// untestable says where virtual time has stalled even without pauses.
+	untestable string
 }
 
 // newSeedSearch prepares a search for a failing seed among the seeds that s selects.
 func newSeedSearch(t *testing.T, s settings) *seedSearch {
 	t.Helper()
-	return &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
+	search := &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
+	search.program, search.coverage.Unexplored = rebuild(t)
+	return search
 }
 
 // run tests all queued seeds, minimizes the faults of the lowest failing seed, and reports the result.
@@ -64,6 +70,8 @@ func (s *seedSearch) run() {
 		s.t.Fatal(s.setupError)
 	case found != nil:
 		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
+	case s.untestable != "":
+		s.t.Error("This Raft could not be tested.", s.untestable)
 	case s.undecidedRuns > 0:
 		s.t.Errorf(
 			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
@@ -78,7 +86,7 @@ func (s *seedSearch) run() {
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()
-		t.To = min(t.To, s.queue.End())
+		t.To, t.Pauses = min(t.To, s.queue.End()), s.coverage.Unexplored == ""
 		s.mu.Unlock()
 		r := s.spawnWorker(t)
 		s.mu.Lock()
@@ -95,8 +103,14 @@ func (s *seedSearch) runBatch(t workerTask) {
 			s.setupError = r.setupError
 			s.queue.StopAt(0)
 		}
-		s.mu.Unlock()
 		t.From = max(r.nextSeed, t.From+1)
+		if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
+			s.coverage.Unexplored, t.From = "they stall the test. "+strings.TrimSuffix(r.stall, "."), r.nextSeed
+		} else if r.stall != "" {
+			s.untestable = r.stall
+			s.queue.StopAt(r.nextSeed)
+		}
+		s.mu.Unlock()
 	}
 }
 
@@ -144,6 +158,7 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	}
 	var output tail.Buffer
 	run := seedtest.Reexec(t.Test, 0)
+	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
 	_ = run.Run() // the result file shows how far the worker got
@@ -226,7 +241,7 @@ func (s *seedSearch) repeat(run *trace.Run) *trace.Run {
 func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 	r := s.spawnWorker(workerTask{
 		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
-		Stream: run.Hash == "",
+		Stream: run.Hash == "", Pauses: true,
 	})
 	if len(r.failures) == 0 {
 		return nil
@@ -243,7 +258,9 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run) {
 		return
 	}
 	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Coverage: s.coverage, SetupError: s.setupError}
-	if failedRun != nil {
+	if failedRun == nil {
+		r.Untestable = s.untestable
+	} else {
 		run := *failedRun
 		run.Events = nil
 		r.Failure = &run

@@ -28,6 +28,8 @@ type workerTask struct {
 	Plan *faults.Plan
 	// ResultFile is the path of the file in which the worker process records the start and the end of each run.
 	ResultFile string
+	// Pauses enables the faults that pause goroutines.
+	Pauses bool
 	// Stream writes every event immediately, so that the trace survives a crash of the process.
 	Stream bool
 }
@@ -41,8 +43,8 @@ type workerRecord struct {
 	// Event and Fault carry one item of the run's trace. Events are written only if workerTask.Stream is set.
 	Event *trace.Event `json:",omitempty"`
 	Fault *trace.Fault `json:",omitempty"`
-	// Stall is set if virtual time has stopped advancing, and diagnoses the deadlock, busy loop or blocking I/O.
-	Stall *trace.Finding `json:",omitempty"`
+	// Stall is set if virtual time has stopped advancing, and says where and why.
+	Stall string `json:",omitempty"`
 	// Run is the full trace. It is set only if the run failed.
 	Run *trace.Run `json:",omitempty"`
 	// Coverage is what the run has exercised.
@@ -75,8 +77,8 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			t.Fatal(err)
 		}
 	}
-	go virtual.Watchdog(true, func(f *trace.Finding) {
-		write(workerRecord{Stall: f})
+	go virtual.Watchdog(true, func(reason string) {
+		write(workerRecord{Stall: reason})
 		os.Exit(0)
 	})
 	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
@@ -85,7 +87,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		var c *cluster
 		run, err := simulate(t, start, seed, plan, func(made *cluster) {
 			c = made
-			c.noCrashes = task.NoCrashes
+			c.noCrashes, c.mayPause = task.NoCrashes, task.Pauses
 			c.recorder.stream, c.recorder.streamEvents = write, task.Stream
 			for _, f := range c.recorder.faults { // settings that apply to the whole run
 				write(workerRecord{Fault: &f})
@@ -164,6 +166,8 @@ type workerResults struct {
 	coverage   trace.Coverage
 	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
 	undecidedRuns int
+	// stall is set if virtual time stalled in the run of nextSeed, and says why.
+	stall string
 	// dataRace is the first report of the race detector, or nil.
 	dataRace *trace.Finding
 }
@@ -187,8 +191,9 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			run.Length = l.Event.At
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
-		case l.Stall != nil:
-			run.Finding = l.Stall
+		case l.Stall != "":
+			r.stall, r.nextSeed = l.Stall, faults.BaseSeed(run.Seed)
+			return r
 		default:
 			r.runs++
 			r.coverage.Add(l.Coverage)

@@ -35,6 +35,18 @@ func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
 	return cmd
 }
 
+// RunIn runs test t in program, another build of this test binary, and adopts its output and result.
+func RunIn(t *testing.T, program string) {
+	t.Helper()
+	cmd := Reexec(t.Name(), 0)
+	cmd.Args = append(cmd.Args, fmt.Sprint("-test.v=", testing.Verbose()), "-castaway.report="+*reportFlag)
+	cmd.Path, cmd.Stdout, cmd.Stderr = program, t.Output(), t.Output()
+	if err := cmd.Run(); err != nil {
+		_, _ = fmt.Fprintln(t.Output(), err)
+		t.Fail()
+	}
+}
+
 // runPattern returns the value of go test -run that selects only the named test.
 func runPattern(test string) string {
 	parts := strings.Split(test, "/")

@@ -42,9 +42,6 @@ func (f Frame) FuncName() string {
 	return declaredName.FindString(funcLiteralSuffix.ReplaceAllString(f.Function, ""))
 }
 
-// IsFuncLiteral reports whether f is in a function literal.
-func (f Frame) IsFuncLiteral() bool { return funcLiteralSuffix.MatchString(f.Function) }
-
 // String formats the frame's location: "raft.go:214 in (*Raft).ticker".
 func (f Frame) String() string {
 	return fmt.Sprintf("%s:%d in %s", path.Base(f.File), f.Line, f.FuncName())

@@ -28,9 +28,6 @@ type Frame struct {
 	Function string
 	File     string
 	Line     int
-	// Args holds the arguments as the runtime prints them: "0xc000012008, 0x3". A question mark follows a value that
-	// may be inaccurate.
-	Args string
 }
 
 // goroutineHeader matches the first line of a goroutine's stack trace, and captures its ID and state.
@@ -91,7 +88,7 @@ func (g *Goroutine) addFrame(call, location string) {
 func ParseFrame(call, location string) (f Frame, ok bool) {
 	f.Function = strings.TrimSpace(call)
 	if i := strings.LastIndexByte(f.Function, '('); i >= 0 && strings.HasSuffix(f.Function, ")") {
-		f.Function, f.Args = f.Function[:i], f.Function[i+1:len(f.Function)-1]
+		f.Function = f.Function[:i]
 	}
 	location = strings.TrimSpace(location)
 	if i := strings.LastIndex(location, " +0x"); i >= 0 {

@@ -1,10 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/tail"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -57,29 +59,33 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		replace[name] = ""
 	}
 	replace[filepath.Join(r.dir, "castaway_test.go")] = test
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
+	if err := os.WriteFile(test, text, 0o600); err != nil {
 		return "", nil, err
-	}
-	for name, text := range map[string][]byte{test: text, filepath.Join(dir, "overlay.json"): overlay} {
-		if err := os.WriteFile(name, text, 0o600); err != nil {
-			return "", nil, err
-		}
 	}
 	work, err := writeWorkspace(dir, r.module)
 	if err != nil {
 		return "", nil, err
 	}
-	program = filepath.Join(dir, "raft.test")
-	cmd := limitedCommand(ctx, "go", "test", "-c", "-vet=off", "-mod=readonly", "-ldflags=-w",
-		"-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
-	cmd.Dir = r.dir
-	cmd.Env = append(os.Environ(), "GOWORK="+work)
-	output, err = runAndCapture(cmd)
-	if cmd.Process != nil && err != nil {
-		return "", output, nil
+	goCommand := func(replace map[string]string, args ...string) *exec.Cmd {
+		overlay, err := locks.WriteOverlay(dir, replace)
+		cmd := limitedCommand(ctx, "go", append(args, "-mod=readonly", "-overlay", overlay, ".")...)
+		cmd.Dir, cmd.Err = r.dir, cmp.Or(cmd.Err, err)
+		cmd.Env = append(os.Environ(), "GOWORK="+work)
+		return cmd
 	}
-	return program, nil, err
+	// The test can't rebuild itself where it runs, so substitute its mutexes now, unless that does not compile.
+	substituted := maps.Clone(replace)
+	if list, err := goCommand(replace, locks.ListFiles...).Output(); err == nil {
+		_ = locks.Rewrite(list, dir, substituted) // the compiler reports a syntax error better
+	}
+	program = filepath.Join(dir, "raft.test")
+	for _, replace := range []map[string]string{substituted, replace} {
+		cmd := goCommand(replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
+		if output, err = runAndCapture(cmd); err == nil || cmd.Process == nil {
+			return program, nil, err
+		}
+	}
+	return "", output, nil
 }
 
 // entryPoints returns the lab's function that starts a member for the required part, and how the test calls it.

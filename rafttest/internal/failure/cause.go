@@ -13,12 +13,12 @@ type deadlockCause int
 const (
 	takenTwice deadlockCause = iota
 	lockOrderInversion
+	notReleased
 	heldDuringApply
 	heldDuringRPC
 	heldDuringWaitGroup
 	heldDuringChannelOp
 	heldDuringSleep
-	notReleased
 )
 
 // deadlockText holds the sentences with which a failure report explains a deadlockCause.
@@ -78,11 +78,10 @@ var deadlockTexts = map[deadlockCause]deadlockText{
 		"%[1]s holds a lock while it sleeps, and %[2]s waits for this lock.",
 		"the lock is held during a sleep",
 		releaseFirstRule, lockingAdviceSource,
-		"The member can't reply while it sleeps, so the others hold an election. " +
-			"In this test, virtual time can't even advance.",
+		"The member can't reply while it sleeps, so the others hold an election.",
 	},
 	notReleased: {
-		"%[2]s waits for a lock that no goroutine seems to hold any more.",
+		"%[1]s returns without releasing a lock, and %[2]s waits for it.",
 		"the lock is never released",
 		"Every path through a function releases the locks that it has taken.", "",
 		"An early return is easily forgotten. With defer, it can't be.",
@@ -90,42 +89,15 @@ var deadlockTexts = map[deadlockCause]deadlockText{
 }
 
 // explain describes the deadlock that blocks b's goroutine, with the functions and source lines involved.
-func (b lockWait) explain(s *sourceCache) *trace.Finding {
+func (b lockWait) explain() *trace.Finding {
 	e := deadlockTexts[b.cause]
-	f := &trace.Finding{
+	return &trace.Finding{
 		Property:    "Liveness",
+		Summary:     fmt.Sprintf(e.summaryFormat, b.lines[0].displayName(), b.lines[2].displayName()),
 		Mistake:     e.mistake,
 		Rule:        e.rule,
 		RuleSource:  e.ruleSource,
 		Consequence: e.consequence,
 		Locations:   b.locations(),
-	}
-	waiter := b.waiter.Frames[b.waiter.userFrame]
-	holder := waiter
-	if b.holder != nil {
-		holder = b.holder.Frames[b.holder.userFrame]
-	}
-	f.Summary = fmt.Sprintf(e.summaryFormat, holder.displayName(), waiter.displayName())
-	if b.cause == notReleased {
-		s.explainLeak(f, b.waiter.wanted, waiter)
-	}
-	return f
-}
-
-// explainLeak searches the source code for a function that returns without unlocking wantedLock, and names it in the
-// failure description f. waiter is the stack frame that is blocked on wantedLock.
-func (s *sourceCache) explainLeak(f *trace.Finding, wantedLock lockRef, waiter stackFrame) {
-	if s.file(waiter.File) == nil { // without the source, a leak can't be told from an unknown holder
-		*f = trace.Finding{
-			Property:  f.Property,
-			Summary:   waiter.displayName() + " waits for a lock forever.",
-			Locations: f.Locations,
-		}
-		return
-	}
-	if leak, ok := s.findLeak(wantedLock, waiter); ok {
-		f.Summary = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.",
-			leak.displayName(), waiter.displayName())
-		f.Locations = append([]string{leak.String()}, f.Locations...)
 	}
 }

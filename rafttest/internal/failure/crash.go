@@ -35,11 +35,6 @@ func Crash(output []byte) *trace.Finding {
 // explainPanic describes a panic by its message and the lines of the tested program that led to it.
 func explainPanic(message, dump string) *trace.Finding {
 	all := parseStacks([]byte(dump))
-	if strings.HasPrefix(message, "all goroutines are asleep") {
-		if f, _ := Deadlock([]byte(dump)); f != nil {
-			return f
-		}
-	}
 	f := &trace.Finding{Property: "NoPanic", Summary: "The program panics: " + message + "."}
 	var lines []stackFrame
 	inHandler := false
@@ -52,10 +47,10 @@ func explainPanic(message, dump string) *trace.Finding {
 	if len(lines) > 0 {
 		f.Summary = fmt.Sprintf("%s panics: %s.", lines[0].displayName(), message)
 	}
-	source, src := "", newSourceCache()
+	source := ""
 	for _, l := range lines {
 		f.Locations = append(f.Locations, l.String())
-		source += l.funcName() + src.lineText(l) + "\n"
+		source += l.funcName() + l.sourceText() + "\n"
 	}
 	for _, h := range panicHints {
 		sourceMatches := h.source == nil || h.source.MatchString(source)

@@ -1,13 +1,13 @@
 package failure
 
 import (
-	"bytes"
 	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -35,15 +35,17 @@ func runInBubbleUntil(t *testing.T, run func(), done func(stacks []byte) bool) {
 func TestDeadlock(t *testing.T) {
 	for _, d := range deadlockCases {
 		t.Run(d.name, func(t *testing.T) {
-			var found *trace.Finding
-			a, b := newRafts()
-			runInBubbleUntil(t, func() {
-				a.applyCh, a.votes = make(chan int), make(chan int)
-				d.run(a, b)
-			}, func(stacks []byte) (certain bool) {
-				found, certain = Deadlock(stacks)
-				return certain
+			result, never := make(chan *trace.Finding), make(chan bool)
+			go synctest.Test(t, func(*testing.T) {
+				locks.BeginRun()
+				locks.NewMember(func() {}).Enter()
+				d.run(newRafts())
+				time.Sleep(time.Minute)
+				f, _ := Deadlock(allStacks(), locks.Stuck(time.Second))
+				result <- f
+				<-never
 			})
+			found := <-result
 			t.Logf("%+v", found)
 			if found.Property != "Liveness" || found.Mistake != d.mistake {
 				t.Errorf("got the mistake %q, want %q", found.Mistake, d.mistake)
@@ -61,7 +63,7 @@ func checkLocations(t *testing.T, f *trace.Finding, parts []string) {
 	}
 	for i, location := range f.Locations {
 		frame, ok := parseFrame("", strings.Fields(location)[0])
-		if text := newSourceCache().lineText(frame); !ok || !strings.Contains(text, parts[i]) {
+		if text := frame.sourceText(); !ok || !strings.Contains(text, parts[i]) {
 			t.Errorf("line %d is %s: %q, want %q", i, location, text, parts[i])
 		}
 	}
@@ -76,37 +78,7 @@ func TestBusyLoop(t *testing.T) {
 		return found != nil
 	})
 	t.Logf("%+v", found)
-	checkLocations(t, found, []string{"for !rf.dead.Load() {"})
-}
-
-// TestWithoutSource reads stacks of a program whose files are elsewhere.
-func TestWithoutSource(t *testing.T) {
-	a, b := newRafts()
-	runInBubbleUntil(t, func() {
-		go a.startElection()
-		go b.startElection()
-	}, func(stacks []byte) bool {
-		stacks = bytes.ReplaceAll(stacks, []byte("programs_test.go"), []byte("missing_test.go"))
-		f, certain := Deadlock(stacks)
-		if certain && (f.Mistake != "the lock is held during an RPC" || !strings.HasSuffix(f.Locations[0], "in (*raft).sendRequestVote")) {
-			t.Errorf("got %+v", f)
-		}
-		return certain
-	})
-}
-
-// TestAllAsleep adds the runtime's message to the stacks of a deadlock. The runtime prints it only without cgo.
-func TestAllAsleep(t *testing.T) {
-	a, _ := newRafts()
-	runInBubbleUntil(t, func() { go a.becomeLeader() }, func(stacks []byte) bool {
-		_, certain := Deadlock(stacks)
-		if !certain {
-			return false
-		}
-		f := Crash(append([]byte("fatal error: all goroutines are asleep - deadlock!\n\n"), stacks...))
-		if f.Property != "Liveness" || f.Mistake != "the lock is taken twice by the same goroutine" {
-			t.Errorf("got %+v", f)
-		}
-		return true
-	})
+	if !strings.Contains(strings.Join(found.Locations, "\n"), "in (*raft).busy") {
+		t.Errorf("the lines %q don't include the loop", found.Locations)
+	}
 }

@@ -109,7 +109,7 @@ var panicHints = []panicHint{
 	},
 	dataRaceHint,
 	{
-		message:     regexp.MustCompile(`unlock of unlocked`),
+		message:     regexp.MustCompile(`(?i)unlock of unlocked`),
 		mistake:     "a lock is released twice",
 		rule:        "Each Unlock belongs to one Lock on every path through a function.",
 		consequence: "An early return with Unlock, and a deferred Unlock, are one too many.",

@@ -1,7 +1,7 @@
 package failure
 
 import (
-	"strconv"
+	"os"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/stacks"
@@ -31,30 +31,25 @@ func (f stackFrame) baseName() string {
 // displayName returns the function's name for use in a sentence: "ticker()".
 func (f stackFrame) displayName() string { return f.baseName() + "()" }
 
-// receiverAddress returns the address of the method's receiver, or 0 if unknown.
-func (f stackFrame) receiverAddress() uint64 {
-	if stacks.Frame(f).IsFuncLiteral() || strings.Contains(f.Function, "[") { // other arguments come first
-		return 0
+// sourceText returns the text of the frame's line, or "" if the source is unavailable.
+func (f stackFrame) sourceText() string {
+	text, _ := os.ReadFile(f.File)
+	if lines := strings.Split(string(text), "\n"); f.Line >= 1 && f.Line <= len(lines) {
+		return lines[f.Line-1]
 	}
-	first, _, _ := strings.Cut(f.Args, ", ")
-	n, err := strconv.ParseUint(first, 0, 64)
-	if err != nil { // such as "0xc000012008?"
-		return 0
-	}
-	return n
+	return ""
 }
 
-// firstUserFrame returns the index of g's innermost frame in the code under test, or -1 if there is none. It skips
-// lock wrappers such as rf.lock() if it can.
-func (g *goroutine) firstUserFrame() int {
-	found := -1
-	for i, f := range g.Frames {
-		switch {
-		case !f.isUserCode():
-		case lockDelta(f.baseName()) == 0:
-			return i
-		case found < 0:
-			found = i
+// userFrame returns g's innermost frame in the code under test, or else the line that started g. It skips lock
+// wrappers such as rf.lock() if it can.
+func (g *goroutine) userFrame() stackFrame {
+	found := g.Creator
+	for _, f := range g.Frames {
+		if f.isUserCode() {
+			found = f
+			if name := strings.ToLower(f.baseName()); name != "lock" && name != "rlock" {
+				break
+			}
 		}
 	}
 	return found

@@ -1,10 +1,11 @@
 package failure
 
 import (
-	"sync"
 	"sync/atomic"
 	"testing/synctest"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/sync"
 )
 
 // raft has the shape of a student's Raft. Its methods make common mistakes with locks.
@@ -107,7 +108,7 @@ func (rf *raft) becomeLeader() {
 
 func (rf *raft) ticker() {
 	rf.mu.Lock()
-	time.Sleep(50 * time.Millisecond)
+	time.Sleep(time.Hour)
 	rf.mu.Unlock()
 }
 
@@ -116,7 +117,7 @@ func (rf *raft) countVotes() {
 	defer rf.mu.Unlock()
 	select {
 	case <-rf.votes:
-	case <-time.After(time.Second):
+	case <-time.After(time.Hour):
 	}
 }
 
@@ -165,7 +166,7 @@ func (rf *raft) busy() {
 	}
 }
 
-// deadlockCase is a program that stalls virtual time, with the expected finding.
+// deadlockCase is a program that does not release a lock, with the expected finding.
 type deadlockCase struct {
 	name, mistake string
 	run           func(a, b *raft)
@@ -205,7 +206,7 @@ var deadlockCases = []deadlockCase{
 			synctest.Wait()
 			go a.GetState()
 		},
-		[]string{"time.Sleep(50 * time.Millisecond)", "rf.mu.Lock()", "rf.mu.Lock()"},
+		[]string{"time.Sleep(time.Hour)", "rf.mu.Lock()", "rf.mu.Lock()"},
 	},
 	{
 		"channel", "the lock is held while waiting for a channel",
@@ -232,9 +233,20 @@ var deadlockCases = []deadlockCase{
 	{
 		"not released", "the lock is never released",
 		func(a, b *raft) {
-			a.AppendEntries(-1)
+			go a.AppendEntries(-1)
+			synctest.Wait()
 			go b.carefulElection()
 		},
-		[]string{"return", "rf.mu.Lock()"},
+		[]string{"rf.mu.Lock()", "rf.mu.Lock()"},
+	},
+	{
+		"upgrade", "the lock is taken twice by the same goroutine",
+		func(a, _ *raft) {
+			go func() {
+				a.state.RLock()
+				a.waitForAll()
+			}()
+		},
+		[]string{"rf.state.Lock()", "a.state.RLock()"},
 	},
 }

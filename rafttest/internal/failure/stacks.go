@@ -1,9 +1,8 @@
 // Package failure diagnoses failures of the code under test that are not specific to Raft: panics, deadlocks, busy
 // loops and data races.
 //
-// It works from the stack traces that the Go runtime prints. These show which goroutines wait for a mutex, but not
-// which one holds it. So the package parses the source of each frame, and replays the Lock and Unlock calls on the
-// path to the frame's line. That gives a wait-for graph, which it follows to the goroutine that causes the stall.
+// It works from the stack traces that the Go runtime prints. For a deadlock, package locks supplies the wait-for
+// graph, and the stack of each holder shows what it waits for.
 package failure
 
 import "github.com/castaway-kv/castaway/internal/stacks"

@@ -10,25 +10,26 @@ import (
 
 func TestStacks(t *testing.T) {
 	var sender, waiter *goroutine
-	a, _ := newRafts()
+	never := make(chan bool)
 	runInBubbleUntil(t, func() {
-		a.applyCh = make(chan int)
+		a, _ := newRafts()
 		go a.applier()
 		synctest.Wait()
 		go a.GetState()
+		<-never
 	}, func(stacks []byte) bool {
 		all := parseStacks(stacks)
 		if all[0].State != "running" || all[0].Bubble != 0 {
 			t.Fatalf("the first goroutine is %+v, want the caller", all[0])
 		}
 		sender, waiter = findGoroutine(all, "applier"), findGoroutine(all, "GetState")
-		return sender != nil && waiter != nil && waiter.State == "sync.Mutex.Lock"
+		return sender != nil && waiter != nil && waiter.State == "sync.Cond.Wait (durable)"
 	})
 	if sender.State != "chan send (durable)" || sender.Bubble == 0 || sender.Bubble != waiter.Bubble || sender.ID == waiter.ID {
 		t.Errorf("got %+v and %+v", sender, waiter)
 	}
 	f := sender.Frames[0]
-	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(newSourceCache().lineText(f), "rf.applyCh <- i") || f.receiverAddress() == 0 {
+	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(f.sourceText(), "rf.applyCh <- i") {
 		t.Errorf("got the frame %+v", f)
 	}
 	if name := sender.Creator.funcName(); name != "TestStacks" {

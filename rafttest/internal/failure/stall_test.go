@@ -2,7 +2,9 @@ package failure
 
 import (
 	"os"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -22,5 +24,24 @@ func TestBlockedOnIO(t *testing.T) {
 	checkLocations(t, found, []string{"go reader.Read("})
 	if err := writer.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestBlockedOnMutex(t *testing.T) {
+	var found *trace.Finding
+	var mu sync.Mutex
+	runInBubbleUntil(t, func() {
+		mu.Lock()
+		go func() {
+			mu.Lock() // waits
+		}()
+		time.Sleep(time.Millisecond)
+	}, func(stacks []byte) bool {
+		found = BlockedOnMutex(stacks)
+		return found != nil
+	})
+	checkLocations(t, found, []string{"// waits"})
+	if found.Property != "" {
+		t.Errorf("a stall violates %s", found.Property)
 	}
 }

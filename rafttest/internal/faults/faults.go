@@ -74,6 +74,10 @@ const (
 	QueryOnApply
 	// ReplayStale keeps delivering duplicates of old requests after all other faults have ended.
 	ReplayStale
+	// Pauses sometimes delays goroutines before they take a lock, at the lines in the group Fault.Strength.
+	Pauses
+	// SlowDisk sometimes delays a save.
+	SlowDisk
 )
 
 // Target selects the members that a fault affects.

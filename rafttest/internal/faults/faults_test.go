@@ -41,7 +41,7 @@ func TestGenerateCoversAllKinds(t *testing.T) {
 			actions[f.Action], triggers[f.When], targets[f.Target] = true, true, true
 		}
 	}
-	for a := Isolate; a <= ReplayStale; a++ {
+	for a := Isolate; a <= SlowDisk; a++ {
 		if !actions[a] {
 			t.Errorf("action %d never occurs", a)
 		}

@@ -49,6 +49,7 @@ func Generate(seed uint64, members int) Plan {
 	}
 	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // never injected
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
+	p.Faults = append(p.Faults, pauses(BaseSeed(seed))...)
 	if seed != BaseSeed(seed) {
 		r = &rng{rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // must be reproducible
 		p.Faults = append(p.Faults, exploitDeviation(r)...)

@@ -197,3 +197,17 @@ func FormatCommand(command any) string {
 	}
 	return fmt.Sprint(command)
 }
+
+// FormatFields formats a message with %+v, and truncates long results.
+func FormatFields(value any) string {
+	v := reflect.Indirect(reflect.ValueOf(value))
+	if !v.IsValid() {
+		return ""
+	}
+	const maxBytes = 400
+	text := strings.Trim(fmt.Sprintf("%+v", v), "{}")
+	if len(text) > maxBytes {
+		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
+	}
+	return text
+}

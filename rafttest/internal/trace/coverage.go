@@ -40,6 +40,8 @@ type Coverage struct {
 	VotesFollowed, LogsFollowed bool
 	// Unreadable says which messages could not be read, and why. Add sorts it.
 	Unreadable []string
+	// Unexplored says why goroutines were not paused at locks and saves. It is empty if they were.
+	Unexplored string
 }
 
 // Add adds the coverage of further runs.
@@ -49,6 +51,7 @@ func (c *Coverage) Add(o Coverage) {
 		c.SnapshotsInstalled + o.SnapshotsInstalled, c.Operations + o.Operations,
 		c.VotesFollowed || o.VotesFollowed, c.LogsFollowed || o.LogsFollowed,
 		slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable)))),
+		max(c.Unexplored, o.Unexplored),
 	}
 }
 
@@ -70,7 +73,7 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 	return list
 }
 
-// Unobserved says which checks were off or incomplete because messages could not be read.
+// Unobserved says which checks were off or incomplete, mostly because messages could not be read.
 func (c *Coverage) Unobserved() (list []string) {
 	if !c.VotesFollowed {
 		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
@@ -80,6 +83,9 @@ func (c *Coverage) Unobserved() (list []string) {
 	}
 	for _, problem := range c.Unreadable {
 		list = append(list, "the content of some messages, because "+problem)
+	}
+	if c.Unexplored != "" {
+		list = append(list, "goroutine schedules and slow disks, because "+c.Unexplored)
 	}
 	return list
 }

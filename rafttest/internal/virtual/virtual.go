@@ -75,17 +75,16 @@ func startBubble(t *testing.T, test func(*testing.T)) (took chan time.Duration) 
 	return took
 }
 
-// checkProgress fails t if its goroutines are deadlocked. If they wait for I/O instead, it prints a warning once
+// checkProgress fails t if a mutex stalls virtual time. If they wait for I/O instead, it prints a warning once
 // interval, the real time since the last check, exceeds two seconds.
 func checkProgress(t *testing.T, interval time.Duration) {
-	const explanation = "Virtual time stalls. %s\n        %s\n    %s\n"
 	text := stacks.All()
-	if f, certain := failure.Deadlock(text); certain {
-		_, _ = fmt.Fprintf(t.Output(), explanation, f.Summary, strings.Join(f.Locations, "\n        "), f.Consequence)
+	if f := failure.BlockedOnMutex(text); f != nil {
+		_, _ = fmt.Fprintln(t.Output(), formatStall(f))
 		t.FailNow()
 	}
 	if f := failure.BlockedOnIO(text); f != nil && interval > 2*time.Second {
-		fmt.Fprintf(os.Stderr, t.Name()+": "+explanation, f.Summary, f.Locations[0], f.Consequence)
+		fmt.Fprintln(os.Stderr, t.Name()+":", formatStall(f))
 	}
 }
 

@@ -74,7 +74,7 @@ func TestLock(t *testing.T) {
 		go r.sleep()
 		time.Sleep(time.Millisecond)
 		r.get()
-	}, "sleep() holds a lock while it sleeps, and get() waits for this lock.", "--- FAIL: TestLock")
+	}, "in (*lockHolder).get. A goroutine waits for a sync.Mutex", "--- FAIL: TestLock")
 }
 
 type lockHolder struct{ mu sync.Mutex }

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,12 +18,15 @@ var eventCount atomic.Uint64
 // wall time would blame a correct Raft for an overloaded machine; it is the fallback only outside Unix.
 const maxCPUPerEvent = 20 * time.Second
 
+// maxWaitForIO is how long one simulated event may wait for real I/O.
+const maxWaitForIO = 20 * time.Second
+
 // NoteProgress tells the Watchdog that the run has completed another event.
 func NoteProgress() { eventCount.Add(1) }
 
-// Watchdog calls onStall if virtual time has stalled because of a deadlock or, with detectLoops, a busy loop. It must
-// run outside the bubble, and never returns.
-func Watchdog(detectLoops bool, onStall func(*trace.Finding)) {
+// Watchdog calls onStall with the reason if virtual time has stalled because of a standard mutex, I/O or, with
+// detectLoops, a busy loop. None of these proves a bug. It must run outside the bubble, and never returns.
+func Watchdog(detectLoops bool, onStall func(reason string)) {
 	const interval = 100 * time.Millisecond
 	last, since, used := eventCount.Load(), time.Now(), cputime.Used()
 	for {
@@ -34,14 +38,23 @@ func Watchdog(detectLoops bool, onStall func(*trace.Finding)) {
 		if time.Since(since) < 3*interval {
 			continue
 		}
-		// Goroutine stacks are enough to prove a deadlock. Only detecting a busy loop needs a time limit.
-		f, certain := failure.Deadlock(stacks.All())
-		if !certain && detectLoops && cputime.Used()-used > maxCPUPerEvent {
-			f = failure.BusyLoop(stacks.All())
-			certain = f != nil
+		// The stacks prove that a wait for a mutex is permanent. The other reasons need a time limit.
+		dump := stacks.All()
+		f := failure.BlockedOnMutex(dump)
+		if f == nil && time.Since(since) > maxWaitForIO {
+			f = failure.BlockedOnIO(dump)
 		}
-		if certain && eventCount.Load() == last {
-			onStall(f)
+		if f == nil && detectLoops && cputime.Used()-used > maxCPUPerEvent {
+			f = failure.BusyLoop(dump)
+		}
+		if f != nil && eventCount.Load() == last {
+			onStall(formatStall(f))
 		}
 	}
+}
+
+// formatStall describes the stall f in one line.
+func formatStall(f *trace.Finding) string {
+	return "Virtual time stalls at " + strings.Join(f.Locations, ", called from ") +
+		". " + f.Summary + " " + f.Consequence
 }

@@ -1,0 +1,132 @@
+package locks
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+)
+
+const ownModule = "github.com/castaway-kv/castaway"
+
+// ListFiles holds the arguments with which the go command lists the files for Rewrite, given a package: those of the
+// test and its dependencies in the main modules. Files in the module cache can't be overlaid.
+var ListFiles = []string{"list", "-deps", "-test", "-f", `{{if and .Module .Module.Main}}` +
+	`{{range .GoFiles}}{{printf "%s\t%s\t%s\n" $.ImportPath $.Dir .}}{{end}}{{end}}`}
+
+// Rewrite adds to replace, a build overlay, a copy in dir of each listed file that imports sync. The copies import
+// rafttest/sync instead, on the same line. list is the output of ListFiles.
+func Rewrite(list []byte, dir string, replace map[string]string) error {
+	for line := range strings.Lines(string(list)) {
+		f := strings.Split(strings.TrimSpace(line), "\t")
+		if len(f) != 3 || filepath.IsAbs(f[2]) || // the generated main function
+			strings.HasPrefix(f[0], ownModule+"/") && !strings.Contains(f[0], "/internal/rafts") &&
+				!strings.Contains(f[0], "/tools/") {
+			continue
+		}
+		name := filepath.Join(f[1], f[2])
+		text, err := os.ReadFile(cmp.Or(replace[name], name)) //nolint:gosec // the code under test
+		if err != nil {
+			return err
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
+		if err != nil {
+			return err
+		}
+		for _, i := range file.Imports {
+			if at := int(i.Path.Pos() - file.FileStart); i.Path.Value == `"sync"` {
+				text = slices.Insert(text, at+1, []byte(ownModule+"/rafttest/")...)
+				replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
+				if err := os.WriteFile(replace[name], text, 0o600); err != nil {
+					return err
+				}
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// WriteOverlay writes the file for go build -overlay into dir, and returns its name.
+func WriteOverlay(dir string, replace map[string]string) (string, error) {
+	name := filepath.Join(dir, "overlay.json")
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	return name, errors.Join(err, os.WriteFile(name, text, 0o600))
+}
+
+// building keeps parallel tests from building the same program.
+var building sync.Mutex
+
+// Rebuild returns the path of this test binary with substituted mutexes. It builds that with the same flags if
+// necessary, using dir for temporary files. If debugFile is set, it writes a build for a debugger there.
+func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
+	building.Lock()
+	defer building.Unlock()
+	self, err := os.Executable()
+	if err != nil || Substituted {
+		return self, err
+	}
+	// The go command removes its own directory after the test. Until then, all tests and child processes share a build.
+	program := filepath.Join(filepath.Dir(self), "locks-"+filepath.Base(self))
+	if debugFile != "" || !strings.HasPrefix(filepath.Base(filepath.Dir(filepath.Dir(self))), "go-build") {
+		program = cmp.Or(debugFile, filepath.Join(dir, filepath.Base(program)))
+	} else if _, err := os.Stat(program); err == nil {
+		return program, nil
+	}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "", errors.New("the test was built without modules")
+	}
+	flags := []string{"-ldflags=-w"}
+	for _, s := range info.Settings {
+		if s.Key == "-gcflags" && strings.Contains(s.Value, "-N") && debugFile == "" {
+			return "", errors.New("breakpoints would not work in another process; use -castaway.debug")
+		}
+		if strings.HasPrefix(s.Key, "-") && s.Key != "-cover" {
+			flags = append(flags, s.Key+"="+s.Value)
+		}
+	}
+	if debugFile != "" {
+		flags = append(flags, "-ldflags=", "-gcflags=all=-N -l")
+	}
+	run := func(args ...string) ([]byte, error) {
+		var stderr bytes.Buffer
+		args = slices.Concat(args, flags, []string{strings.TrimSuffix(info.Path, ".test")})
+		cmd := exec.CommandContext(ctx, "go", args...) //nolint:gosec // the flags of this binary
+		cmd.Stderr = &stderr
+		out, err := cmd.Output()
+		if err != nil {
+			err = fmt.Errorf("go %s: %w: %.300s", args[0], err, strings.Join(strings.Fields(stderr.String()), " "))
+		}
+		return out, err
+	}
+	list, err := run(ListFiles...)
+	if err != nil {
+		return "", err
+	}
+	replace := map[string]string{}
+	if err := Rewrite(list, dir, replace); err != nil || len(replace) == 0 && debugFile == "" {
+		return self, err
+	}
+	overlay, err := WriteOverlay(dir, replace)
+	if err != nil {
+		return "", err
+	}
+	partial := fmt.Sprint(program, os.Getpid())
+	if _, err := run("test", "-c", "-vet=off", "-overlay", overlay, "-o", partial); err != nil {
+		return "", err
+	}
+	return program, os.Rename(partial, program)
+}

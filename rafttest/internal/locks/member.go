@@ -1,0 +1,66 @@
+// Package locks provides mutexes that work in virtual time, and substitutes them into the code under test.
+//
+// In a synctest bubble, time stands still while a goroutine waits for a sync.Mutex, so its holder can neither sleep
+// nor wait for an RPC. The mutexes here wait on a sync.Cond instead, which lets time advance. They also record their
+// holder, to explain deadlocks, and let the simulation pause a goroutine before it locks, to explore schedules.
+// [Rewrite] makes a build overlay that changes only the import path of package sync.
+package locks
+
+import (
+	"context"
+	"runtime/pprof"
+	"sync"
+	"sync/atomic"
+	"unsafe"
+)
+
+// Substituted is set if this program was built with the overlay of Rewrite.
+var Substituted bool
+
+var (
+	// currentRun numbers the runs of this process.
+	currentRun atomic.Uint64
+	// members maps the address of a goroutine's profiler labels to its *Member. Labels are the only state that a
+	// goroutine inherits from the one that starts it.
+	members sync.Map
+	// waits is the set of each *waiter of the current run.
+	waits sync.Map
+)
+
+// BeginRun forgets the previous run, whose goroutines must never run again. The caller becomes a goroutine of the
+// simulation itself, which is neither paused nor diagnosed.
+func BeginRun() {
+	currentRun.Add(1)
+	members.Clear()
+	waits.Clear()
+	NewMember(nil).Enter()
+}
+
+// Member identifies the goroutines of one incarnation of a cluster member.
+type Member struct {
+	labels context.Context //nolint:containedctx // only a container of labels
+	pause  func()
+}
+
+// NewMember returns a member whose goroutines call pause before they take a lock.
+func NewMember(pause func()) *Member {
+	return &Member{pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member")), pause}
+}
+
+// Enter assigns the calling goroutine, and all that it starts, to m.
+func (m *Member) Enter() {
+	pprof.SetGoroutineLabels(m.labels)
+	members.LoadOrStore(profilerLabels(), m)
+}
+
+// currentMember returns the member of the calling goroutine, or nil.
+func currentMember() *Member {
+	found, _ := members.Load(profilerLabels())
+	m, _ := found.(*Member)
+	return m
+}
+
+// The runtime guarantees to keep this function: see go.dev/issue/67401.
+//
+//go:linkname profilerLabels runtime/pprof.runtime_getProfLabel
+func profilerLabels() unsafe.Pointer

@@ -1,0 +1,208 @@
+package locks
+
+import (
+	"bytes"
+	"runtime"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Mutex replaces sync.Mutex.
+type Mutex struct{ rw RWMutex }
+
+// Lock is like sync.Mutex.Lock.
+func (m *Mutex) Lock() { m.rw.Lock() }
+
+// TryLock is like sync.Mutex.TryLock.
+func (m *Mutex) TryLock() bool { return m.rw.TryLock() }
+
+// Unlock is like sync.Mutex.Unlock.
+func (m *Mutex) Unlock() { m.rw.Unlock() }
+
+// RWMutex replaces sync.RWMutex. Waiters get the lock in the order of their arrival.
+//
+// Without contention, goroutines synchronize only through inner, so that the race detector sees no additional order.
+type RWMutex struct {
+	inner sync.RWMutex
+	// holder is the writer or one of the readers. It is nil if that is unknown.
+	holder *Call
+	// member is the first member of this run that used the lock.
+	member atomic.Pointer[Member]
+	run    atomic.Uint64
+	// external is set once the lock was used outside the bubble. Such a goroutine can't wake one inside, so everybody
+	// then waits for inner.
+	external atomic.Bool
+	waiting  atomic.Int32 // len(queue)
+
+	mu    sync.Mutex
+	queue []*waiter
+}
+
+// Lock is like sync.RWMutex.Lock.
+func (m *RWMutex) Lock() { m.acquire(m.inner.TryLock, m.inner.Lock) }
+
+// RLock is like sync.RWMutex.RLock.
+func (m *RWMutex) RLock() { m.acquire(m.inner.TryRLock, m.inner.RLock) }
+
+// TryLock is like sync.RWMutex.TryLock.
+func (m *RWMutex) TryLock() bool { return m.acquire(m.inner.TryLock, nil) }
+
+// TryRLock is like sync.RWMutex.TryRLock.
+func (m *RWMutex) TryRLock() bool { return m.acquire(m.inner.TryRLock, nil) }
+
+// Unlock is like sync.RWMutex.Unlock.
+func (m *RWMutex) Unlock() { m.release(m.inner.Unlock) }
+
+// RUnlock is like sync.RWMutex.RUnlock.
+func (m *RWMutex) RUnlock() { m.release(m.inner.RUnlock) }
+
+// RLocker is like sync.RWMutex.RLocker.
+func (m *RWMutex) RLocker() sync.Locker { return (*readLocker)(m) }
+
+type readLocker RWMutex
+
+func (r *readLocker) Lock()   { (*RWMutex)(r).RLock() }
+func (r *readLocker) Unlock() { (*RWMutex)(r).RUnlock() }
+
+// acquire takes m.inner with try or block, and reports whether it did. If block is nil, it does not wait.
+func (m *RWMutex) acquire(try func() bool, block func()) bool {
+	var call *Call
+	if member := m.identify(); member != nil && member.pause != nil {
+		member.pause()
+		call = newCall(member)
+	}
+	if m.waiting.Load() > 0 && !m.external.Load() || !try() {
+		if block == nil {
+			return false
+		}
+		m.wait(call, try, block)
+	}
+	m.setHolder(call)
+	return true
+}
+
+// identify prepares m for the calling goroutine, and returns that goroutine's member, or nil.
+func (m *RWMutex) identify() *Member {
+	member := currentMember()
+	if member == nil && time.Now().Year() > 2020 { // a bubble's clock starts in 2000
+		m.external.Store(true)
+		return nil
+	}
+	if run := currentRun.Load(); m.run.Load() != run {
+		m.mu.Lock()
+		if old := m.run.Load(); old != run && old != 0 && !m.external.Load() {
+			// A package-level lock outlives a run, whose abandoned goroutines may still hold it or wait for it.
+			m.inner, m.queue = sync.RWMutex{}, nil
+			m.waiting.Store(0)
+			m.member.Store(nil)
+		}
+		m.run.Store(run)
+		m.mu.Unlock()
+	}
+	switch first := m.member.Load(); {
+	case member == nil: // the goroutines of time.AfterFunc inherit no labels
+		return first
+	case first == nil && member.pause != nil:
+		m.member.Store(member)
+	}
+	return member
+}
+
+// wait queues the caller until it has taken m.inner.
+func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
+	if m.external.Load() {
+		block()
+		return
+	}
+	w := &waiter{call: call, lock: m, wake: sync.NewCond(&m.mu)}
+	waits.Store(w, nil)
+	defer waits.Delete(w)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.queue = append(m.queue, w)
+	m.waiting.Add(1)
+	for m.queue[0] != w || !try() {
+		if m.queue[0] == w && m.external.Load() {
+			m.mu.Unlock()
+			block()
+			m.mu.Lock()
+			break
+		}
+		w.since = time.Now()
+		w.wake.Wait()
+	}
+	m.queue = m.queue[1:]
+	if m.waiting.Add(-1) > 0 {
+		m.queue[0].wake.Signal() // it may be a reader, too
+	}
+}
+
+// release calls unlock, and wakes the first waiter.
+func (m *RWMutex) release(unlock func()) {
+	m.setHolder(nil)
+	unlock()
+	if m.waiting.Load() > 0 && time.Now().Year() <= 2020 {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if len(m.queue) > 0 {
+			m.queue[0].wake.Signal()
+		}
+	}
+}
+
+// setHolder is not synchronized, because an order between readers would hide a write under RLock from the race
+// detector. Whichever reader stores last, the result is a reader that holds the lock, or nil.
+//
+//go:norace
+func (m *RWMutex) setHolder(c *Call) { m.holder = c }
+
+// Call is a call of Lock or RLock.
+type Call struct {
+	Member    *Member
+	Goroutine int
+	Stack     Stack
+}
+
+// Stack holds the program counters of a goroutine's innermost calls.
+type Stack [10]uintptr
+
+// Callers returns the stack of its caller's caller.
+func Callers() (s Stack) {
+	runtime.Callers(3, s[:])
+	return s
+}
+
+// newCall describes the calling goroutine, which belongs to member.
+func newCall(member *Member) *Call {
+	header := make([]byte, 32) // "goroutine 7 [running]:"
+	runtime.Stack(header, false)
+	id, _ := strconv.Atoi(string(bytes.Fields(header)[1]))
+	return &Call{member, id, Callers()}
+}
+
+// waiter is a goroutine in the queue of a lock.
+type waiter struct {
+	call *Call
+	lock *RWMutex
+	wake *sync.Cond
+	// since is when the goroutine last found the lock taken.
+	since time.Time
+}
+
+// Wait is an edge of the wait-for graph. Holder is nil if it is unknown.
+type Wait struct{ Waiter, Holder *Call }
+
+// Stuck returns the members' waits for locks that nobody has released for d. All other goroutines must be blocked.
+func Stuck(d time.Duration) (list []Wait) {
+	for key := range waits.Range {
+		w := key.(*waiter) //nolint:forcetypeassert // nothing else is stored
+		w.lock.mu.Lock()
+		if w.call != nil && time.Since(w.lock.queue[0].since) >= d {
+			list = append(list, Wait{w.call, w.lock.holder})
+		}
+		w.lock.mu.Unlock()
+	}
+	return list
+}

@@ -1,0 +1,54 @@
+package rafttest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// pause may delay the calling goroutine of n, which is about to take a lock (faults.Pauses) or save (faults.SlowDisk).
+func (n *Node) pause(action faults.Action) {
+	c := n.cluster
+	schedule := c.schedule.Load()
+	if schedule == nil || c.now() >= schedule.End {
+		return
+	}
+	c.mu.Lock()
+	running := n.raft != nil && !n.crashed
+	c.mu.Unlock()
+	if p := schedule.Choose(c.now(), n.id, action, locks.Callers()); p.For > 0 && running {
+		c.post(n.id, func() {
+			if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == p.Fault.Text }) {
+				c.recorder.addFault(p.Fault)
+			}
+			text := fmt.Sprintf("pauses until %.4f s at %s", (c.now() + p.For).Seconds(), p.Line)
+			c.record(trace.Event{Kind: trace.Paused, Member: n.id, Peer: -1, RPC: p.Fault.Number, Text: text})
+			c.pauseEnds[c.now()+p.For] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
+		})
+		time.Sleep(p.For)
+	}
+}
+
+// explainLocks adds what locks contribute to f, with which the run ends: a pause that ends at this very moment, or a
+// lock that a running member has not released for seconds. A deadlock fails even a run in which the others progress.
+func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
+	if step, ok := c.pauseEnds[c.now()]; ok && f != nil {
+		f.Steps = append(f.Steps, step)
+	}
+	waits := slices.DeleteFunc(locks.Stuck(5*time.Second), func(w locks.Wait) bool {
+		running := func(m *member) bool { return m.node != nil && m.node.goroutines == w.Waiter.Member }
+		return !slices.ContainsFunc(c.members, running)
+	})
+	if len(waits) > 0 && (f == nil || f.Property == "Liveness") {
+		if found, certain := failure.Deadlock(stacks.All(), waits); certain || f != nil && found != nil {
+			return found
+		}
+	}
+	return f
+}
