@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -48,27 +47,12 @@ func (c *cluster) finalCoverage() (all trace.Coverage) {
 
 // reportPass prints headline, what the runs have and have not checked, and the number of warnings.
 func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
-	work := fmt.Sprint(c.Commits, " commits")
-	if c.Operations > 0 {
-		work = fmt.Sprint(c.Operations, " operations of clients")
-	}
-	text := fmt.Sprintf("%s\nChecked: %s.\nExercised: %d elections, %s, %d restarts, %d snapshots taken, %d installed.",
-		headline, strings.Join(c.Checked(), ", "), c.Elections, work, c.Restarts, c.SnapshotsTaken,
-		c.SnapshotsInstalled)
-	gaps := append(c.Unexercised(testedPart), c.Unobserved()...)
-	if testedPart < trace.Snapshots {
-		gaps = append(gaps, "the later parts of the lab, because of -castaway.part="+testedPart.String())
-	}
-	for _, gap := range gaps {
-		text += "\nNot checked: " + gap + "."
-	}
-	if len(c.Unreadable) > 0 {
-		text += "\nDeclare the fields of these messages with rafttest.Decode."
-	}
+	text, complete := c.Format(testedPart)
+	text = headline + "\n" + text
 	if warnings > 0 {
 		text += fmt.Sprintf("\nWarnings: %d. The flag -v shows them.", warnings)
 	}
-	if len(gaps)+warnings == 0 || testing.Verbose() || *jsonFlag != "" {
+	if complete && warnings == 0 || testing.Verbose() || *jsonFlag != "" {
 		logf(t, "%s", text)
 		return
 	}

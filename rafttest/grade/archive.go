@@ -60,11 +60,7 @@ func (u *unpacker) extractZip(name string) error {
 		if err != nil {
 			return err
 		}
-		err = u.writeFile(f.Name, content)
-		if closed := content.Close(); err == nil {
-			err = closed
-		}
-		if err != nil {
+		if err := errors.Join(u.writeFile(f.Name, content), content.Close()); err != nil {
 			return err
 		}
 	}
@@ -111,8 +107,5 @@ func (u *unpacker) writeFile(name string, content io.Reader) error {
 	if u.remainingBytes < 0 {
 		err = errors.New("the archive has more than 1 GB")
 	}
-	if closed := file.Close(); err == nil {
-		err = closed
-	}
-	return err
+	return errors.Join(err, file.Close())
 }

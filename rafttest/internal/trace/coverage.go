@@ -104,3 +104,24 @@ func (c *Coverage) Checked() []string {
 	add(c.Operations > 0, "Linearizability")
 	return list
 }
+
+// Format describes a pass of a Raft that was tested up to the given part. complete is false if anything is unchecked.
+func (c *Coverage) Format(tested Part) (text string, complete bool) {
+	work := fmt.Sprint(c.Commits, " commits")
+	if c.Operations > 0 {
+		work = fmt.Sprint(c.Operations, " operations of clients")
+	}
+	text = fmt.Sprintf("Checked: %s.\nExercised: %d elections, %s, %d restarts, %d snapshots taken, %d installed.",
+		strings.Join(c.Checked(), ", "), c.Elections, work, c.Restarts, c.SnapshotsTaken, c.SnapshotsInstalled)
+	gaps := append(c.Unexercised(tested), c.Unobserved()...)
+	if tested < Snapshots {
+		gaps = append(gaps, "the later parts of the lab, because of -castaway.part="+tested.String())
+	}
+	for _, gap := range gaps {
+		text += "\nNot checked: " + gap + "."
+	}
+	if len(c.Unreadable) > 0 {
+		text += "\nDeclare the fields of these messages with rafttest.Decode."
+	}
+	return text, len(gaps) == 0
+}
