@@ -45,10 +45,12 @@ const (
 	maxSilence = 10 * time.Minute
 )
 
-// leaderSeen notes that term has a leader. The first leader gives an estimate of the election timeout, and starts the
-// faults. One that has not talked to anybody does not count.
+// leaderSeen notes that term, or an unknown one if it is -1, has a leader. The first leader gives an estimate of the
+// election timeout, and starts the faults. One that has not talked to anybody does not count.
 func (c *cluster) leaderSeen(term int) {
-	c.ledTerms[term] = true
+	if term >= 0 {
+		c.ledTerms[term] = true
+	}
 	if c.measuredTimeout > 0 || c.lastRequest == 0 && len(c.members) > 1 {
 		return
 	}

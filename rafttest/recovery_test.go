@@ -191,6 +191,20 @@ func TestLiveness(t *testing.T) {
 	}
 }
 
+// If no message shows the leader of a service, the first response to a client must start the faults.
+func TestServiceWithUnreadableMessages(t *testing.T) {
+	var c *cluster
+	run, err := simulate(t, LabKV(kv.StartKVServer, kv.MakeClerk), 0, faults.Generate(0, 3), func(made *cluster) {
+		c, made.decode = made, func(any) any { return struct{}{} }
+	})
+	if err != nil || run.Finding != nil || c.recovery.start == 0 {
+		t.Fatalf("error: %v, finding: %+v, recovery at %v", err, run.Finding, c.recovery.start)
+	}
+	if coverage := c.finalCoverage(); slices.Contains(coverage.Checked(), "ElectionSafety") {
+		t.Errorf("checked: %q", coverage.Checked())
+	}
+}
+
 func TestCoverage(t *testing.T) {
 	for _, test := range []struct {
 		name      string
@@ -202,7 +216,7 @@ func TestCoverage(t *testing.T) {
 	}{
 		{"complete", Labrpc(mutex.Make), false, 9, nil},
 		{"no crashes", Labrpc(mutex.Make), true, 9, []string{"persistence"}},
-		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 3, nil},
+		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 3, []string{"a service hides it"}},
 		{
 			"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,
 			[]string{"no command got an index", "rules for votes", "Heartbeat has no field for prevLogIndex"},
@@ -212,7 +226,7 @@ func TestCoverage(t *testing.T) {
 			c, f := runSeeds(t, test.start, 4, test.noCrashes)
 			gaps := append(c.Unexercised(trace.Snapshots), c.Unobserved()...)
 			unsaid := func(want string) bool { return !strings.Contains(strings.Join(gaps, "\n"), want) }
-			if f != nil || len(c.Checked()) != test.checked || slices.ContainsFunc(test.gaps, unsaid) || test.gaps == nil && gaps != nil {
+			if f != nil || len(c.Checked()) != test.checked || slices.ContainsFunc(test.gaps, unsaid) || !test.noCrashes && len(gaps) != len(test.gaps) {
 				t.Errorf("finding: %+v\nchecked: %q\nnot checked: %q", f, c.Checked(), gaps)
 			}
 		})

@@ -73,13 +73,16 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 	return list
 }
 
-// Unobserved says which checks were off or incomplete, mostly because messages could not be read.
+// Unobserved says which checks were off or incomplete because the Raft could not be observed.
 func (c *Coverage) Unobserved() (list []string) {
 	if !c.VotesFollowed {
 		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
 	}
 	if !c.LogsFollowed && c.Commits > 0 {
 		list = append(list, "LogMatching, LeaderCompleteness and LeaderAppendOnly, because no log could be read")
+	}
+	if c.Commits == 0 && c.Operations > 0 {
+		list = append(list, "the properties of the log, because a service hides it; test its Raft alone, too")
 	}
 	for _, problem := range c.Unreadable {
 		list = append(list, "the content of some messages, because "+problem)
