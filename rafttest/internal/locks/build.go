@@ -108,7 +108,8 @@ func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
 		cmd.Stderr = &stderr
 		out, err := cmd.Output()
 		if err != nil {
-			err = fmt.Errorf("go %s: %w: %.300s", args[0], err, strings.Join(strings.Fields(stderr.String()), " "))
+			text := strings.Join(strings.Fields(stderr.String()), " ")
+			err = fmt.Errorf("go %s: %.300s", args[0], cmp.Or(text, err.Error()))
 		}
 		return out, err
 	}

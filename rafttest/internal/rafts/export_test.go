@@ -22,4 +22,5 @@ var Mistakes = []Expectation{
 	{SnapshotOffByOne, "indices are wrong after a snapshot"},
 	{LogsNotCompared, "the logs are not compared before a vote"},
 	{CommitBeyondMatch, "commitIndex goes beyond the last new entry"},
+	{TermNotRechecked, "a member acts as leader of a term that it has not won"},
 }

@@ -51,4 +51,6 @@ const (
 	// CommitBeyondMatch: a follower advances its commit index past the entries that AppendEntries has verified, and
 	// applies a stale entry of a deposed leader.
 	CommitBeyondMatch Mistake = "CommitBeyondMatch"
+	// TermNotRechecked: a leader's goroutine gets the lock after the term has changed, and sends in the new term.
+	TermNotRechecked Mistake = "TermNotRechecked"
 )

@@ -1,13 +1,17 @@
 package rafts_test
 
 import (
+	"errors"
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
@@ -55,6 +59,50 @@ func TestElectionsOnly(t *testing.T) {
 	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(20))
 }
 
+// slowRaft is correct, but sleeps while it holds a lock that other goroutines want.
+type slowRaft struct {
+	*mutex.Raft
+	mu sync.Mutex
+}
+
+func (r *slowRaft) RequestVote(args *mutex.RequestVoteArgs, reply *mutex.RequestVoteReply) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	go func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+	}()
+	time.Sleep(time.Millisecond)
+	r.Raft.RequestVote(args, reply)
+}
+
+func TestSleepUnderLock(t *testing.T) {
+	start := func(peers []*labrpc.ClientEnd, me int, persister *mutex.Persister, applyCh chan mutex.ApplyMsg) *slowRaft {
+		return &slowRaft{Raft: mutex.Make(peers, me, persister, applyCh)}
+	}
+	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(3))
+}
+
+// Without a go command, the mutexes can't be replaced. That must be said, and must not be blamed on the Raft.
+func TestWithoutRebuild(t *testing.T) {
+	program, err := os.ReadFile(os.Args[0])
+	copied := filepath.Join(t.TempDir(), filepath.Base(os.Args[0]))                // away from the build that other tests share
+	if err := errors.Join(err, os.WriteFile(copied, program, 0o700)); err != nil { //nolint:gosec // a program
+		t.Fatal(err)
+	}
+	for test, want := range map[string]string{
+		"TestSleepUnderLock": `(?s)could not be tested\. Virtual time stalls at rafts_test.go:\d+ .*\nFAIL`,
+		"TestNoCrashes":      `(?s)Not checked: goroutine schedules .*\nPASS`,
+	} {
+		cmd := exec.Command(copied, "-test.v", "-test.run="+test, "-castaway.seeds=1")
+		cmd.Env = append(os.Environ(), "PATH=")
+		output, _ := cmd.CombinedOutput()
+		if !regexp.MustCompile(want).Match(output) || strings.Contains(string(output), "violates") {
+			t.Errorf("%s: want %s, and no violation:\n%s", test, want, output)
+		}
+	}
+}
+
 // wantDiagnosis returns the expected diagnosis. It differs for the Raft that has no locks.
 func wantDiagnosis(style string, known rafts.Expectation) string {
 	switch {
@@ -78,7 +126,12 @@ func TestMistakes(t *testing.T) {
 			if style.name == "peers" && known.Mistake == rafts.SnapshotOffByOne {
 				continue // it has no snapshots
 			}
-			if testing.Short() && known.Mistake != rafts.TermNotSaved && known.Mistake != rafts.LockHeldOverRPC {
+			if style.name != "mutex" && known.Mistake == rafts.TermNotRechecked {
+				continue // they don't start a goroutine for each request
+			}
+			short := known.Mistake == rafts.TermNotSaved ||
+				known.Mistake == rafts.LockHeldOverRPC && style.name != "peers"
+			if testing.Short() && !short {
 				continue
 			}
 			t.Run(style.name+"/"+string(known.Mistake), func(t *testing.T) {
@@ -89,6 +142,9 @@ func TestMistakes(t *testing.T) {
 				}
 				if !strings.Contains(string(output), "The likely mistake: "+wantDiagnosis(style.name, known)) {
 					t.Errorf("the mistake is not named:\n%s", output)
+				}
+				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " pauses until ") {
+					t.Errorf("the pause is not named:\n%s", output)
 				}
 				flags = append(flags, strings.Fields(repeatFlags.FindString(string(output)))...)
 				if again, err := exec.Command(os.Args[0], flags...).CombinedOutput(); err == nil {

@@ -40,9 +40,10 @@ func (rf *Raft) broadcast(heartbeat bool) {
 func (rf *Raft) replicate(peer, term int, heartbeat bool) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
-	if rf.currentTerm != term {
+	if rf.currentTerm != term && rf.mistake != rafts.TermNotRechecked {
 		return
 	}
+	term = rf.currentTerm
 	next := rf.nextIndex[peer]
 	if next <= rf.log[0].Index {
 		rf.sendSnapshot(peer)

@@ -1,0 +1,54 @@
+package rafttest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
+	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
+	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// lockingRaft takes a substituted mutex at two lines.
+type lockingRaft struct {
+	*mutex.Raft
+	mu locks.Mutex
+}
+
+func (r *lockingRaft) Start(command any) (index, term int, leader bool) {
+	r.first()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.Raft.Start(command)
+}
+
+func (r *lockingRaft) first() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+}
+
+// A fault pauses only at its own line, only until the faults end, and in the same way each time.
+func TestPauses(t *testing.T) {
+	start := Labrpc(func(peers []*labrpc.ClientEnd, me int, p *mutex.Persister, applyCh chan mutex.ApplyMsg) *lockingRaft {
+		return &lockingRaft{Raft: mutex.Make(peers, me, p, applyCh)}
+	})
+	for group, function := range []string{"(*lockingRaft).first", "(*lockingRaft).Start"} {
+		plan := faults.Plan{Members: 3, Faults: []faults.Fault{{Number: 1, Action: faults.Pauses, Strength: float64(group)}}}
+		run, err := simulate(t, start, 0, plan, func(c *cluster) { c.mayPause = true })
+		if err != nil || run.Finding != nil || len(run.Faults) != 1 || !strings.HasSuffix(run.Faults[0].Text, function) {
+			t.Fatalf("error %v, finding %v, faults %v; want only pauses in %s", err, run.Finding, run.Faults, function)
+		}
+		ended := false
+		for _, e := range run.Events {
+			ended = ended || e.Kind == trace.AllFaultsEnded
+			if e.Kind == trace.Paused && (ended || !strings.HasSuffix(e.Text, function)) {
+				t.Errorf("at %v, member %d %s", e.At, e.Member, e.Text)
+			}
+		}
+		if again, _ := simulate(t, start, 0, plan, func(c *cluster) { c.mayPause = true }); again.Hash != run.Hash {
+			t.Errorf("the pauses in %s don't repeat", function)
+		}
+	}
+}
