@@ -52,6 +52,7 @@ soak-determinism: ## Check that programs under etcdtest have the same hash in 20
 
 soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, and find every injected mistake.
 	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
+	$(SOAK_TEST) ./rafttest/internal/rafts/practical
 	cd tools/compat && $(SOAK_TEST) ./libraries -castaway.seeds=$(or $(RUNS),2000)
 
 soak-compat: ## Run 10,000 random programs on etcd and on our store.

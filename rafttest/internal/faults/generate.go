@@ -37,8 +37,8 @@ func Generate(seed uint64, members int) Plan {
 		p.Faults = append(p.Faults, Fault{Action: ReplayStale})
 	}
 	count := 1 + r.IntN(2)
-	if BaseSeed(seed)%16 == 7 { // other faults would disturb this sequence
-		p.Members, p.Faults, count = cmp.Or(members, 3), append(p.Faults, twoWinners(r)...), 0
+	if generate, ok := sequences[BaseSeed(seed)%16]; ok {
+		p.Members, p.Faults, count = cmp.Or(members, 3), append(p.Faults, generate(r)...), 0
 	}
 	for range count {
 		a := pick(r, strategies...)
@@ -99,6 +99,9 @@ var strategies = []struct {
 	{laggingFollower, false},
 	{returningLeaders, true},
 }
+
+// sequences lists, by the seed modulo 16, generators for three members whose faults other faults would disturb.
+var sequences = map[uint64]func(*rng) []Fault{7: twoWinners, 15: lateVotes}
 
 // rng adds helpers to a seeded random source.
 type rng struct{ *rand.Rand }
@@ -165,6 +168,18 @@ func twoWinners(r *rng) (list []Fault) {
 			Fault{After: at, When: OnCampaign, Action: IsolateExceptOne, For: 0.3},
 			Fault{After: at, When: OnVote, Action: Crash, For: 0.02},
 			Fault{After: at, When: OnElected, Action: Isolate, For: 2})
+	}
+	return list
+}
+
+// lateVotes generates faults that delay a candidate's votes until its next election, which nobody hears of. If it
+// counts them, it leads a term that another member can win.
+func lateVotes(r *rng) (list []Fault) {
+	for at := r.Float64(); at < PhaseLength-1; at += 3.5 {
+		list = append(list,
+			Fault{After: at, Action: CrashAll, For: 0.05},
+			Fault{After: at, When: OnCampaign, Action: DelayReplies, For: 0.05, Strength: 1.5 + r.Float64()},
+			Fault{After: at, When: OnVote, Action: IsolateOutbound, Target: Peer, For: 2})
 	}
 	return list
 }
