@@ -4,6 +4,7 @@ package trace
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -171,6 +172,10 @@ func (f *Finding) AddCause(cause *Finding) {
 	}
 	f.Steps = slices.Concat(cause.Steps, f.Steps)
 	slices.SortStableFunc(f.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	f.Steps = slices.CompactFunc(f.Steps, func(a, b Step) bool { // one step may say all that its neighbor says
+		return a.At == b.At && a.Member == b.Member &&
+			(strings.HasPrefix(a.Text, b.Text) || strings.HasPrefix(b.Text, a.Text))
+	})
 	f.Mistake, f.Rule, f.RuleSource = cause.Mistake, cause.Rule, cause.RuleSource
 	f.Consequence, f.RelatedBug = cause.Consequence, cause.RelatedBug
 }
