@@ -10,7 +10,7 @@ import (
 
 func init() { locks.Substituted = true }
 
-// Only the mutexes differ from the standard types.
+// Mutex and RWMutex work in virtual time. The other types are the standard ones.
 type (
 	Mutex     = locks.Mutex
 	RWMutex   = locks.RWMutex
