@@ -208,7 +208,7 @@ func (c *cluster) processOutputs() {
 func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	f = c.explainLocks(f)
-	if f == nil && len(c.pauseEnds) == 0 { // the model of Figure 2 assumes that handlers take no time
+	if f == nil {
 		f = c.checker.Deviation()
 	}
 	if f != nil && len(c.unexportedFields) > 0 {

@@ -52,3 +52,9 @@ func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
 	}
 	return f
 }
+
+// isReportable reports whether f is a violation or a reliable warning. The model of Figure 2 assumes that handlers
+// take no time, so after a pause a deviation is only a lead for the search.
+func (c *cluster) isReportable(f *trace.Finding) bool {
+	return f != nil && (!f.DeviationOnly || len(c.pauseEnds) == 0)
+}

@@ -117,7 +117,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if run.Finding == nil {
+	if !c.isReportable(run.Finding) {
 		length := run.Length.Round(time.Millisecond)
 		text := fmt.Sprintf("Seed %d: no violation found in %v of virtual time.", seed, length)
 		reportPass(t, text, c.finalCoverage(), 0)

@@ -98,7 +98,8 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			return nil, false
 		}
 		l := workerRecord{Seed: seed, Coverage: c.finalCoverage(), Undecided: c.undecided}
-		if run.Finding != nil && (!run.Finding.DeviationOnly || seed < task.To) { // a follow-up's warning is not new
+		// A follow-up's warning is not new.
+		if c.isReportable(run.Finding) && (!run.Finding.DeviationOnly || seed < task.To) {
 			l.Run = run
 		}
 		write(l)
