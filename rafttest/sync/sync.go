@@ -10,7 +10,9 @@ import (
 
 func init() { locks.Substituted = true }
 
-// Mutex and RWMutex work in virtual time. The other types are the standard ones.
+// The mutexes work in virtual time. The other types are the standard ones.
+//
+//nolint:revive // package sync documents each of them
 type (
 	Mutex     = locks.Mutex
 	RWMutex   = locks.RWMutex
