@@ -54,6 +54,8 @@ type cluster struct {
 	mayPause bool
 	// schedule chooses pauses. It is nil until the faults begin, and in runs without pauses.
 	schedule atomic.Pointer[pauses.Schedule]
+	// locked is set once a member has taken a substituted mutex.
+	locked atomic.Bool
 	// pauseEnds maps the end of each pause to its beginning.
 	pauseEnds map[time.Duration]trace.Step
 	// measuredTimeout estimates the Raft's election timeout, the unit of all fault durations. It is 0 until the first

@@ -42,6 +42,7 @@ func (c *cluster) finalCoverage() (all trace.Coverage) {
 	all.Add(c.coverage)
 	all.Elections, all.Commits, all.Operations = len(c.ledTerms), len(c.appliedHashes), len(c.history)
 	all.VotesFollowed, all.LogsFollowed = c.checker.Followed()
+	all.Locked = c.locked.Load()
 	return all
 }
 

@@ -17,4 +17,7 @@
 // event loop delivers one message at a time and waits until all goroutines are blocked again. A checker reads the
 // messages by reflection and compares them with Figure 2 of the paper. Seeds run in child processes, so that a panic
 // or a deadlock becomes a finding like any other.
+//
+// The child processes run a second build of the test, in which an overlay substitutes the mutexes of the main module.
+// These let virtual time advance while a goroutine waits, and let the simulation pause a goroutine before it locks.
 package rafttest

@@ -14,7 +14,10 @@ func Labrpc(make any) Start {
 	if err != nil {
 		return func(*Node) Raft { return invalidRaft{err} }
 	}
-	return func(n *Node) Raft { return adapter.Start(labNode{n}) }
+	return func(n *Node) Raft {
+		n.savesInTwoSteps = lab.SavesInTwoSteps(make)
+		return adapter.Start(labNode{n})
+	}
 }
 
 // LabKV runs the key-value service that students of MIT's course 6.824 or 6.5840 write on top of their Raft, with its
@@ -34,7 +37,10 @@ func LabKV(startKVServer, makeClerk any) Start {
 	if err != nil {
 		return func(*Node) Raft { return invalidRaft{err} }
 	}
-	return func(n *Node) Raft { return adapter.Start(labNode{n}, n.maxRaftState()) }
+	return func(n *Node) Raft {
+		n.savesInTwoSteps = lab.SavesInTwoSteps(startKVServer)
+		return adapter.Start(labNode{n}, n.maxRaftState())
+	}
 }
 
 // Clerk is a client of a key-value service. Its methods block until the service responds. Get returns "" for a

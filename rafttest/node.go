@@ -37,6 +37,9 @@ type Start func(n *Node) Raft
 // Node connects a member to the simulated network, its disk and its state machine. It belongs to one incarnation:
 // after a crash, the member gets a new Node with the same disk.
 type Node struct {
+	// savesInTwoSteps is set if the Persister of a lab must not pause, because a crash could then split a save.
+	savesInTwoSteps bool
+
 	cluster *cluster
 	id      int
 	// goroutines identifies the goroutines of this incarnation to its mutexes.

@@ -3,6 +3,7 @@ package rafttest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/stacks"
@@ -15,6 +16,9 @@ import (
 // pause may delay the calling goroutine of n, which is about to take a lock (faults.Pauses) or save (faults.SlowDisk).
 func (n *Node) pause(action faults.Action) {
 	c := n.cluster
+	if action == faults.Pauses {
+		c.locked.Store(true)
+	}
 	schedule := c.schedule.Load()
 	if schedule == nil || c.now() >= schedule.End {
 		return
@@ -22,13 +26,15 @@ func (n *Node) pause(action faults.Action) {
 	c.mu.Lock()
 	running := n.raft != nil && !n.crashed
 	c.mu.Unlock()
-	if p := schedule.Choose(c.now(), n.id, action, locks.Callers()); p.For > 0 && running {
+	p := schedule.Choose(c.now(), n.id, action, locks.Callers())
+	if p.For > 0 && running && (!n.savesInTwoSteps || !strings.Contains(p.Line, "(*Persister).")) {
 		c.post(n.id, func() {
 			if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == p.Fault.Text }) {
 				c.recorder.addFault(p.Fault)
 			}
 			text := fmt.Sprintf("pauses until %.4f s at %s", (c.now() + p.For).Seconds(), p.Line)
 			c.record(trace.Event{Kind: trace.Paused, Member: n.id, Peer: -1, RPC: p.Fault.Number, Text: text})
+			c.checker.Paused(n.id, c.now()+p.For)
 			c.pauseEnds[c.now()+p.For] = trace.Step{At: c.now(), Member: n.id, Kind: trace.Paused, Text: text}
 		})
 		time.Sleep(p.For)

@@ -47,7 +47,7 @@ type seedSearch struct {
 	fileCount     int
 	// program is the test binary that workers run.
 	program string
-	// untestable says where virtual time has stalled even without pauses.
+	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
 	untestable string
 }
 
@@ -64,6 +64,11 @@ func (s *seedSearch) run() {
 	s.t.Helper()
 	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
 	found := s.conclude()
+	if s.untestable == "" && s.undecidedRuns > 0 {
+		s.untestable = fmt.Sprintf(
+			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
+			s.runs, s.undecidedRuns)
+	}
 	s.writeJSON(found)
 	switch {
 	case s.setupError != "":
@@ -72,10 +77,6 @@ func (s *seedSearch) run() {
 		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
 	case s.untestable != "":
 		s.t.Error("This Raft could not be tested.", s.untestable)
-	case s.undecidedRuns > 0:
-		s.t.Errorf(
-			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
-			s.runs, s.undecidedRuns)
 	default:
 		reportPass(s.t, fmt.Sprintf("%d runs: no violation found.", s.runs), s.coverage, len(s.warnings))
 	}
@@ -134,13 +135,15 @@ func (s *seedSearch) addFailure(run *trace.Run) {
 // conclude returns the failed run to report, with as few faults as possible. If there is none, it prints the warnings.
 func (s *seedSearch) conclude() *trace.Run {
 	s.t.Helper()
+	for i := 0; i < len(s.warnings) && s.firstViolation == nil; i++ {
+		s.warnings[i] = s.shrink(s.warnings[i]) // this may come across a violation
+	}
 	if s.firstViolation != nil {
 		s.warnings = nil
 		return s.shrink(s.firstViolation)
 	}
-	for i, run := range s.warnings {
-		s.warnings[i] = s.shrink(run)
-		reportFailure(s.t, s.warnings[i], len(faults.Generate(run.Seed, s.settings.members).Faults))
+	for _, run := range s.warnings {
+		reportFailure(s.t, run, len(faults.Generate(run.Seed, s.settings.members).Faults))
 	}
 	if s.dataRace != nil {
 		return &trace.Run{Finding: s.dataRace}
@@ -237,7 +240,7 @@ func (s *seedSearch) repeat(run *trace.Run) *trace.Run {
 }
 
 // rerun runs the seed of run with the given faults in a child process, and returns the trace, or nil if it has no
-// finding.
+// finding. It records the first violation, so that one which appears while a warning is shrunk fails the test.
 func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 	r := s.spawnWorker(workerTask{
 		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
@@ -245,6 +248,9 @@ func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 	})
 	if len(r.failures) == 0 {
 		return nil
+	}
+	if s.firstViolation == nil && !r.failures[0].Finding.DeviationOnly {
+		s.firstViolation = r.failures[0]
 	}
 	return r.failures[0]
 }

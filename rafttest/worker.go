@@ -193,7 +193,9 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
 		case l.Stall != "":
-			r.stall, r.nextSeed = l.Stall, faults.BaseSeed(run.Seed)
+			if r.stall = l.Stall; run != nil { // the watchdog may also fire between runs
+				r.nextSeed = faults.BaseSeed(run.Seed)
+			}
 			return r
 		default:
 			r.runs++

@@ -38,7 +38,11 @@ func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
 // RunIn runs test t in program, another build of this test binary, and adopts its output and result.
 func RunIn(t *testing.T, program string) {
 	t.Helper()
-	cmd := Reexec(t.Name(), 0)
+	var timeout time.Duration
+	if deadline, ok := t.Deadline(); ok { // or else a child that hangs would outlive this process
+		timeout = max(time.Until(deadline), time.Millisecond)
+	}
+	cmd := Reexec(t.Name(), timeout)
 	cmd.Args = append(cmd.Args, fmt.Sprint("-test.v=", testing.Verbose()), "-castaway.report="+*reportFlag)
 	cmd.Path, cmd.Stdout, cmd.Stderr = program, t.Output(), t.Output()
 	if err := cmd.Run(); err != nil {

@@ -44,7 +44,8 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	if err != nil {
 		return untestable("There is nothing to test: "+err.Error()+".", ""), nil
 	}
-	if raft.module == "" {
+	hasModule := raft.module != ""
+	if !hasModule {
 		src := root
 		if raft.dir != root {
 			src = filepath.Dir(raft.dir)
@@ -63,7 +64,8 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		return outcome{}, err
 	case program == "":
 		text := strings.ReplaceAll(string(output), root+string(filepath.Separator), "")
-		if !hasCompileError(ctx, raft, dir) {
+		// Without a go.mod, the Go version and the import paths are our guesses, and may be what the compiler rejects.
+		if !hasModule || !hasCompileError(ctx, raft, dir) {
 			return untestable(firstError(text), text), nil
 		}
 		f := &trace.Finding{Summary: firstError(text), Mistake: "the program does not compile"}

@@ -206,7 +206,10 @@ func TestTimeout(t *testing.T) {
 	goOffline(t)
 	dir := t.TempDir()
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
-	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != resultUntestable {
+	got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]
+	// The time runs out in the build or in the loop.
+	timedOut := []string{"There is no result after 2s.", "A goroutine runs without ever waiting."}
+	if got.Result != resultUntestable || !slices.Contains(timedOut, got.Sentence) {
 		t.Errorf("got %+v", got)
 	}
 }

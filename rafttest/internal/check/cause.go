@@ -49,6 +49,19 @@ type deviation struct {
 	event
 	mistake Mistake
 	hint    bool
+	// paused is set if the member had a paused goroutine, so that its messages may not show its current state.
+	paused bool
+}
+
+// Paused records that a goroutine of member is delayed until the given time.
+func (c *Checker) Paused(member int, until time.Duration) {
+	c.members[member].pausedUntil = max(c.members[member].pausedUntil, until)
+}
+
+// isPaused reports whether the current event happens during a pause of its member, or at the end of one.
+func (c *Checker) isPaused() bool {
+	until := c.members[c.now.member].pausedUntil
+	return until > 0 && c.now.at <= until
 }
 
 // deviate records that a member has broken a rule of Figure 2, and blames mistake m. If the evidence is a delayed
@@ -56,7 +69,7 @@ type deviation struct {
 func (c *Checker) deviate(m Mistake, s scope, summary string, steps ...trace.Step) {
 	f := trace.Finding{Property: "Figure 2", DeviationOnly: true, Summary: summary, Steps: steps}
 	m.Explain(&f)
-	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.replyDelayed})
+	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.replyDelayed, c.isPaused()})
 	if !c.replyDelayed && c.OnDeviation != nil {
 		c.OnDeviation(c.now.member)
 	}
@@ -66,7 +79,7 @@ func (c *Checker) deviate(m Mistake, s scope, summary string, steps ...trace.Ste
 func (c *Checker) hint(m Mistake, s scope, summary string, steps ...trace.Step) {
 	f := trace.Finding{Summary: summary, Steps: steps}
 	m.Explain(&f)
-	c.deviations = append(c.deviations, deviation{f, s, c.now, m, true})
+	c.deviations = append(c.deviations, deviation{f, s, c.now, m, true, c.isPaused()})
 }
 
 // violate records a violation of property, unless the run already has one. Its evidence must be what members have
@@ -91,7 +104,7 @@ func (c *Checker) violate(property string, s scope, summary string, steps ...tra
 
 // explain makes the best of the connected deviations the cause of f. If there is none, no mistake is named.
 func (c *Checker) explain(f *trace.Finding, connected func(*deviation) bool) {
-	if cause := c.best(connected); cause != nil {
+	if cause := c.best(func(d *deviation) bool { return !d.paused && connected(d) }); cause != nil {
 		f.AddCause(&cause.Finding)
 	} else {
 		c.AddEvidence(f)

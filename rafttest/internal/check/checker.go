@@ -86,7 +86,9 @@ type proposal struct {
 
 // memberModel is the term, vote and log that a member must have, given its messages and the Raft paper's Figure 2.
 type memberModel struct {
-	id int
+	// pausedUntil is when the last pause of one of the member's goroutines ends.
+	pausedUntil time.Duration
+	id          int
 	// term is the member's current term according to the messages that it has sent.
 	term   int
 	leader bool

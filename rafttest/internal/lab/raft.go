@@ -104,6 +104,18 @@ func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
 	return disk
 }
 
+// SavesInTwoSteps reports whether the function constructor takes a Persister with SaveSnapshot, as before 2018. Such a
+// disk can't save state and snapshot atomically, so a crash between the two is not the student's fault.
+func SavesInTwoSteps(constructor any) bool {
+	t := reflect.TypeOf(constructor)
+	for i := range t.NumIn() {
+		if _, ok := t.In(i).MethodByName("SaveSnapshot"); ok {
+			return true
+		}
+	}
+	return false
+}
+
 // saveMethod returns a function that writes Raft state and a snapshot to disk, or nil if disk has no known method for
 // that. MIT's labs use Save since 2023, SaveStateAndSnapshot since 2018, and two separate methods before.
 func saveMethod(disk persister) func(state, snapshot []byte) {

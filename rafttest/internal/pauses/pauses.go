@@ -53,7 +53,7 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, s
 	}
 	line := s.lineOf[stack]
 	if _, method, ok := strings.Cut(line, "(*Persister)."); ok { // the disk of MIT's labs takes a lock to save
-		if !strings.HasPrefix(method, "Save") || method == "SaveSnapshot" { // before 2018, half of an atomic save
+		if !strings.HasPrefix(method, "Save") {
 			return Pause{}
 		}
 		action = faults.SlowDisk

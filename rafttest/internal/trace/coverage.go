@@ -42,6 +42,8 @@ type Coverage struct {
 	Unreadable []string
 	// Unexplored says why goroutines were not paused at locks and saves. It is empty if they were.
 	Unexplored string
+	// Locked is set if a member has taken a substituted mutex. Only there can a goroutine be paused.
+	Locked bool
 }
 
 // Add adds the coverage of further runs.
@@ -51,7 +53,7 @@ func (c *Coverage) Add(o Coverage) {
 		c.SnapshotsInstalled + o.SnapshotsInstalled, c.Operations + o.Operations,
 		c.VotesFollowed || o.VotesFollowed, c.LogsFollowed || o.LogsFollowed,
 		slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable)))),
-		max(c.Unexplored, o.Unexplored),
+		max(c.Unexplored, o.Unexplored), c.Locked || o.Locked,
 	}
 }
 
@@ -122,6 +124,9 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	}
 	for _, gap := range gaps {
 		text += "\nNot checked: " + gap + "."
+	}
+	if !c.Locked && c.Unexplored == "" { // not a gap, since a Raft needs no locks
+		text += "\nNot explored: goroutine schedules, because no member has locked a mutex of your own module."
 	}
 	if len(c.Unreadable) > 0 {
 		text += "\nDeclare the fields of these messages with rafttest.Decode."

@@ -112,6 +112,7 @@ func (r termOne) AppendEntries(args *AppendArgs, reply *AppendReply) {
 }
 
 func TestHarmlessDeviationIsAWarning(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // for the warning's report
 	start := func(n *rafttest.Node) rafttest.Raft { return termOne{variant(0).start(n).(*Raft)} }
 	if warnings := run(t, start, 2); len(warnings) == 0 || !warnings[0].Finding.DeviationOnly {
 		t.Errorf("got the warnings %+v, want one about the term", warnings)
