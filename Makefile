@@ -45,8 +45,8 @@ endif
 # Stack traces and profiles do not need it; for a debugger, use go build.
 export GOFLAGS := -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
 
-# With fewer garbage collections, the compiler, the linter and the tests need up to a third less CPU time. Benchmarks
-# and servers keep the default.
+# Fewer garbage collections trade memory for CPU time: the compiler needs about a third less. Benchmarks and servers
+# keep the default.
 build install test lint: export GOGC := 400
 lint: export GOMEMLIMIT := 4GiB
 

@@ -48,13 +48,17 @@ type Coverage struct {
 
 // Add adds the coverage of further runs.
 func (c *Coverage) Add(o Coverage) {
-	*c = Coverage{
-		c.Elections + o.Elections, c.Commits + o.Commits, c.Restarts + o.Restarts, c.SnapshotsTaken + o.SnapshotsTaken,
-		c.SnapshotsInstalled + o.SnapshotsInstalled, c.Operations + o.Operations,
-		c.VotesFollowed || o.VotesFollowed, c.LogsFollowed || o.LogsFollowed,
-		slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable)))),
-		max(c.Unexplored, o.Unexplored), c.Locked || o.Locked,
-	}
+	c.Elections += o.Elections
+	c.Commits += o.Commits
+	c.Restarts += o.Restarts
+	c.SnapshotsTaken += o.SnapshotsTaken
+	c.SnapshotsInstalled += o.SnapshotsInstalled
+	c.Operations += o.Operations
+	c.VotesFollowed = c.VotesFollowed || o.VotesFollowed
+	c.LogsFollowed = c.LogsFollowed || o.LogsFollowed
+	c.Locked = c.Locked || o.Locked
+	c.Unreadable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable))))
+	c.Unexplored = max(c.Unexplored, o.Unexplored) // any reason will do, but the order of runs must not matter
 }
 
 // Unexercised says which parts of a Raft, up to the required one, the runs have not exercised, and why.
