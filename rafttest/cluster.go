@@ -29,10 +29,9 @@ type cluster struct {
 	plan  faults.Plan
 	// snapshotEvery is the number of entries between snapshots, or 0 to take no snapshots.
 	snapshotEvery int
-	// queryOnApply makes state machines call Raft.State while they apply each entry.
-	queryOnApply bool
-	// replayStale makes the network keep redelivering requests of past terms after all faults have ended.
-	replayStale bool
+	// After all other faults have ended, stopLeader forces an election, and replayStale makes the network keep
+	// redelivering requests of past terms.
+	stopLeader, replayStale bool
 	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
 	noCrashes bool
 	// decode converts a request or reply before its fields are read. See Decode.
@@ -116,25 +115,20 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
 	for _, f := range plan.Faults {
-		if testedPart < trace.Snapshots && (f.Action == faults.Snapshots || f.Action == faults.QueryOnApply) {
-			continue // until then, the lab's state machine never calls the Raft
+		if f.IsPause() || f.Action == faults.Snapshots && testedPart < trace.Snapshots {
+			continue
 		}
 		text := ""
 		switch f.Action {
 		case faults.Snapshots:
 			c.snapshotEvery = int(f.Strength)
-			text = fmt.Sprintf("state machines take a snapshot after every %d entries", c.snapshotEvery)
-			if c.snapshotEvery == 1 {
-				text = "state machines take a snapshot after every entry"
-			}
-		case faults.QueryOnApply:
-			c.queryOnApply = true
-			text = "state machines query their member's state for every entry"
+			text = fmt.Sprintf("state machines take a snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
+		case faults.StopLeader:
+			c.stopLeader = true
+			text = "the leader stops when all other faults end"
 		case faults.ReplayStale:
 			c.replayStale = true
 			text = "old requests are duplicated after all other faults have ended"
-		case faults.Pauses, faults.SlowDisk:
-			continue
 		default:
 			c.network.plannedFaults = append(c.network.plannedFaults, f)
 			continue
@@ -194,7 +188,9 @@ func (c *cluster) processOutputs() {
 	}
 	slices.SortStableFunc(callbacks, func(a, b callback) int { return a.member - b.member })
 	for _, n := range callbacks {
-		n.fn()
+		if c.checker.Violation() == nil { // the trace ends with the event that has caused it
+			n.fn()
+		}
 	}
 	slices.SortStableFunc(calls, compareCalls)
 	for _, call := range calls {

@@ -41,7 +41,10 @@ func (c *cluster) countSnapshot(m *member) {
 func (c *cluster) finalCoverage() (all trace.Coverage) {
 	all.Add(c.coverage)
 	all.Elections, all.Commits, all.Operations = len(c.ledTerms), len(c.appliedHashes), len(c.history)
-	all.VotesFollowed, all.LogsFollowed = c.checker.Followed()
+	var logs bool
+	if all.VotesFollowed, logs = c.checker.Followed(); logs {
+		all.CommitsFollowed = all.Commits
+	}
 	all.Locked = c.locked.Load()
 	return all
 }

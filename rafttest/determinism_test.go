@@ -8,7 +8,6 @@ import (
 
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
-	"github.com/castaway-kv/castaway/rafttest/internal/rafts/channels"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
@@ -21,7 +20,6 @@ func TestSameSeed(t *testing.T) {
 		start rafttest.Start
 	}{
 		{"mutex", rafttest.Labrpc(mutex.Make)},
-		{"channels", channels.Start(rafts.None)},
 		{"peers", peers.Start(rafts.None)},
 		{"kv", rafttest.LabKV(kv.StartKVServer, kv.MakeClerk)},
 	} {

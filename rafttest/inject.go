@@ -129,8 +129,9 @@ func (c *cluster) observeRequest(call *rpcCall) {
 // observeReply injects any faults whose trigger is a granted vote or an accepted AppendEntries, if reply grants a vote
 // or accepts entries.
 func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
-	if len(c.clients) > 0 && call.request.Class == trace.InstallSnapshot && reply.Term <= call.request.Term {
-		c.coverage.SnapshotsInstalled++ // a service does not show what it applies
+	if call.request.Class == trace.InstallSnapshot && reply.Term <= call.request.Term {
+		c.coverage.SnapshotsInstalled += min(len(c.clients), 1) // a service does not show what it applies
+		c.fireTrigger(triggerEvent{faults.OnSnapshot, call.to, call.from})
 	}
 	if !reply.OK {
 		return

@@ -20,8 +20,8 @@ type stateMachine struct {
 }
 
 // Apply passes a committed entry to the state machine. Call it in index order; the first index may be 0 or 1. Entries
-// without a command, such as a new leader's no-op, may be skipped. Like a real service, the state machine may call
-// Snapshot or State before Apply returns.
+// without a command, such as a new leader's no-op, may be skipped. Like a real service, the state machine may take
+// some virtual time, and may call Snapshot before Apply returns.
 func (n *Node) Apply(index int, command any) {
 	c := n.cluster
 	text := message.FormatCommand(command)
@@ -38,22 +38,17 @@ func (n *Node) Apply(index int, command any) {
 	raft := n.raft
 	n.appliesInFlight++
 	defer n.endApply()
-	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery
+	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery+n.id%3 // so that the snapshots differ
 	if snapshotDue {
 		s.sinceSnapshot = 0
 	}
 	c.mu.Unlock()
 	c.post(n.id, func() { c.entryApplied(n, index, text, hash) })
-	if raft == nil {
-		return
-	}
-	if c.queryOnApply {
-		raft.State()
-	}
 	if s, ok := raft.(Snapshotter); ok && snapshotDue {
 		c.post(n.id, func() { c.snapshotTaken(n, index) })
 		s.Snapshot(index, encodeSnapshot(index, hash))
 	}
+	n.pause(faults.SlowApply)
 }
 
 // endApply decrements the count of Apply calls in progress.
@@ -83,11 +78,14 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	}
 	c.post(n.id, func() {
 		if !ok || contained != index {
-			f := &trace.Finding{Property: "StateMachineSafety"}
-			check.WrongIndexAfterSnapshot.Explain(f)
-			f.Summary = fmt.Sprintf(
-				"Member %d has received a snapshot of entries up to %d, and believes that it ends at entry %d.",
-				n.id, contained, index)
+			f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
+				"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
+			if ok {
+				check.WrongIndexAfterSnapshot.Explain(f)
+			} else {
+				f.Summary = fmt.Sprintf("Member %d has applied %d bytes that are no snapshot.", n.id, len(snapshot))
+				check.SnapshotNotSaved.Explain(f)
+			}
 			c.finish(f)
 			return
 		}

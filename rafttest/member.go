@@ -161,7 +161,7 @@ func newArguments(f reflect.Value) reflect.Value {
 }
 
 // handle calls the RPC handler for method with the gob-encoded arguments in data. It returns the reply both as a value
-// and gob-encoded, or nils on failure. Package failure recognizes this method's name in stack traces.
+// and gob-encoded, or nils on failure.
 func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 	f, ok := m.findHandler(method)
 	if !ok {

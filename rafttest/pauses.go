@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// pause may delay the calling goroutine of n, which is about to take a lock (faults.Pauses) or save (faults.SlowDisk).
+// pause may delay the calling goroutine of n, if the run has a fault with the given action.
 func (n *Node) pause(action faults.Action) {
 	c := n.cluster
 	if action == faults.Pauses {

@@ -143,7 +143,11 @@ func (t *recordedEvent) fillFromCall() {
 // formatRequest describes request r for the trace, as a phrase that follows the sender's name: "asks member 2 for its
 // vote…".
 func formatRequest(c *rpcCall, r *message.Message) string {
-	switch r.Class {
+	class := r.Class
+	if !r.Readable {
+		class = trace.OtherRPC
+	}
+	switch class {
 	case trace.RequestVote:
 		return fmt.Sprintf("asks member %d for its vote in term %d; its %s", c.to, r.Term, r.FormatLastEntry())
 	case trace.Heartbeat:

@@ -29,8 +29,6 @@ type recoveryPhase struct {
 	// deposed is the leader that stays down so that the others must replace it, or nil. It has led deposedTerm.
 	deposed     *member
 	deposedTerm int
-	// replayed is set once a stale request has been redelivered.
-	replayed bool
 }
 
 const (
@@ -103,15 +101,14 @@ func (c *cluster) depose(m *member, term int) {
 	c.crash(m)
 }
 
-// startRecovery ends all faults, restarts crashed members, and sets a deadline for the cluster to make progress. If
-// the run redelivers stale requests (faults.ReplayStale), it also crashes the leader to force an election.
+// startRecovery ends all faults, restarts crashed members, and sets a deadline for the cluster to make progress.
 func (c *cluster) startRecovery() {
 	c.recovery = recoveryPhase{
 		start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{},
 	}
 	c.network.activeFaults, c.armedFaults = nil, nil
 	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
-	if leader := c.checker.Leader(); c.replayStale && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
+	if leader := c.checker.Leader(); c.stopLeader && leader >= 0 && !c.electionsOnly && len(c.members) >= 3 {
 		c.depose(c.members[leader], c.checker.Term(leader))
 	}
 	for i, m := range c.members {
@@ -203,7 +200,6 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 func (c *cluster) replayStaleRequests() {
 	for i, call := range c.network.staleRequests {
 		if call.request.Term < c.checker.Term(call.to) {
-			c.recovery.replayed = true
 			c.after(startDelay(i), func() {
 				copied := *call
 				copied.isDuplicate = true
@@ -234,15 +230,16 @@ func (c *cluster) explainNoLeader() *trace.Finding {
 }
 
 // oldestStuckCall returns the oldest request whose handler has been blocked for more than half of the recovery, and
-// its arrival time. It returns nil if there is none.
-func (c *cluster) oldestStuckCall() (oldest *rpcCall, arrivalTime time.Duration) {
+// its arrival time. It returns nil if there is none. Unless sender is -1, only its requests count.
+func (c *cluster) oldestStuckCall(sender int) (oldest *rpcCall, arrivalTime time.Duration) {
 	arrivalTime = (c.recovery.start + c.now()) / 2
 	for _, m := range c.members {
 		if m.node == nil {
 			continue
 		}
 		for pending, arrived := range m.node.pendingCalls {
-			if arrived < arrivalTime || arrived == arrivalTime && oldest != nil && pending.number < oldest.number {
+			older := arrived < arrivalTime || arrived == arrivalTime && oldest != nil && pending.number < oldest.number
+			if older && (sender < 0 || sender == pending.from) {
 				oldest, arrivalTime = pending, arrived
 			}
 		}
@@ -272,27 +269,25 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		Property: "Liveness",
 		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", waited.Seconds()),
 	}
-	switch pending, at := c.oldestStuckCall(); {
+	switch pending, at := c.oldestStuckCall(-1); {
 	case pending != nil && pending.operation != nil:
 		c.explainStuckClient(f, pending, at)
 	case pending != nil:
 		f.Summary = fmt.Sprintf("Member %d has stopped replying.", pending.to)
-		f.Mistake = "a member handles no requests while it waits for a reply"
-		if c.members[pending.to].node.isApplying() {
-			f.Mistake = "a member handles no requests while an entry is applied"
-		}
 		f.Steps = []trace.Step{{
 			At:     at,
 			Member: pending.to,
 			Kind:   trace.RequestArrived,
 			Text:   fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
 		}}
-		f.Rule = "A member handles requests at any time, even while it waits for replies or applies entries."
-		f.RuleSource = "Section 5.1"
-		f.Consequence = "Two members that wait for each other's replies wait forever."
-	case c.recovery.replayed && c.lastCampaign < c.recovery.start && !c.checker.HasDeviation(check.OldTermAccepted):
-		check.TimerAlwaysReset.Explain(f)
-		f.Notes = append(f.Notes, "The leader is down, stale requests keep arriving, and no member starts an election.")
+		if c.members[pending.to].node.isApplying() {
+			check.BlockedByApply.Explain(f)
+		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
+			check.BlockedByRPC.Explain(f)
+		}
+	case c.recovery.deposed != nil && c.lastCampaign < c.recovery.start && c.coverage.Unreadable == nil:
+		f.Notes = append(f.Notes, check.NoElection)
+		fallthrough
 	default:
 		c.checker.ExplainNoProgress(f, (c.recovery.start+c.now())/2)
 	}

@@ -3,6 +3,7 @@ package rafttest
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -19,6 +20,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	for _, f := range run.Faults {
 		numbers = append(numbers, f.Number)
 	}
+	numbers = slices.Compact(slices.Sorted(slices.Values(numbers))) // one fault can pause at several lines
 	command := seedtest.Command(t.Name(), seedtest.SeedFlag(run.Seed), seedtest.FaultsFlag(numbers))
 	label := "To repeat it"
 	if run.Unrepeatable {

@@ -123,7 +123,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 		reportPass(t, text, c.finalCoverage(), 0)
 		return
 	}
-	reportFailure(t, run, len(plan.Faults))
+	reportFailure(t, run, 0)
 }
 
 // VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of

@@ -17,7 +17,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
-	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -204,16 +203,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		failedRun.Unrepeatable = true
 		return failedRun
 	}
-	isSnapshots := func(f faults.Fault) bool { return f.Action == faults.Snapshots }
-	switch f := best.Finding; {
-	case !slices.ContainsFunc(s.injectedFaults(best), isSnapshots):
-	case strings.Contains(f.Summary, "out of range") &&
-		f.Mistake != failure.StaleIndices && f.Mistake != failure.IndexBeforeLog:
-		check.WrongIndexAfterSnapshot.Explain(f) // better evidence than the words in the line that panics
-		fallthrough
-	case f.Mistake == "":
-		f.Notes = append(f.Notes, "Without snapshots, this run does not fail in this way.")
-	}
+	check.ExplainByFaults(best, s.injectedFaults(best))
 	return best
 }
 

@@ -148,6 +148,9 @@ func (g *grader) passRow(r trace.Result) row {
 	for _, gap := range append(missing, r.Coverage.Unobserved()...) {
 		remarks = append(remarks, "Not checked: "+gap+".")
 	}
+	if !r.Coverage.Locked && r.Coverage.Unexplored == "" {
+		remarks = append(remarks, trace.NoLocks)
+	}
 	for _, w := range r.Warnings {
 		remarks = append(remarks, fmt.Sprintf("Warning (seed %d): %s", w.Seed, w.Finding.Summary))
 	}

@@ -14,13 +14,13 @@ func (c *Checker) Applied(id, index int, command string) {
 	if p, ok := c.positions[command]; ok && c.isProposed(command) {
 		e.position = p
 	}
-	if m.applyStarted && index < m.nextApply {
+	if index < m.nextApply {
 		c.reportReapplied(m, e)
 	}
-	for skipped := m.nextApply; m.applyStarted && skipped < index; skipped++ {
+	for skipped := m.nextApply; skipped < index; skipped++ {
 		c.checkSkipped(m, skipped, e)
 	}
-	m.applyStarted, m.nextApply, m.justRestored = true, index+1, false
+	m.nextApply, m.lastApply = index+1, c.now
 	if e.term != 0 {
 		c.checkCommitted(m, e.position)
 	}
@@ -67,9 +67,11 @@ func (c *Checker) logIndex(applyIndex int) int {
 // reportReapplied records a violation: m has applied e, which its state machine already included.
 func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
 	summary := fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, e.applyIndex, m.nextApply-1)
-	if m.justRestored {
-		summary = fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
-			m.id, m.nextApply-1, e.applyIndex)
+	if m.lastApply.kind != trace.Applied {
+		c.violateBy(AppliedAfterSnapshot, "ApplyOrder",
+			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
+				m.id, m.nextApply-1, e.applyIndex),
+			m.lastApply.step("loads a snapshot of entries up to %d", m.nextApply-1), e.applyStep())
 	}
 	c.violate("ApplyOrder", entryScope(e.index, e.index), summary, e.applyStep())
 }
@@ -79,10 +81,17 @@ func (c *Checker) reportReapplied(m *memberModel, e committedEntry) {
 // that accepted e had accepted one at that index.
 func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 	_, applied := c.applied[skipped]
-	if p := c.proposals[e.command]; applied || p != nil && c.assigned[position{skipped, p.term}] != nil {
+	if applied && m.nextApply == 0 && m.lastApply.kind == trace.Started {
+		mistake := AppliedIndexSaved
+		if m.lostSnapshot >= c.logIndex(skipped) {
+			mistake = SnapshotNotSaved
+		}
+		c.violateBy(mistake, "ApplyOrder", fmt.Sprintf("Member %d has restarted with an empty state machine, "+
+			"and has begun with entry %d.", m.id, e.applyIndex), m.restartStep(), e.applyStep())
+	} else if p := c.proposals[e.command]; applied || p != nil && c.assigned[position{skipped, p.term}] != nil {
 		c.violate("ApplyOrder", entryScope(c.logIndex(skipped), e.index),
-			fmt.Sprintf("After entry %d, member %d has applied entry %d. Entry %d is missing.",
-				m.nextApply-1, m.id, e.applyIndex, skipped), e.applyStep())
+			fmt.Sprintf("Member %d has applied entry %d, but not entry %d.", m.id, e.applyIndex, skipped),
+			e.applyStep())
 	}
 	c.skippedBy[skipped] = c.now
 }
@@ -121,11 +130,18 @@ func (c *Checker) checkCommitted(m *memberModel, p position) {
 			c.now.step("applies the entry of term %d instead", p.term))
 	case m.leader:
 		c.checkCommit(m, index)
-	case index > m.commit && e.Term != 0:
-		c.deviate(CommitBeyondMatch, entryScope(index, index),
+	case index <= m.commit:
+	case m.restart.at > m.lastAppend.at:
+		c.hint(CommitAtRestart, entryScope(index, index), "A member has applied an entry that was not committed.",
+			m.restartStep(), c.now.step("applies entry %d before it has heard from a leader", index))
+	default:
+		record := c.deviate
+		if e.Term == 0 { // the model has lost track of this part of the log
+			record = c.hint
+		}
+		record(CommitBeyondMatch, entryScope(index, index),
 			"A follower has applied an entry that it had not compared with its leader's log.",
-			e.step("has entry %d of term %d", index, e.Term),
-			c.now.step("applies it; only entries up to %d were compared and committed", m.commit))
+			c.now.step("applies entry %d; only entries up to %d were compared and committed", index, m.commit))
 	}
 	m.commit = max(m.commit, index)
 }
@@ -141,20 +157,21 @@ func (c *Checker) SnapshotTaken(id, index int) {
 func (c *Checker) SnapshotApplied(id, index int) {
 	m := c.begin(id, trace.SnapshotApplied)
 	last := c.logIndex(index)
-	if m.applyStarted && index < m.nextApply-1 {
-		c.violate("ApplyOrder", scope{},
+	if index < m.nextApply-1 {
+		c.violateBy(OldSnapshot, "ApplyOrder",
 			fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.",
 				id, m.nextApply-1, index),
+			m.lastApply.step("has applied the entries up to %d", m.nextApply-1),
 			c.now.step("applies a snapshot of entries up to %d", index))
 	}
 	if !c.hasApplied(m, last) {
 		m.log.installSnapshot(last, c.applied[index].term, c.now)
 	}
-	m.applyStarted, m.nextApply, m.justRestored = true, index+1, true
+	m.nextApply, m.lastApply = index+1, c.now
 	m.commit = max(m.commit, last)
 }
 
 // hasApplied reports whether m's state machine includes the entry at the given log index.
 func (c *Checker) hasApplied(m *memberModel, index int) bool {
-	return m.applyStarted && index <= c.logIndex(m.nextApply-1)
+	return m.nextApply > 0 && index <= c.logIndex(m.nextApply-1)
 }

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -47,7 +46,7 @@ type deviation struct {
 	trace.Finding
 	scope
 	event
-	mistake Mistake
+	mistake *trace.Mistake
 	hint    bool
 	// paused is set if the member had a paused goroutine, so that its messages may not show its current state.
 	paused bool
@@ -58,28 +57,30 @@ func (c *Checker) Paused(member int, until time.Duration) {
 	c.members[member].pausedUntil = max(c.members[member].pausedUntil, until)
 }
 
-// isPaused reports whether the current event happens during a pause of its member, or at the end of one.
-func (c *Checker) isPaused() bool {
+// isPaused reports whether the current event may look like mistake m only because its member has a paused goroutine.
+func (c *Checker) isPaused(m *trace.Mistake) bool {
+	// These show in the messages, no matter how late they are sent.
+	certain := []*trace.Mistake{NotElected, TooFewVotes, VotesTwice, EntriesNotCopied, WrongSnapshotTerm}
 	until := c.members[c.now.member].pausedUntil
-	return until > 0 && c.now.at <= until
+	return until > 0 && c.now.at <= until && !slices.Contains(certain, m)
 }
 
 // deviate records that a member has broken a rule of Figure 2, and blames mistake m. If the evidence is a delayed
 // reply, it is only a hint.
-func (c *Checker) deviate(m Mistake, s scope, summary string, steps ...trace.Step) {
-	f := trace.Finding{Property: "Figure 2", DeviationOnly: true, Summary: summary, Steps: steps}
-	m.Explain(&f)
-	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.replyDelayed, c.isPaused()})
+func (c *Checker) deviate(m *trace.Mistake, s scope, summary string, steps ...trace.Step) {
+	f := trace.Finding{Property: "Figure 2", DeviationOnly: true, Summary: summary}
+	m.Explain(&f, steps...)
+	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.replyDelayed, c.isPaused(m)})
 	if !c.replyDelayed && c.OnDeviation != nil {
 		c.OnDeviation(c.now.member)
 	}
 }
 
 // hint records suspicious behavior that points to mistake m, but that a correct Raft may show too.
-func (c *Checker) hint(m Mistake, s scope, summary string, steps ...trace.Step) {
+func (c *Checker) hint(m *trace.Mistake, s scope, summary string, steps ...trace.Step) {
 	f := trace.Finding{Summary: summary, Steps: steps}
 	m.Explain(&f)
-	c.deviations = append(c.deviations, deviation{f, s, c.now, m, true, c.isPaused()})
+	c.deviations = append(c.deviations, deviation{f, s, c.now, m, true, c.isPaused(m)})
 }
 
 // violate records a violation of property, unless the run already has one. Its evidence must be what members have
@@ -102,13 +103,23 @@ func (c *Checker) violate(property string, s scope, summary string, steps ...tra
 	})
 }
 
-// explain makes the best of the connected deviations the cause of f. If there is none, no mistake is named.
-func (c *Checker) explain(f *trace.Finding, connected func(*deviation) bool) {
-	if cause := c.best(func(d *deviation) bool { return !d.paused && connected(d) }); cause != nil {
+// violateBy is like violate, for a violation that shows its own cause.
+func (c *Checker) violateBy(m *trace.Mistake, property, summary string, steps ...trace.Step) {
+	if c.violation == nil {
+		c.violation = &trace.Finding{Property: property, Summary: summary}
+		m.Explain(c.violation, steps...)
+	}
+}
+
+// explain makes the best of the connected deviations the cause of f, and reports whether there is one.
+func (c *Checker) explain(f *trace.Finding, connected func(*deviation) bool) bool {
+	cause := c.best(func(d *deviation) bool { return !d.paused && connected(d) })
+	if cause != nil {
 		f.AddCause(&cause.Finding)
 	} else {
 		c.AddEvidence(f)
 	}
+	return cause != nil
 }
 
 // AddEvidence mentions the run's first deviation in f, without claiming that it is the cause.
@@ -141,20 +152,6 @@ func (c *Checker) Deviation() *trace.Finding {
 }
 
 // HasDeviation reports whether a deviation or a hint has been attributed to mistake m.
-func (c *Checker) HasDeviation(m Mistake) bool {
+func (c *Checker) HasDeviation(m *trace.Mistake) bool {
 	return slices.ContainsFunc(c.deviations, func(d deviation) bool { return d.mistake == m })
-}
-
-// ExplainNoProgress adds to f what the messages say about a cluster that has been stuck since the given time.
-func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
-	m := slices.MaxFunc(c.members, func(a, b *memberModel) int {
-		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.campaignTerm, b.campaignTerm))
-	})
-	if _, led := c.leaders[m.term]; !led && m.term > 0 && m.campaignTerm == m.term && c.lastRequest < since {
-		NoSecondElection.Explain(f)
-		f.Steps = append(f.Steps,
-			m.campaign.step("becomes a candidate in term %d, does not win, and starts no other election", m.term))
-		return
-	}
-	c.explain(f, func(d *deviation) bool { return d.terms.overlaps(between(m.term, m.term)) })
 }

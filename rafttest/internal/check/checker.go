@@ -16,8 +16,8 @@ type Checker struct {
 	members []*memberModel
 	// now is the event that is being checked.
 	now event
-	// lastRequest is when any member last sent a request.
-	lastRequest time.Duration
+	// lastRequest is when any member last sent a request, and lastAppend when a leader did.
+	lastRequest, lastAppend time.Duration
 	// leaders maps each term to the first event at which a member acted as its leader. maxLeaderTerm is the highest.
 	leaders       map[int]event
 	maxLeaderTerm int
@@ -95,7 +95,7 @@ type memberModel struct {
 	// campaignTerm is the last term in which the member has requested votes since its restart, and campaign
 	// the first such request.
 	campaignTerm int
-	campaign     event
+	campaign     exchange
 	// pendingRequests maps the requests that the member is still handling to their arrival times.
 	pendingRequests map[*message.Message]time.Duration
 	// votes holds the member's vote in each term.
@@ -105,12 +105,17 @@ type memberModel struct {
 	log           logModel
 	// commit is the highest log index that the member may apply.
 	commit int
-	// nextApply is the index that the member must pass to Apply next. It is valid only after the member has applied
-	// its first entry or snapshot.
-	nextApply    int
-	applyStarted bool
-	// justRestored is set if the state machine was loaded from a snapshot and has applied nothing since.
-	justRestored bool
+	// nextApply is the lowest index that the member may pass to Apply next.
+	nextApply int
+	// lastApply is the last time that the state machine has changed: by an entry, a snapshot or a restart.
+	lastApply event
+	// lostSnapshot is the end of a snapshot that the member had before its last restart, but not after it.
+	lostSnapshot int
+	// refusal is the last vote that the member has refused without a reason.
+	refusal exchange
+	// lastAppend is the last AppendEntries of its own term that the member has answered. If it has rejected that,
+	// rejection is the first of the consecutive ones with the same prevLogIndex.
+	lastAppend, rejection exchange
 	// restart is the member's last restart. Its time is 0 if there was none.
 	restart event
 	// termBeforeRestart is the term that the member had reached before its last restart.
@@ -121,6 +126,8 @@ type memberModel struct {
 type vote struct {
 	event
 	candidate int
+	// saved is set if the member has written to its disk as it voted.
+	saved bool
 }
 
 // receivedVote is the arrival of a granted vote at a candidate.
@@ -182,9 +189,9 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m := c.begin(id, trace.Started)
 	m.restart, m.termBeforeRestart = c.now, m.term
 	m.leader, m.campaignTerm, m.votesReceived = false, 0, nil
-	m.applyStarted, m.nextApply, m.justRestored = hasSnapshot, snapshotIndex+1, hasSnapshot
+	m.nextApply, m.lastApply, m.lostSnapshot = snapshotIndex+1, c.now, 0
 	if snapshotIndex = c.logIndex(snapshotIndex); !hasSnapshot {
-		snapshotIndex = noIndex
+		snapshotIndex, m.nextApply, m.lostSnapshot = noIndex, 0, m.log.snapshotIndex
 	}
 	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
 		c.RequestAborted(id, r)
@@ -196,4 +203,10 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 // which may already have changed the real log.
 func (c *Checker) logIsKnown(m *memberModel) bool {
 	return c.commandsSeen && !c.logsUnreadable && len(m.pendingRequests) == 0
+}
+
+// Followed reports whether the checker could reconstruct the members' votes and logs from the messages of this run.
+// Otherwise the checks that need them were off.
+func (c *Checker) Followed() (votes, logs bool) {
+	return c.votesReadable, c.commandsSeen && !c.logsUnreadable
 }

@@ -14,18 +14,18 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 	if r.Term <= m.campaignTerm {
 		return // this campaign was already checked, with an earlier request
 	}
-	m.campaignTerm, m.campaign = r.Term, c.now
-	c.checkSingleVote(m, m.id, r.Term)
+	m.campaignTerm, m.campaign = r.Term, exchange{c.now, *r, m.id}
+	c.checkSingleVote(m, m.id, r.Term, false)
 	if r.Term == m.term {
 		c.checkCandidateLog(m, r)
 	}
 }
 
 // checkSingleVote records m's vote for candidate, which may be m itself, and checks that m has voted for no other
-// candidate in term.
-func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
+// candidate in term. saved is set if m is known to have written to its disk.
+func (c *Checker) checkSingleVote(m *memberModel, candidate, term int, saved bool) {
 	earlier, ok := m.votes[term]
-	m.votes[term] = vote{c.now, candidate}
+	m.votes[term] = vote{c.now, candidate, saved}
 	if !ok || earlier.candidate == candidate {
 		return
 	}
@@ -34,6 +34,9 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	switch s := electionScope(term); {
 	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
+	case earlier.saved && m.lastAppend.at > earlier.at: // it may have cleared its vote when it heard from the winner
+		c.deviate(VotesTwice, s, "A member has voted twice in one term.", first,
+			m.lastAppend.step("hears from the leader of term %d", m.lastAppend.request.Term), second)
 	case m.restart.at > earlier.at && !c.HasDeviation(VotesTwice):
 		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
@@ -49,8 +52,8 @@ func (m *memberModel) restartStep() trace.Step {
 	return m.restart.step("restarts with what it has saved")
 }
 
-// checkVoteAllowed checks that m was allowed to grant candidate's RequestVote r: r's term is not stale, candidate's
-// log is up to date, and m has voted for no one else in that term.
+// checkVoteAllowed checks that m was allowed to grant candidate's RequestVote r: r's term is not stale, and candidate's
+// log is up to date.
 func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Message) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, termScope(r.Term, r.Term), "A member has voted in a stale term.",
@@ -72,7 +75,6 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 				had, vote)
 		}
 	}
-	c.checkSingleVote(m, candidate, r.Term)
 }
 
 // checkLeader records that m acts as the leader of term, and checks that the term has no other leader.
@@ -80,7 +82,9 @@ func (c *Checker) checkLeader(m *memberModel, term int) {
 	c.observeTerm(m, term)
 	if term == m.term && !m.leader {
 		m.leader = true
-		c.checkElected(m, term)
+		if first, led := c.leaders[term]; !led || first.member != m.id { // a Raft may save its role
+			c.checkElected(m, term)
+		}
 	}
 	c.checkOnlyLeader(term)
 }
@@ -126,6 +130,8 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	leads := c.now.step("leads term %d, but only %d of %d members have voted for it in this term",
 		term, len(voters), len(c.members))
 	switch s := termScope(term, term); {
+	case len(stale) > 0 && stale[len(stale)-1].At == c.now.at:
+		c.deviate(StaleVotesCounted, s, summary, stale[len(stale)-1], leads)
 	case m.campaignTerm != term:
 		c.deviate(NotElected, s, summary, c.now.step("acts as leader of term %d, in which it was no candidate", term))
 	case len(stale) >= missing && !c.HasDeviation(TooFewVotes):
@@ -192,6 +198,8 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	switch {
 	case l.last == l.snapshotIndex && r.Index > l.last && l.discardedLast > l.last:
 		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
+	case r.Index > l.last && r.EntryTerm < l.entries[l.last].Term && m.restart.at < had.At:
+		c.deviate(ConflictKept, missing, "A member has kept entries after one that it has replaced.", had, now)
 	case l.last == l.snapshotIndex:
 		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)
 	case l.shortAppend.at > had.At && l.shortAppendEnd == r.Index:
@@ -199,9 +207,6 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 			had, c.truncationStep(m), now)
 	case m.restart.at > had.At:
 		c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), now)
-	case l.snapshotIndex != noIndex:
-		c.deviate(WrongIndexAfterSnapshot, missing,
-			"A member has lost entries of its log since it deleted those in its snapshot.", had, now)
 	default:
 		c.deviate(EntriesLost, missing, "A member has lost entries of its log.", had, now)
 	}

@@ -116,6 +116,11 @@ func (l *logModel) mayContain(p position) bool {
 	return p.index < l.snapshotIndex || p.index <= max(l.last, l.maybeLast) && (!ok || e.Term == p.term)
 }
 
+// hasEntry reports whether the log is known to contain entry p, or a snapshot with it.
+func (l *logModel) hasEntry(p position) bool {
+	return p.index <= l.snapshotIndex || l.entries[p.index].Term == p.term
+}
+
 // restart models a member's restart. snapshotIndex is the last index of its persisted snapshot, or noIndex. Entries
 // after commitIndex that the member wrote as leader are removed, since it need not have persisted them.
 func (l *logModel) restart(snapshotIndex, commitIndex int) {

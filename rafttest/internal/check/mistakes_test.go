@@ -2,12 +2,13 @@ package check
 
 import (
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // mistakeScripts has a script with each mistake, and a nearly identical correct one. There are five members.
-var mistakeScripts = map[Mistake]struct{ wrong, right func(script) }{
+var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 	VoteNotSaved: {
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 2, "", 1) },
@@ -122,6 +123,34 @@ var mistakeScripts = map[Mistake]struct{ wrong, right func(script) }{
 		func(s script) { s.replaceEntry(); s.apply("a1", 1, 1) },
 		func(s script) { s.replaceEntry(); s.apply("b2", 1, 1) },
 	},
+	EntriesNotCopied: {
+		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b2", 0, 0) },
+		func(s script) { s.replicate("a1"); s.send(0, 1, "a1 b1", 0, 0) },
+	},
+	WrongSnapshotTerm: {
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b2") },
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.elect(1, 3, "a1 b1") },
+	},
+	CommitAtRestart: {
+		func(s script) { s.replicate("a1", 1); s.restart(1); s.apply("a1", 1, 1) },
+		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1", 1, 1) },
+	},
+	OldSnapshot: {
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 1) },
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(1, 2) },
+	},
+	AppliedAfterSnapshot: {
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 1); s.apply("a1", 1, 2) },
+		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 2) },
+	},
+	SnapshotNotSaved: {
+		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 2, 1) },
+		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 1, 1) },
+	},
+	AppliedIndexSaved: {
+		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(2); s.apply("a1 b1", 2, 2) },
+		func(s script) { s.compactFollower("a1 b1", 1, 2); s.restart(2); s.apply("a1 b1", 1, 2) },
+	},
 	SuffixKept: {
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2 -1 -1") },
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
@@ -173,8 +202,11 @@ func (s script) contradictLog() {
 	s.SnapshotApplied(1, 1)
 }
 
-// likelyCause returns the first deviation, or else the first hint.
+// likelyCause returns a violation that names its mistake, or else the first deviation, or else the first hint.
 func (s script) likelyCause() *trace.Finding {
+	if f := s.Violation(); f != nil && f.Mistake != "" {
+		return f
+	}
 	if d := s.best(func(*deviation) bool { return true }); d != nil {
 		return &d.Finding
 	}
@@ -187,24 +219,84 @@ func TestNoSecondElection(t *testing.T) {
 	var recent, silent trace.Finding
 	s.ExplainNoProgress(&recent, s.now.at)
 	s.ExplainNoProgress(&silent, s.now.at+1)
-	if recent.Mistake != "" || silent.Mistake != mistakeTexts[NoSecondElection].diagnosis {
+	if recent.Mistake != "" || silent.Mistake != NoSecondElection.Name {
 		t.Errorf("a recent candidate gives %q, and a silent one %q", recent.Mistake, silent.Mistake)
 	}
 }
 
-func TestMistakes(t *testing.T) {
-	for m, x := range mistakeTexts {
-		if m == TimerAlwaysReset || m == NoSecondElection {
-			continue // no message shows it
+// Each of these is safe, although Figure 2 does not do it.
+func TestSafeDepartures(t *testing.T) {
+	for name, run := range map[string]func(script){
+		"a leader saves its role": func(s script) { s.replicate("a1", 1); s.restart(0); s.send(0, 1, "a1", 0, 0) },
+		"a follower commits what its leader has sent before": func(s script) {
+			s.replicate("a1 b1", 1, 2)
+			s.send(0, 1, "a1", 1, 2, 1)
+			s.apply("a1 b1", 1, 1)
+			s.apply("a1 b1", 2, 1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := script{New(5)}
+			run(s)
+			s.expectNoFinding(t)
+		})
+	}
+}
+
+// A symptom with two possible causes gets the one that the trace supports.
+func TestSimilarMistakes(t *testing.T) {
+	for name, x := range map[string]struct {
+		want *trace.Mistake
+		run  func(script)
+	}{
+		"a vote is cleared before a restart": {VotesTwice, func(s script) {
+			s.replicate("", 1)
+			s.restart(1)
+			s.elect(3, 1, "", 1)
+		}},
+		"the voter never had the entries": {EntriesLost, func(s script) {
+			s.replicate("a1", 1)
+			s.call(0, 1, appendRequest(1, "a1", 1, 0), rejected(1))
+			s.elect(2, 2, "", 1)
+		}},
+		"one late vote wins": {StaleVotesCounted, func(s script) {
+			s.elect(0, 2, "")
+			s.call(0, 1, voteRequest(1, ""))
+			s.send(0, 2, "", 0, 0)
+		}},
+	} {
+		s := script{New(5)}
+		x.run(s)
+		if f := s.likelyCause(); f == nil || f.Mistake != x.want.Name {
+			t.Errorf("%s: got %+v, want %q", name, f, x.want.Name)
 		}
-		t.Run(x.diagnosis, func(t *testing.T) {
+	}
+}
+
+// During a pause, a stale reply proves nothing, but leading without votes does.
+func TestPausedDeviations(t *testing.T) {
+	s := script{New(5)}
+	s.Paused(1, time.Hour)
+	mistakeScripts[TermDecreases].wrong(s)
+	var f trace.Finding
+	if s.explain(&f, func(*deviation) bool { return true }) {
+		t.Errorf("a paused member is blamed: %+v", f)
+	}
+	if s.send(1, 8, "", 0, 0); !s.explain(&f, func(*deviation) bool { return true }) || f.Mistake != NotElected.Name {
+		t.Errorf("got %+v", f)
+	}
+}
+
+func TestMistakes(t *testing.T) {
+	for m, x := range mistakeScripts {
+		t.Run(m.Name, func(t *testing.T) {
 			wrong := script{New(5)}
-			mistakeScripts[m].wrong(wrong)
-			if f := wrong.likelyCause(); f == nil || f.Mistake != x.diagnosis {
+			x.wrong(wrong)
+			if f := wrong.likelyCause(); f == nil || f.Mistake != m.Name {
 				t.Errorf("the mistake is not detected: %+v", f)
 			}
 			right := script{New(5)}
-			mistakeScripts[m].right(right)
+			x.right(right)
 			right.expectNoFinding(t)
 		})
 	}

@@ -388,7 +388,7 @@ func TestHint(t *testing.T) {
 	}
 	s.send(0, 1, "", 0, 0)
 	s.send(1, 1, "", 0, 0)
-	if f := s.Violation(); f == nil || f.Mistake != mistakeTexts[CandidateVotesForRival].diagnosis {
+	if f := s.Violation(); f == nil || f.Mistake != CandidateVotesForRival.Name {
 		t.Errorf("the hint does not explain the violation: %+v", f)
 	}
 }

@@ -16,10 +16,17 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 		return
 	}
 	m := c.begin(senderID, trace.RequestSent)
+	if known, ok := c.committed[r.Index]; ok && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index) &&
+		r.EntryTerm > 0 && r.EntryTerm != known.term && !c.logsUnreadable {
+		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(0, r.Index+1)},
+			"A member has the wrong term for the last entry of its snapshot.",
+			c.now.step("says that entry %d is of term %d, not %d", r.Index, r.EntryTerm, known.term))
+	}
 	switch r.Class {
 	case trace.RequestVote:
 		c.checkVoteRequest(m, r)
 	case trace.AppendEntries, trace.Heartbeat:
+		c.lastAppend = c.now.at
 		c.checkLeader(m, r.Term)
 		c.checkSentEntries(m, r)
 		if m.term == r.Term && c.logIsKnown(m) {
@@ -62,6 +69,10 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	prevTerm := r.EntryTerm
 	for i, e := range r.Entries {
 		p := position{r.Index + 1 + i, e.Term}
+		if e.Term > r.Term {
+			c.deviate(EntriesNotCopied, entryScope(r.Index, p.index), "A request has an entry of a later term.",
+				c.now.step("sends entry %d of term %d in a request of term %d", p.index, e.Term, r.Term))
+		}
 		c.checkLogMatching(p, sentEntry{c.now, e.Command, prevTerm})
 		if known, ok := c.committed[p.index]; ok && c.committedBefore(known, r.Term) && known.command != e.Command {
 			c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("sends another entry of term %d there", e.Term))

@@ -50,6 +50,8 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
 		c.checkVoteGranted(m, senderID, r, saved)
+	case r.Class == trace.RequestVote:
+		c.checkVoteRefused(m, senderID, r)
 	case r.Class == trace.InstallSnapshot && r.Term >= max(m.term, reply.Term) && !c.hasApplied(m, r.Index):
 		m.log.installSnapshot(r.Index, r.EntryTerm, c.now)
 		m.commit = max(m.commit, r.Index)
@@ -60,6 +62,14 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		c.checkAppendAccepted(m, senderID, r, saved)
 	default:
 		c.checkAppendRejected(m, r, reply)
+	}
+	if (r.Class == trace.AppendEntries || r.Class == trace.Heartbeat) && r.Term >= m.term {
+		m.lastAppend = exchange{c.now, *r, senderID}
+		if old := &m.rejection.request; reply.OK {
+			m.rejection = exchange{}
+		} else if old.Index != r.Index || old.Term != r.Term {
+			m.rejection = m.lastAppend
+		}
 	}
 	if reply.OK && r.Term > m.term {
 		m.term, m.leader = r.Term, false
@@ -75,6 +85,7 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 		return // the same reply as before needs no new comparison
 	}
 	c.checkVoteAllowed(m, candidate, r)
+	c.checkSingleVote(m, candidate, r.Term, saved)
 	if !again && !saved {
 		c.hint(VoteNotSaved, electionScope(r.Term), "A member has voted without saving its vote.",
 			c.now.step("votes for member %d in term %d, and has not written that to its disk", candidate, r.Term))
@@ -106,6 +117,9 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 	}
 	before := m.log.writeCount
 	m.commit = max(m.commit, min(r.Commit, m.log.appendEntries(r, c.now)))
+	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term { // only this leader can have sent it
+		m.commit = max(m.commit, last)
+	}
 	if m.log.writeCount > before && !saved && c.logIsKnown(m) {
 		c.hint(LogNotSaved, entryScope(r.Index+1, m.log.last), "A member has accepted entries without saving them.",
 			c.now.step("accepts entries up to %d from member %d, and has not written them to its disk",
@@ -132,6 +146,11 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
 	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
 		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, c.truncationStep(m), rejects)
+	case !c.hasApplied(m, r.Index) && !e.writtenAsLeader: // so a vote for a shorter log is no longer a deviation
+		c.hint(EntriesLost, s, "A member lacks entries that it has acknowledged.",
+			e.step("acknowledges entry %d of term %d", r.Index, e.Term), rejects)
+		m.log.maybeLast = max(m.log.maybeLast, m.log.last)
+		m.log.markUnknown(0)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // formatViolation describes in one sentence why the response of badOp is not linearizable. cause is the suspected bug,
 // and affectedOp is the operation that it hit, such as a write that was applied twice.
-func formatViolation(cause Cause, affectedOp, badOp *Operation, conflicting []*Operation) string {
+func formatViolation(cause *trace.Mistake, affectedOp, badOp *Operation, conflicting []*Operation) string {
 	name := Name(badOp.Client)
 	if badOp.Kind == Get {
 		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affectedOp.Kind == Append {

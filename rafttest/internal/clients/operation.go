@@ -28,6 +28,8 @@ type Operation struct {
 	Member int
 	// RepliedLocally is set if the last member to reply did so instantly, without a round trip to any other member.
 	RepliedLocally bool
+	// TermChanged is set if the responding member has reached another term since the request arrived.
+	TermChanged bool
 }
 
 // Response is the result of an operation.

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// diagnose returns the mistake that best explains the non-linearizable response of badOp. It also returns the
+// diagnose returns the mistake that best explains the non-linearizable response of badOp, or nil. It also returns the
 // operation that the mistake affected, such as a write that was applied twice.
-func diagnose(ops []*Operation, badOp *Operation) (Cause, *Operation) {
+func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	for _, o := range ops {
 		if o.Kind != Get && strings.Count(badOp.Response.Value, o.Value) > 1 {
 			return appliedTwice, o
@@ -33,10 +35,10 @@ func diagnose(ops []*Operation, badOp *Operation) (Cause, *Operation) {
 			return appliedTwice, o
 		}
 	}
-	if lost != nil {
+	if lost != nil && lost.TermChanged {
 		return resultOfOtherEntry, lost
 	}
-	return unknownCause, badOp
+	return nil, badOp
 }
 
 // findLostAppend returns an append that completed before readOp began but is missing from readOp's result, although no

@@ -21,22 +21,16 @@ const (
 	heldDuringSleep
 )
 
-// deadlockText holds the sentences with which a failure report explains a deadlockCause.
-type deadlockText struct {
-	// summaryFormat is a Printf format that takes two function names: the lock's holder, then its waiter.
-	summaryFormat string
-	// mistake names the programming error that probably caused the deadlock.
-	mistake                       string
-	rule, ruleSource, consequence string
-}
-
 const (
 	releaseFirstRule    = "A member releases its lock before it waits for anything."
 	lockingAdviceSource = "not in Figure 2; raft-locking.txt of MIT's course 6.5840, rule 4"
 )
 
 // deadlockTexts holds the sentences with which a failure report explains each cause of a deadlock.
-var deadlockTexts = map[deadlockCause]deadlockText{
+var deadlockTexts = map[deadlockCause]struct {
+	// summaryFormat takes two function names: the lock's holder, then its waiter.
+	summaryFormat, mistake, rule, ruleSource, consequence string
+}{
 	takenTwice: {
 		"%[1]s takes a lock that its own goroutine already holds, so it waits forever.",
 		"the lock is taken twice by the same goroutine",

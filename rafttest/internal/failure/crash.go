@@ -3,7 +3,6 @@ package failure
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/stacks"
@@ -20,12 +19,7 @@ func Crash(output []byte) *trace.Finding {
 	if f := explainDataRace(text); f != nil {
 		return f
 	}
-	f := &trace.Finding{
-		Property:    "Exit",
-		Summary:     "The program has ended the process without a panic.",
-		Mistake:     "log.Fatal or os.Exit ends all members",
-		Consequence: "A member that finds an error can't continue, but the others can.",
-	}
+	f := &trace.Finding{Property: "Exit", Summary: "The program has ended the process without a panic."}
 	if last := lastLine(text); last != "" {
 		f.Summary = "The program has ended the process. It has printed: “" + last + "”."
 	}
@@ -37,12 +31,8 @@ func explainPanic(message, dump string) *trace.Finding {
 	all := parseStacks([]byte(dump))
 	f := &trace.Finding{Property: "NoPanic", Summary: "The program panics: " + message + "."}
 	var lines []stackFrame
-	inHandler := false
 	if len(all) > 0 {
 		lines = all[0].topUserFrames()
-		inHandler = slices.ContainsFunc(all[0].Frames, func(f stackFrame) bool {
-			return f.Function == rafttestPath+".(*member).handle" || strings.HasSuffix(f.Function, ").AppendEntries")
-		})
 	}
 	if len(lines) > 0 {
 		f.Summary = fmt.Sprintf("%s panics: %s.", lines[0].displayName(), message)
@@ -53,8 +43,7 @@ func explainPanic(message, dump string) *trace.Finding {
 		source += l.funcName() + l.sourceText() + "\n"
 	}
 	for _, h := range panicHints {
-		sourceMatches := h.source == nil || h.source.MatchString(source)
-		if h.message.MatchString(message) && sourceMatches && (!h.senderOnly || !inHandler) {
+		if h.message.MatchString(message) && (h.source == nil || h.source.MatchString(source)) {
 			h.explain(f)
 			break
 		}

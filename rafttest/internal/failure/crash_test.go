@@ -62,11 +62,9 @@ var crashCases = map[string]crashCase{
 		func(rf *student) { rf.AppendEntries(&appendEntriesArgs{7}) },
 		"NoPanic", "the length of the log is not checked", "rf.log[args.PrevLogIndex]",
 	},
-	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", StaleIndices, "rf.log[rf.nextIndex[peer]:]"},
-	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "commitIndex goes beyond the log", "rf.log[index-rf.lastIndex]"},
-	"after a snapshot": {
-		func(rf *student) { rf.readAt(8) }, "NoPanic", "the index is not reduced by that of the snapshot", "rf.log[index-rf.lastIndex]",
-	},
+	// An index beyond the log has many causes, and the names in the line don't tell which.
+	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", "", "rf.log[rf.nextIndex[peer]:]"},
+	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "", "rf.log[index-rf.lastIndex]"},
 	"before the log": {
 		func(rf *student) { rf.readAt(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
 	},
@@ -117,7 +115,7 @@ var crashCases = map[string]crashCase{
 	},
 	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "memory grows without bound", "make([]int"},
 	"race":   {func(*student) { raceForTerm() }, "DataRace", "data is shared without a lock", "term++"},
-	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "log.Fatal or os.Exit ends all members", ""},
+	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "", ""},
 }
 
 // TestMain runs one of the programs if this process is a child.

@@ -2,8 +2,6 @@
 // failing list can be shrunk.
 package faults
 
-import "fmt"
-
 // Fault is a temporary failure. Times are in election timeouts of the Raft under test, counted from the election of
 // the first leader.
 type Fault struct {
@@ -38,6 +36,8 @@ const (
 	OnPropose
 	// OnApply triggers a fault when a member applies a command.
 	OnApply
+	// OnSnapshot triggers a fault when a member has handled a snapshot from a leader.
+	OnSnapshot
 	// OnDeviation triggers a fault Fault.After election timeouts after a member first deviates from Figure 2.
 	OnDeviation
 )
@@ -70,8 +70,10 @@ const (
 	// Snapshots makes state machines take a snapshot every Fault.Strength entries. It and the actions below are
 	// settings for a whole run. They count as faults so that minimizing a failing run can remove them.
 	Snapshots
-	// QueryOnApply makes state machines call Raft.State while they apply each entry.
-	QueryOnApply
+	// SlowApply sometimes delays a state machine after it has applied an entry.
+	SlowApply
+	// StopLeader crashes the leader for good when all other faults end.
+	StopLeader
 	// ReplayStale keeps delivering duplicates of old requests after all other faults have ended.
 	ReplayStale
 	// Pauses sometimes delays goroutines before they take a lock, at the lines in the group Fault.Strength.
@@ -94,9 +96,3 @@ const (
 	// member.
 	Minority
 )
-
-// String formats the fault for debugging.
-func (f Fault) String() string {
-	return fmt.Sprintf("%d: after %.2f, trigger %d: action %d at %d for %.2f, strength %.2f",
-		f.Number, f.After, f.When, f.Action, f.Target, f.For, f.Strength)
-}

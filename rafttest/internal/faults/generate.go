@@ -31,10 +31,10 @@ func Generate(seed uint64, members int) Plan {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
 	}
 	if r.oneIn(4) {
-		p.Faults = append(p.Faults, Fault{Action: QueryOnApply})
+		p.Faults = append(p.Faults, Fault{Action: SlowApply})
 	}
 	if r.oneIn(5) {
-		p.Faults = append(p.Faults, Fault{Action: ReplayStale})
+		p.Faults = append(p.Faults, Fault{Action: StopLeader}, Fault{Action: ReplayStale})
 	}
 	count := 1 + r.IntN(2)
 	if generate, ok := sequences[BaseSeed(seed)%16]; ok {
@@ -265,6 +265,9 @@ func reorderedMessages(r *rng) (list []Fault) {
 func laggingFollower(r *rng) (list []Fault) {
 	for at := r.Float64(); at < PhaseLength-3; at += 4 + 2*r.Float64() {
 		away := 2 + 2*r.Float64()
+		if r.oneIn(3) {
+			list = append(list, Fault{After: at, When: OnSnapshot, Action: Crash, For: 0.1})
+		}
 		list = append(list,
 			Fault{After: at, Action: pick(r, Isolate, Crash), Target: Other, For: away},
 			Fault{

@@ -7,7 +7,9 @@ import "math/rand/v2"
 const LockGroups = 16
 
 // IsPause reports whether f pauses goroutines.
-func (f Fault) IsPause() bool { return f.Action == Pauses || f.Action == SlowDisk }
+func (f Fault) IsPause() bool {
+	return f.Action == Pauses || f.Action == SlowDisk || f.Action == SlowApply
+}
 
 // pauses generates the faults that pause goroutines. They have their own random source and come last, so the other
 // faults of a seed don't depend on them.

@@ -10,9 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/castaway-kv/castaway/rafttest/internal/check"
-	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 const (
@@ -91,16 +88,16 @@ func TestOutput(t *testing.T) {
 func TestMistakes(t *testing.T) {
 	const head = "| The likely mistake | The rule | |\n|---|---|---|\n"
 	table := head
-	for m := check.Mistake(0); ; m++ {
-		var f trace.Finding
-		if m.Explain(&f); f.Mistake == "" {
-			break
+	field := func(name, literal string) string { // the value may be split over two lines
+		found := regexp.MustCompile(name + `: +"(.*)",`).FindStringSubmatch(strings.ReplaceAll(literal, "\" +\n\t\t\t\"", ""))
+		return append(found, "", "")[1]
+	}
+	for _, literal := range strings.Split(read(t, "../check/mistakes.go"), "&trace.Mistake{")[1:] {
+		link := field("RelatedBug", literal)
+		if link != "" {
+			link = "[see it happen](../../examples/bugs/" + link + ".md)"
 		}
-		link := ""
-		if f.RelatedBug != "" {
-			link = "[see it happen](../../examples/bugs/" + f.RelatedBug + ".md)"
-		}
-		table += fmt.Sprintf("| %s | %s | %s |\n", f.Mistake, f.Rule, link)
+		table += fmt.Sprintf("| %s | %s | %s |\n", field("Name", literal), field("Rule", literal), link)
 	}
 	text := read(t, guidePath)
 	_, shown, ok := strings.Cut(text, head)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/gob"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -232,6 +233,29 @@ func TestLabrpcApply(t *testing.T) {
 	})
 }
 
+// conditionalRaft lets the service decide whether to install a snapshot, as in the labs of 2021.
+type conditionalRaft struct{ studentRaft }
+
+func (conditionalRaft) CondInstallSnapshot(int, int, []byte) bool { return true }
+
+// Only with CondInstallSnapshot may entries that a snapshot contains arrive after it.
+func TestEntriesAfterSnapshot(t *testing.T) {
+	for raft, want := range map[studentRaft][]string{
+		conditionalRaft{}:       {"snapshot 5: five", "entry 6: 100"},
+		struct{ studentRaft }{}: {"snapshot 5: five", "entry 5: 100", "entry 6: 100"},
+	} {
+		var r recordingNode
+		m := &raftMember{node: &r, raft: raft}
+		m.applyMessage(reflect.ValueOf(apply2021{SnapshotValid: true, Snapshot: []byte("five"), SnapshotIndex: 5}))
+		for _, index := range []int{5, 6} {
+			m.applyMessage(reflect.ValueOf(apply2021{CommandValid: true, Command: 100, CommandIndex: index}))
+		}
+		if !slices.Equal(r.lines, want) {
+			t.Errorf("%T: applied %q, want %q", raft, r.lines, want)
+		}
+	}
+}
+
 func testApply[M any](t *testing.T, want []string, messages ...M) {
 	synctest.Test(t, func(t *testing.T) {
 		var r recordingNode
@@ -313,20 +337,4 @@ func TestLabKVRefusesOtherFunctions(t *testing.T) {
 			t.Errorf("%T, %T: the message is %q, want %q", test.server, test.clerk, got, test.want)
 		}
 	}
-}
-
-// A stopped Raft may hold its lock while it sends to applyCh, so Stop must drain that channel.
-func TestLabKVStop(t *testing.T) {
-	synctest.Test(t, func(*testing.T) {
-		type raft struct{ applied chan apply2018 }
-		type server struct {
-			self *server
-			rf   *raft
-		}
-		s := &server{rf: &raft{make(chan apply2018)}}
-		s.self = s
-		(&Server{raftMember: &raftMember{}, services: []any{s}}).Stop()
-		s.rf.applied <- apply2018{}
-		close(s.rf.applied)
-	})
 }

@@ -40,6 +40,9 @@ type raftMember struct {
 	// stopped is set by Stop. Any of the student's goroutines that keep running then block forever in their next RPC,
 	// so they use no CPU.
 	stopped atomic.Bool
+	// installed is the last index that CondInstallSnapshot has accepted. In that design, from the labs of 2021, the
+	// service skips older entries that are still on their way to it.
+	installed int
 }
 
 // Start starts or restarts the member on n, by calling the student's Make with n's persisted state.
@@ -119,6 +122,7 @@ func (m *raftMember) applyMessage(message reflect.Value) {
 		if m.shouldInstall(number("SnapshotTerm"), index, snapshot) {
 			m.node.ApplySnapshot(index, snapshot)
 		}
+	case is("CommandValid") && m.installed > 0 && number("CommandIndex") <= m.installed:
 	case is("CommandValid"):
 		m.node.Apply(number("CommandIndex"), message.FieldByName("Command").Interface())
 	case message.FieldByName("Index").IsValid():
@@ -132,5 +136,9 @@ func (m *raftMember) shouldInstall(term, index int, snapshot []byte) bool {
 	r, hasMethod := m.raft.(interface {
 		CondInstallSnapshot(term, index int, snapshot []byte) bool
 	})
-	return !hasMethod || r.CondInstallSnapshot(term, index, snapshot)
+	accepted := !hasMethod || r.CondInstallSnapshot(term, index, snapshot)
+	if hasMethod && accepted {
+		m.installed = index
+	}
+	return accepted
 }

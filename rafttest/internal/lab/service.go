@@ -116,11 +116,10 @@ func servicesOf(result reflect.Value) []any {
 // RPCReceivers returns the values whose methods handle RPCs: the student's key-value server and its Raft.
 func (s *Server) RPCReceivers() []any { return s.services }
 
-// Stop kills the server and its Raft. It also drains applyCh, on which the Raft could block while it holds its lock.
+// Stop kills the server and its Raft.
 func (s *Server) Stop() {
 	s.stopped.Store(true)
 	for _, service := range s.services {
-		go drainApplyChannels(reflect.ValueOf(service), 3)
 		if k, ok := service.(interface{ Kill() }); ok {
 			kill(k)
 		}
@@ -132,43 +131,6 @@ func (s *Server) Stop() {
 func kill(service interface{ Kill() }) {
 	defer func() { _ = recover() }()
 	service.Kill()
-}
-
-// drainApplyChannels starts draining every chan ApplyMsg that is reachable from pointer through at most depth pointers
-// to structs. It reads no other fields, to avoid data races.
-func drainApplyChannels(pointer reflect.Value, depth int) {
-	if !hasApplyChannel(pointer.Type(), depth) || pointer.IsNil() {
-		return
-	}
-	v := pointer.Elem()
-	for i := range v.NumField() {
-		switch name, t := v.Type().Field(i).Name, v.Field(i).Type(); {
-		case isApplyChannel(t):
-			go drain(unexportedField(v, name))
-		case hasApplyChannel(t, depth-1):
-			drainApplyChannels(unexportedField(v, name), depth-1)
-		}
-	}
-}
-
-// hasApplyChannel reports whether a chan ApplyMsg can be reached from t through at most depth pointers to structs.
-func hasApplyChannel(t reflect.Type, depth int) bool {
-	if !isPointerToStruct(t) || depth == 0 {
-		return false
-	}
-	for i := range t.Elem().NumField() {
-		if f := t.Elem().Field(i).Type; isApplyChannel(f) || hasApplyChannel(f, depth-1) {
-			return true
-		}
-	}
-	return false
-}
-
-// drain discards values until the channel is closed.
-func drain(channel reflect.Value) {
-	for open := true; open; {
-		_, open = channel.Recv()
-	}
 }
 
 // Versioned reports whether the service's Put is conditional on the key's version, as in MIT's labs since 2025.

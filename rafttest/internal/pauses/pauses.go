@@ -1,9 +1,8 @@
-// Package pauses decides when goroutines of the code under test are delayed before they lock or save, as a scheduler
-// or a disk may do at any time.
+// Package pauses decides when goroutines of the code under test are delayed as they lock, save or apply. A scheduler,
+// a disk or a state machine may do that at any time.
 package pauses
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -41,7 +40,7 @@ type Pause struct {
 }
 
 // Choose returns the pause, usually of length 0, of a goroutine of member that is about to take a lock (faults.Pauses)
-// or save (faults.SlowDisk).
+// or to save (faults.SlowDisk), or has applied an entry (faults.SlowApply).
 func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, stack locks.Stack) Pause {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -59,7 +58,9 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, s
 		action = faults.SlowDisk
 	}
 	group, longest, text := 0, s.Timeout/4, "saving is sometimes slow" // short, as the member usually holds its lock
-	if action == faults.Pauses {
+	if action == faults.SlowApply {
+		line, text = "the state machine", "state machines are sometimes slow"
+	} else if action == faults.Pauses {
 		if !slices.Contains(s.lines, line) {
 			s.lines = append(s.lines, line)
 		}
@@ -70,7 +71,7 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, s
 		if key := [2]int{member, f.Number}; f.Action == action && int(f.Strength) == group {
 			s.counts[key]++
 			h := mix.Hash(s.Seed)
-			h.String(fmt.Sprint(key, s.counts[key]))
+			h.Word(uint64(member)<<48 | uint64(f.Number)<<32 | s.counts[key]) //nolint:gosec // small and not negative
 			// A quarter of the calls pause: most of them briefly, and some for long enough that an election fits in.
 			x := max(0, float64(h.Sum()>>11)/(1<<51)-3)
 			length := min(time.Duration(x*x*float64(longest)), s.End-now)

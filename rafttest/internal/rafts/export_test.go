@@ -16,7 +16,7 @@ var Mistakes = []Expectation{
 	{OldTermCommit, "an entry of an earlier term is committed by counting"},
 	{TruncateAlways, "the log is truncated without a conflict"},
 	{StaleIndices, "nextIndex and matchIndex are not reset after an election"},
-	{TimerResetByEverything, "the election timer is reset by every request"},
+	{TimerResetByEverything, "the election timer is reset by requests of old terms"},
 	{LockHeldOverRPC, "the lock is held during an RPC"},
 	{ApplyUnderLock, "the lock is held while entries are applied"},
 	{SnapshotOffByOne, "indices are wrong after a snapshot"},

@@ -15,7 +15,6 @@ import (
 
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
-	"github.com/castaway-kv/castaway/rafttest/internal/rafts/channels"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/labrpc"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
@@ -28,7 +27,6 @@ var styles = []struct {
 	start func(rafts.Mistake) rafttest.Start
 }{
 	{"mutex", func(m rafts.Mistake) rafttest.Start { return rafttest.Labrpc(mutex.MakeWithMistake(m)) }},
-	{"channels", channels.Start},
 	{"peers", peers.Start},
 }
 
@@ -103,16 +101,9 @@ func TestWithoutRebuild(t *testing.T) {
 	}
 }
 
-// wantDiagnosis returns the expected diagnosis. It differs for the Raft that has no locks.
-func wantDiagnosis(style string, known rafts.Expectation) string {
-	switch {
-	case style == "channels" && known.Mistake == rafts.LockHeldOverRPC:
-		return "a member handles no requests while it waits for a reply"
-	case style == "channels" && known.Mistake == rafts.ApplyUnderLock:
-		return "a member handles no requests while an entry is applied"
-	default:
-		return known.Diagnosis
-	}
+// applies reports whether a style has the mistake. peers has no snapshots, and no goroutine for each request.
+func applies(style string, m rafts.Mistake) bool {
+	return style == "mutex" || m != rafts.SnapshotOffByOne && m != rafts.ApplyUnderLock && m != rafts.TermNotRechecked
 }
 
 // repeatFlags matches the flags in the command that repeats a run.
@@ -123,11 +114,8 @@ var repeatFlags = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,
 func TestMistakes(t *testing.T) {
 	for _, style := range styles {
 		for _, known := range rafts.Mistakes {
-			if style.name == "peers" && known.Mistake == rafts.SnapshotOffByOne {
-				continue // it has no snapshots
-			}
-			if style.name != "mutex" && known.Mistake == rafts.TermNotRechecked {
-				continue // they don't start a goroutine for each request
+			if !applies(style.name, known.Mistake) {
+				continue
 			}
 			short := known.Mistake == rafts.TermNotSaved ||
 				known.Mistake == rafts.LockHeldOverRPC && style.name != "peers"
@@ -140,7 +128,7 @@ func TestMistakes(t *testing.T) {
 				if err == nil {
 					t.Fatal("the mistake is not found")
 				}
-				if !strings.Contains(string(output), "The likely mistake: "+wantDiagnosis(style.name, known)) {
+				if !strings.Contains(string(output), "The likely mistake: "+known.Diagnosis) {
 					t.Errorf("the mistake is not named:\n%s", output)
 				}
 				if known.Mistake == rafts.TermNotRechecked && !strings.Contains(string(output), " pauses until ") {

@@ -43,8 +43,8 @@ func TestSpeed(t *testing.T) {
 	}
 	for _, style := range styles {
 		for _, known := range rafts.Mistakes {
-			if style.name == "peers" && known.Mistake == rafts.SnapshotOffByOne {
-				continue // it has no snapshots
+			if !applies(style.name, known.Mistake) {
+				continue
 			}
 			f := measure(t, style.name, known.Mistake)
 			fmt.Printf("BenchmarkDetect 1 %d ns/op %d peak-B %d faults\n", f.took, f.memory, f.faults)

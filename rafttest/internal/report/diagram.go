@@ -150,7 +150,9 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 		for i := range here {
 			p.Messages = append(p.Messages, here[i].Message)
 		}
-		p.Bands = bandsIn(bands, c)
+		outside := func(b spacetime.Band) bool { return b.From >= c.to || b.To < c.from }
+		p.Bands = slices.DeleteFunc(slices.Clone(bands), outside)
+		p.Bands = p.Bands[max(0, len(p.Bands)-3):] // the latest ones; more would hide the messages
 		p.End = c.to
 		w.Printf(`<h3>%s</h3><div class="strips" role="group" aria-label="%s" tabindex="0">`, c.title, c.title)
 		p.Draw(w, c.from, c.to)
@@ -158,24 +160,6 @@ func writeCloseUps(w *markup.Writer, run *trace.Run, periods []closeUp, steps []
 		writeMessageTable(w, here)
 	}
 	w.Printf("</section>\n")
-}
-
-// bandsIn returns up to three of the faults in list that overlap the time window c, preferring faults that begin or
-// end in it.
-func bandsIn(list []spacetime.Band, c closeUp) []spacetime.Band {
-	const limit = 3
-	var changing, lasting []spacetime.Band
-	for _, b := range list {
-		switch {
-		case b.From >= c.to || b.To < c.from:
-		case b.From > c.from || b.To < c.to:
-			changing = append(changing, b)
-		default:
-			lasting = append(lasting, b)
-		}
-	}
-	list = slices.Concat(changing, lasting)
-	return list[:min(len(list), limit)]
 }
 
 // messagesIn returns up to 24 messages that were sent, delivered or lost between from and to. To meet that limit, it

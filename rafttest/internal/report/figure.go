@@ -17,10 +17,12 @@ const (
 	topHeight   = 14
 	// Horizontal positions: arcX is where message arrows begin and end, circleX is the center of the members'
 	// circles, and labelX is where labels and logs begin.
-	arcX      = 62
-	circleX   = 86
-	labelX    = 118
-	cellWidth = 25
+	arcX    = 62
+	circleX = 86
+	labelX  = 118
+	// A log has logWidth pixels for either a few wide entries with their commands, or more with only their terms.
+	logWidth                   = 225
+	wideColumns, narrowColumns = 5, 9
 )
 
 // figure is an SVG drawing of the cluster at one moment: a row for each member, with its role and its vote or log, and
@@ -42,6 +44,9 @@ type logWindow struct {
 // y returns the y coordinate of the middle of member id's row.
 func (f *figure) y(id int) int { return id*rowHeight + topHeight + 32 }
 
+// cellWidth returns the distance between two log entries. The figure must show logs.
+func (f *figure) cellWidth() int { return logWidth / (f.to - f.from) }
+
 // draw writes the figure as an SVG element, cropping cropLeft pixels from its left edge. label is its title for screen
 // readers.
 func (f *figure) draw(label string, cropLeft int) {
@@ -49,7 +54,7 @@ func (f *figure) draw(label string, cropLeft int) {
 	f.Printf(`<svg class="figure" viewBox="%d 0 %d %d" preserveAspectRatio="xMinYMin" role="img" aria-label="%s">`,
 		cropLeft, figureWidth-cropLeft, height, label+": "+f.String())
 	for i := f.from; i < f.to; i++ {
-		f.Printf(`<text class="index" x="%d" y="12">%d</text>`, f.column(i)+cellWidth/2-1, i)
+		f.Printf(`<text class="index" x="%d" y="12">%d</text>`, f.column(i)+f.cellWidth()/2-1, i)
 	}
 	for i := range f.messages {
 		f.drawArrow(&f.messages[i])
@@ -88,8 +93,8 @@ func (f *figure) drawMember(id int) {
 func (f *figure) drawLabels(m *member, id, y int) {
 	vote, twice := m.formatVotes(id)
 	if f.from < f.to {
-		f.Printf(`<text class="role" x="%d" y="%d">%s</text>`, labelX, y-7, m.formatRole())
-		f.drawLog(m, y)
+		f.Printf(`<text class="role small" x="%d" y="%d">%s</text>`, labelX, y-14, m.formatRole())
+		f.drawLog(m, y-8)
 		return
 	}
 	if vote == "" {
@@ -104,26 +109,37 @@ func (f *figure) drawLabels(m *member, id, y int) {
 		labelX, y-3, m.formatRole(), wrong, labelX, y+16, vote)
 }
 
-// drawLog draws m's log entries in the figure's index range, at height y, as boxes that show their terms.
+// drawLog draws m's log entries in the figure's index range, at height y, and a post after the last applied one.
 func (f *figure) drawLog(m *member, y int) {
+	box := func(class string, index, cells int, above, text string) {
+		x, width := f.column(index), cells*f.cellWidth()-3
+		f.Printf(`<g class="%s"><rect x="%d" y="%d" width="%d" height="32" rx="4"/>`, class, x, y, width)
+		if f.to-f.from == wideColumns && above != "" {
+			f.Printf(`<text class="term" x="%d" y="%d">%s</text>`, x+width/2, y+12, above)
+			f.Printf(`<text x="%d" y="%d">%s</text></g>`, x+width/2, y+26, text)
+		} else {
+			f.Printf(`<text x="%d" y="%d">%s</text></g>`, x+width/2, y+21, text)
+		}
+	}
 	if cells := min(m.snapshot+1, f.to) - f.from; m.snapshot > 0 && cells > 0 {
-		f.Printf(`<g class="entry snapshot applied"><rect x="%d" y="%d" width="%d" height="22" rx="4"/>`+
-			`<text x="%d" y="%d">%s</text></g>`, labelX, y, cells*cellWidth-3, labelX+cells*cellWidth/2-1, y+16,
-			[...]string{"…", "snap", "snapshot"}[min(cells, 3)-1])
+		box("entry snapshot applied", f.from, cells, "", [...]string{"…", "snap", "snapshot"}[min(cells, 3)-1])
 	}
 	for i := f.from; i < f.to; i++ {
-		entry, ok := m.log[i]
-		if !ok || m.snapshot > 0 && i <= m.snapshot {
-			continue
+		switch entry, ok := m.log[i]; {
+		case !ok || m.snapshot > 0 && i <= m.snapshot:
+		case f.to-f.from == wideColumns:
+			box(cellClass(m, i, i == f.highlighted), i, 1, "term "+formatTerm(entry), markup.Clip(entry.Command, 4))
+		default:
+			box(cellClass(m, i, i == f.highlighted), i, 1, "", formatTerm(entry))
 		}
-		f.Printf(`<g class="%s"><rect x="%d" y="%d" width="%d" height="22" rx="4"/><text x="%d" y="%d">%s</text></g>`,
-			cellClass(m, i, i == f.highlighted), f.column(i), y, cellWidth-3, f.column(i)+cellWidth/2-1,
-			y+16, formatTerm(entry))
+	}
+	if x := f.column(m.applied+1) - 1; m.applied >= max(f.from, 1) && m.applied < f.to {
+		f.Printf(`<path class="post" d="M%d %dv38"/>`, x, y-3)
 	}
 }
 
 // column returns the x coordinate of the log entry at index.
-func (f *figure) column(index int) int { return labelX + (index-f.from)*cellWidth }
+func (f *figure) column(index int) int { return labelX + (index-f.from)*f.cellWidth() }
 
 // cellClass returns the CSS classes for m's log entry at index: its term's color, and whether it is applied or
 // highlighted.

@@ -38,7 +38,7 @@ func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 	}
 	end := replay(run, at)
 	highlighted := findingIndex(f)
-	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, end)})
+	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, wideColumns, end)})
 	messages := collectMessages(run)
 	writeSteps(w, run, steps, messages, highlighted)
 	writeRule(w, f)
@@ -51,7 +51,6 @@ func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 		if len(messages) > 0 {
 			writeCloseUps(w, run, periods, steps, messages)
 		}
-		writeLogs(w, end, highlighted)
 	}
 	writeFaults(w, run)
 	writeRerun(w, run, rerunCommands)
@@ -125,7 +124,7 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 	w.Printf("<section><h2>How it happened</h2>\n")
 	if highlighted > 0 {
 		w.Printf(`<p class="soft">A square is an entry of the log, with its term. ` +
-			`Those with a solid border were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
+			`Those before the green post were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
 	}
 	w.Printf(`<ol class="steps">` + "\n")
 	entry := highlighted
@@ -136,7 +135,7 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 		entry = cmp.Or(firstMentionedIndex(s.Text), entry)
 		w.Printf(`<li><i>%d</i><h3>%s</h3><p class="soft">at %s</p>`, i+1, formatStep(s), formatTime(s.At))
 		then := replay(run, s.At)
-		f := &figure{w, then, messagesAt(messages, s.Member, s.At), windowAround(entry, then)}
+		f := &figure{w, then, messagesAt(messages, s.Member, s.At), windowAround(entry, narrowColumns, then)}
 		f.draw("the members at "+formatTime(s.At), 0)
 		w.Printf("</li>\n")
 	}

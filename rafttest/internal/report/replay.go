@@ -86,8 +86,6 @@ func (c *cluster) observe(e trace.Event) {
 	case trace.BecameLeader:
 		m.state, m.term = spacetime.Leader, e.Term
 		c.leaders[e.Term] = appendUnique(c.leaders[e.Term], e.Member)
-	case trace.BecameFollower:
-		m.state, m.term = spacetime.Follower, e.Term
 	case trace.Voted:
 		m.observeTerm(e.Term)
 		m.vote(e.Term, e.Peer)

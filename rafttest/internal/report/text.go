@@ -89,7 +89,8 @@ func Text(run *trace.Run, plannedFaults int) string {
 // endTime.
 func formatLastMessages(run *trace.Run, endTime time.Duration) (list []string) {
 	for _, e := range slices.Backward(run.Events) {
-		if e.At > endTime || e.Kind != trace.RequestSent && e.Kind != trace.ReplySent && e.Kind != trace.Applied {
+		shown := []trace.Kind{trace.RequestSent, trace.ReplySent, trace.Applied, trace.SnapshotApplied}
+		if e.At > endTime || !slices.Contains(shown, e.Kind) {
 			continue
 		}
 		list = append(list, fmt.Sprintf("  %9s  member %d %s\n", formatTime(e.At), e.Member, e.Text))

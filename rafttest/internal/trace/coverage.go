@@ -36,8 +36,10 @@ func (p *Part) Set(name string) error {
 type Coverage struct {
 	// Elections counts the terms that had a leader, and Operations those of a key-value service's clients.
 	Elections, Commits, Restarts, SnapshotsTaken, SnapshotsInstalled, Operations int
-	// VotesFollowed and LogsFollowed are set if the checker could reconstruct votes and logs from the messages.
-	VotesFollowed, LogsFollowed bool
+	// VotesFollowed is set if the checker could read votes. CommitsFollowed counts the commits of the runs in which it
+	// could reconstruct the logs from the messages.
+	VotesFollowed   bool
+	CommitsFollowed int
 	// Unreadable says which messages could not be read, and why. Add sorts it.
 	Unreadable []string
 	// Unexplored says why goroutines were not paused at locks and saves. It is empty if they were.
@@ -45,6 +47,9 @@ type Coverage struct {
 	// Locked is set if a member has taken a substituted mutex. Only there can a goroutine be paused.
 	Locked bool
 }
+
+// NoLocks is said of a pass in which no goroutine could be paused at a lock. It is no gap, since a Raft needs no locks.
+const NoLocks = "Not explored: goroutine schedules, because no member has locked a mutex of your own module."
 
 // Add adds the coverage of further runs.
 func (c *Coverage) Add(o Coverage) {
@@ -55,7 +60,7 @@ func (c *Coverage) Add(o Coverage) {
 	c.SnapshotsInstalled += o.SnapshotsInstalled
 	c.Operations += o.Operations
 	c.VotesFollowed = c.VotesFollowed || o.VotesFollowed
-	c.LogsFollowed = c.LogsFollowed || o.LogsFollowed
+	c.CommitsFollowed += o.CommitsFollowed
 	c.Locked = c.Locked || o.Locked
 	c.Unreadable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Unreadable, o.Unreadable))))
 	c.Unexplored = max(c.Unexplored, o.Unexplored) // any reason will do, but the order of runs must not matter
@@ -84,8 +89,8 @@ func (c *Coverage) Unobserved() (list []string) {
 	if !c.VotesFollowed {
 		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
 	}
-	if !c.LogsFollowed && c.Commits > 0 {
-		list = append(list, "LogMatching, LeaderCompleteness and LeaderAppendOnly, because no log could be read")
+	if c.CommitsFollowed < c.Commits/2 {
+		list = append(list, "LogMatching, LeaderCompleteness and LeaderAppendOnly, because most logs could not be read")
 	}
 	if c.Commits == 0 && c.Operations > 0 {
 		list = append(list, "the properties of the log, because a service hides it; test its Raft alone, too")
@@ -108,7 +113,7 @@ func (c *Coverage) Checked() []string {
 		}
 	}
 	add(c.Elections > 0, "ElectionSafety")
-	add(c.Commits > 0 && c.LogsFollowed, "LogMatching", "LeaderCompleteness", "LeaderAppendOnly")
+	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness", "LeaderAppendOnly")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
 	add(c.Operations > 0, "Linearizability")
 	return list
@@ -129,8 +134,8 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	for _, gap := range gaps {
 		text += "\nNot checked: " + gap + "."
 	}
-	if !c.Locked && c.Unexplored == "" { // not a gap, since a Raft needs no locks
-		text += "\nNot explored: goroutine schedules, because no member has locked a mutex of your own module."
+	if !c.Locked && c.Unexplored == "" {
+		text += "\n" + NoLocks
 	}
 	if len(c.Unreadable) > 0 {
 		text += "\nDeclare the fields of these messages with rafttest.Decode."

@@ -45,10 +45,9 @@ const (
 const (
 	Started Kind = "started"
 	Crashed Kind = "crashed"
-	// BecameCandidate, BecameLeader and BecameFollower are inferred from the messages that a member sends.
+	// BecameCandidate and BecameLeader are inferred from the messages that a member sends.
 	BecameCandidate Kind = "became candidate"
 	BecameLeader    Kind = "became leader"
-	BecameFollower  Kind = "became follower"
 	Voted           Kind = "voted"
 	// Proposed means that a leader has appended a command to its log.
 	Proposed Kind = "proposed"
@@ -164,12 +163,20 @@ type Finding struct {
 	Locations []string `json:"Code"`
 }
 
-// AddCause records cause as the explanation of failure f: it copies cause's diagnosis to f, and merges their lists of
-// events (Steps). A nil cause changes nothing.
-func (f *Finding) AddCause(cause *Finding) {
-	if cause == nil {
-		return
+// Mistake is a common bug, with the sentences that explain it. See the fields of Finding.
+type Mistake struct{ Name, Rule, Source, Consequence, RelatedBug string }
+
+// Explain makes m the likely mistake of f, and adds steps to f. A nil m changes nothing.
+func (m *Mistake) Explain(f *Finding, steps ...Step) {
+	if m != nil {
+		f.Mistake, f.Rule, f.RuleSource = m.Name, m.Rule, m.Source
+		f.Consequence, f.RelatedBug, f.Steps = m.Consequence, m.RelatedBug, append(f.Steps, steps...)
 	}
+}
+
+// AddCause records cause as the explanation of failure f: it copies cause's diagnosis to f, and merges their lists of
+// events (Steps).
+func (f *Finding) AddCause(cause *Finding) {
 	f.Steps = slices.Concat(cause.Steps, f.Steps)
 	slices.SortStableFunc(f.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	f.Steps = slices.CompactFunc(f.Steps, func(a, b Step) bool { // one step may say all that its neighbor says

@@ -162,25 +162,20 @@ func (r *Raft) apply() {
 			continue
 		}
 		command := r.Log[next].Command
-		r.withoutLock(rafts.ApplyUnderLock, func() { r.Apply(next, command) })
+		r.mu.Unlock()
+		r.Apply(next, command)
+		r.mu.Lock()
 		next++
 	}
 }
 
-// withoutLock calls fn with r.mu released. If r was started with the given mistake as its injected bug, r.mu
-// deliberately stays locked.
-func (r *Raft) withoutLock(mistake rafts.Mistake, fn func()) {
-	if r.Mistake != mistake {
+// call makes an RPC with r.mu released, and reports whether its reply came.
+func (r *Raft) call(peer int, method string, args, reply any) bool {
+	if r.Mistake != rafts.LockHeldOverRPC {
 		r.mu.Unlock()
 		defer r.mu.Lock()
 	}
-	fn()
-}
-
-// call makes an RPC, and reports whether its reply came.
-func (r *Raft) call(peer int, method string, args, reply any) (ok bool) {
-	r.withoutLock(rafts.LockHeldOverRPC, func() { ok = r.Clients[peer].Call(method, args, reply) == nil })
-	return ok
+	return r.Clients[peer].Call(method, args, reply) == nil
 }
 
 // save persists the term, vote and log.

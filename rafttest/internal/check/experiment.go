@@ -1,0 +1,56 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// NoElection is the note of a finding in which the leader was stopped, and nobody has tried to replace it.
+const NoElection = "The leader is down, and no member starts an election."
+
+// ExplainByFaults names the mistake of a run that has none yet, from the faults without which it does not fail. The run
+// must have been shrunk, so that it needs each fault in needed.
+func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
+	f := run.Finding
+	needs := func(a faults.Action) bool {
+		return slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Action == a })
+	}
+	outOfRange := f.Property == "NoPanic" && strings.Contains(f.Summary, "out of range")
+	switch again, ok := lastReelection(run.Events); {
+	case outOfRange && ok:
+		StaleIndices.Explain(f, again...)
+	case f.Mistake != "":
+	case outOfRange && needs(faults.Snapshots):
+		WrongIndexAfterSnapshot.Explain(f)
+	case f.Property == "ApplyOrder" && needs(faults.SlowApply):
+		ConcurrentApply.Explain(f)
+	case slices.Contains(f.Notes, NoElection) && needs(faults.ReplayStale):
+		TimerAlwaysReset.Explain(f)
+	case needs(faults.Snapshots):
+		f.Notes = append(f.Notes, "Without snapshots, this run does not fail in this way.")
+	}
+}
+
+// lastReelection reports whether the last message in events is a vote for a member that has led before, without a
+// restart in between. It returns both events.
+func lastReelection(events []trace.Event) (steps []trace.Step, ok bool) {
+	var vote *trace.Event
+	for _, e := range slices.Backward(events) {
+		switch {
+		case vote == nil && e.Kind == trace.ReplyArrived && e.Class == trace.RequestVote && e.OK:
+			vote = &e
+		case vote == nil && (e.Class != "" && e.Class != trace.RequestVote || e.Kind == trace.RequestSent),
+			vote != nil && e.Member == vote.Peer && e.Kind == trace.Started:
+			return nil, false
+		case vote != nil && e.Member == vote.Peer && e.Kind == trace.BecameLeader:
+			return []trace.Step{
+				event{e.At, e.Member, e.Kind}.step("%s", e.Text),
+				event{vote.At, vote.Peer, vote.Kind}.step("gets the vote of member %d in a later election", vote.Member),
+			}, true
+		}
+	}
+	return nil, false
+}

@@ -1,0 +1,85 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// exchange is a request with the event at which it was sent or answered.
+type exchange struct {
+	event
+	request message.Message
+	sender  int
+}
+
+// ExplainNoProgress adds to f what the messages say about a cluster that has been stuck since the given time. That is
+// many election timeouts ago, so what a member has not done since then, it will not do.
+func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
+	newest := slices.MaxFunc(c.members, func(a, b *memberModel) int {
+		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.campaignTerm, b.campaignTerm))
+	})
+	if _, led := c.leaders[newest.term]; !led && newest.campaignTerm == max(newest.term, 1) && c.lastRequest < since {
+		NoSecondElection.Explain(f, newest.campaign.step(
+			"becomes a candidate in term %d, does not win, and starts no other election", newest.term))
+		return
+	}
+	if c.explain(f, func(d *deviation) bool { return d.terms.overlaps(between(newest.term, newest.term)) }) {
+		return
+	}
+	for _, m := range c.members {
+		if c.explainRefusedVote(f, m, since) || c.explainStuckFollower(f, m, since) {
+			return
+		}
+	}
+}
+
+// explainRefusedVote reports whether m has refused a vote that it should have granted, while there was no leader. The
+// logs don't change then, so m's own vote requests show where its log ends.
+func (c *Checker) explainRefusedVote(f *trace.Finding, m *memberModel, since time.Duration) bool {
+	if m.refusal.at < since || c.lastAppend > since {
+		return false
+	}
+	VoteRefused.Explain(f, m.refusal.step("refuses member %d, whose %s, its vote in term %d; its own log is not newer",
+		m.refusal.sender, m.refusal.request.FormatLastEntry(), m.refusal.request.Term))
+	return true
+}
+
+// checkVoteRefused remembers that m has refused the RequestVote r, if Figure 2 gives it no reason to.
+func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Message) {
+	_, voted := m.votes[r.Term]
+	own := &m.campaign.request
+	if !voted && r.Term >= m.term && m.campaign.at > c.lastAppend &&
+		cmp.Or(cmp.Compare(r.EntryTerm, own.EntryTerm), cmp.Compare(r.Index, own.Index)) >= 0 {
+		m.refusal = exchange{c.now, *r, candidate}
+	}
+}
+
+// explainStuckFollower reports whether m's leader keeps sending it what it rejects, or m does not apply what it knows
+// to be committed, or the leader does not commit what it could.
+func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since time.Duration) bool {
+	first, r := m.rejection, &m.rejection.request
+	switch leader := c.members[m.lastAppend.sender]; {
+	case m.lastAppend.at < since || !c.logIsKnown(m):
+		return false
+	case first.at > 0 && first.at < since && !m.log.hasEntry(position{r.Index, r.EntryTerm}):
+		mistake := NoBacktracking
+		if r.Index == leader.log.snapshotIndex {
+			mistake = SnapshotNotSent
+		}
+		mistake.Explain(f, first.step("rejects entries that follow entry %d, which it does not have", r.Index),
+			m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
+	case m.lastApply.at < since && m.commit > c.logIndex(m.nextApply)+len(c.members): // no-ops need not be applied
+		NotApplied.Explain(f, m.lastAppend.step("knows that entries up to %d are committed, but has not applied them",
+			m.commit))
+	case leader.lastApply.at < since && c.maxCommittable(leader) > m.lastAppend.request.Commit+len(c.members):
+		NotCommitted.Explain(f, m.lastAppend.step("is told that only entries up to %d are committed; "+
+			"a majority has those up to %d", m.lastAppend.request.Commit, c.maxCommittable(leader)))
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,77 @@
+package rafttest_test
+
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest"
+	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
+)
+
+// loopRaft does one thing at a time, like a Raft with an event loop. It waits on a channel, so no mutex shows why.
+type loopRaft struct {
+	*peers.Raft
+	busy chan bool
+}
+
+func (r loopRaft) do(work func()) {
+	r.busy <- true
+	work()
+	<-r.busy
+}
+
+func (r loopRaft) RequestVote(args peers.RequestVoteArgs, reply *peers.RequestVoteReply) {
+	r.do(func() { _ = r.Raft.RequestVote(args, reply) })
+}
+
+func (r loopRaft) AppendEntries(args peers.AppendEntriesArgs, reply *peers.AppendEntriesReply) {
+	r.do(func() { _ = r.Raft.AppendEntries(args, reply) })
+}
+
+func (r loopRaft) Snapshot(int, []byte) { r.do(func() {}) }
+
+// loopClient makes its calls inside of wrap.
+type loopClient struct {
+	peers.Client
+	wrap func(func())
+}
+
+func (c loopClient) Call(method string, args, reply any) (err error) {
+	c.wrap(func() { err = c.Client.Call(method, args, reply) })
+	return err
+}
+
+func TestBlockedEventLoop(t *testing.T) {
+	const applies, calls = "a member handles no requests while an entry is applied",
+		"a member handles no requests while it waits for a reply"
+	for _, mistake := range []string{"", applies, calls} {
+		start := func(n *rafttest.Node) rafttest.Raft {
+			r := loopRaft{busy: make(chan bool, 1)}
+			onLoop := func(when string, work func()) {
+				if mistake == when {
+					r.do(work)
+				} else {
+					work()
+				}
+			}
+			config := peers.Config{ID: n.ID(), Clients: make([]peers.Client, n.Members()), Save: n.Save}
+			config.Saved, _ = n.Saved()
+			config.Apply = func(index int, command any) { onLoop(applies, func() { n.Apply(index, command) }) }
+			for peer := range config.Clients {
+				if peer != n.ID() {
+					config.Clients[peer] = loopClient{n.Client(peer), func(call func()) { onLoop(calls, call) }}
+				}
+			}
+			r.Raft = peers.New(config)
+			return r
+		}
+		got := ""
+		for seed := uint64(0); got == "" && (seed < 3 || mistake != "" && seed < 50); seed++ {
+			if f := rafttest.TraceOf(t, start, seed).Finding; f != nil {
+				got = f.Mistake + "."
+			}
+		}
+		if mistake == "" && got != "" || mistake != "" && got != mistake+"." {
+			t.Errorf("got the mistake %q, want %q", got, mistake)
+		}
+	}
+}
