@@ -227,7 +227,7 @@ func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arriv
 		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
 			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}
-	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm {
+	if now := c.checker.Term(stuckCall.to); now != stuckCall.receiverTerm && c.checker.IsReplicating(arrivalTime) {
 		f.Notes = append(f.Notes, fmt.Sprintf("Member %d has since reached term %d.", stuckCall.to, now))
 		clients.TermChanged.Explain(f)
 	}

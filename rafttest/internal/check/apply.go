@@ -88,7 +88,8 @@ func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 		}
 		c.violateBy(mistake, "ApplyOrder", fmt.Sprintf("Member %d has restarted with an empty state machine, "+
 			"and has begun with entry %d.", m.id, e.applyIndex), m.restartStep(), e.applyStep())
-	} else if p := c.proposals[e.command]; applied || p != nil && c.assigned[position{skipped, p.term}] != nil {
+	} else if p := c.proposals[e.command]; applied ||
+		p != nil && p.index == e.applyIndex && c.assigned[position{skipped, p.term}] != nil {
 		c.violate("ApplyOrder", entryScope(c.logIndex(skipped), e.index),
 			fmt.Sprintf("Member %d has applied entry %d, but not entry %d.", m.id, e.applyIndex, skipped),
 			e.applyStep())

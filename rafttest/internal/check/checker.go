@@ -16,7 +16,7 @@ type Checker struct {
 	members []*memberModel
 	// now is the event that is being checked.
 	now event
-	// lastRequest is when any member last sent a request, and lastAppend when a leader did.
+	// lastRequest is when any member last sent or received a request, and lastAppend when a leader sent one.
 	lastRequest, lastAppend time.Duration
 	// leaders maps each term to the first event at which a member acted as its leader. maxLeaderTerm is the highest.
 	leaders       map[int]event

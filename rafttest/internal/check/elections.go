@@ -196,7 +196,7 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	}
 	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
-	case l.last == l.snapshotIndex && r.Index > l.last && l.discardedLast > l.last:
+	case l.last == l.snapshotIndex && r.Index > l.last:
 		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
 	case r.Index > l.last && r.EntryTerm < l.entries[l.last].Term && m.restart.at < had.At:
 		c.deviate(ConflictKept, missing, "A member has kept entries after one that it has replaced.", had, now)

@@ -37,6 +37,12 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 	}
 }
 
+// IsReplicating reports whether every member has accepted the last AppendEntries that it got since the given time.
+func (c *Checker) IsReplicating(since time.Duration) bool {
+	rejects := func(m *memberModel) bool { return m.lastAppend.at > since && m.rejection.at > 0 }
+	return !slices.ContainsFunc(c.members, rejects)
+}
+
 // explainRefusedVote reports whether m has refused a vote that it should have granted, while there was no leader. The
 // logs don't change then, so m's own vote requests show where its log ends.
 func (c *Checker) explainRefusedVote(f *trace.Finding, m *memberModel, since time.Duration) bool {

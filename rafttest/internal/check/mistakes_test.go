@@ -156,7 +156,7 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 		func(s script) { s.contradictLog(); s.elect(1, 3, "b2") },
 	},
 	WrongIndexAfterSnapshot: {
-		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1") },
+		func(s script) { s.compactFollower("a1 b1 c1", 3, 1); s.elect(1, 2, "a1") },
 		func(s script) { s.compactFollower("a1 b1 c1", 2, 1); s.elect(1, 2, "a1 b1 c1") },
 	},
 }

@@ -7,7 +7,7 @@ import (
 
 // RequestArrived records that member id starts to handle request r.
 func (c *Checker) RequestArrived(id int, r *message.Message) {
-	c.members[id].pendingRequests[r] = c.now.at
+	c.members[id].pendingRequests[r], c.lastRequest = c.now.at, c.now.at
 }
 
 // RequestAborted records that member id will not reply to request r, although r may already have changed its log and
@@ -146,7 +146,7 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
 	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
 		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, c.truncationStep(m), rejects)
-	case !c.hasApplied(m, r.Index) && !e.writtenAsLeader: // so a vote for a shorter log is no longer a deviation
+	case len(r.Entries) > 0 && !c.hasApplied(m, r.Index) && !e.writtenAsLeader: // the model can't be trusted then
 		c.hint(EntriesLost, s, "A member lacks entries that it has acknowledged.",
 			e.step("acknowledges entry %d of term %d", r.Index, e.Term), rejects)
 		m.log.maybeLast = max(m.log.maybeLast, m.log.last)

@@ -195,6 +195,9 @@ func staleLeaders(r *rng) (list []Fault) {
 			Target: pick(r, Self, Self, Self, Minority),
 			For:    length * (0.5 + r.Float64()),
 		})
+		if r.oneIn(3) { // a deposed leader then campaigns with whatever the snapshot has left of its log
+			list = append(list, Fault{After: at, When: OnSnapshot, Action: Isolate, For: 2.5})
+		}
 	}
 	if r.oneIn(2) {
 		list = append(list, Fault{Action: DelayReplies, For: PhaseLength, Strength: r.skewedBetween(0.3, 3)})
