@@ -170,7 +170,7 @@ func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 			c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
 		}
 	case trace.ReplySent:
-		o.Member, o.TermChanged = call.to, c.checker.Term(call.to) != call.receiverTerm
+		o.Member, o.TermChanged = call.to, c.checker.MaxLeaderTerm() > call.receiverTerm
 		e.Text, e.Fields = fmt.Sprintf("replies to client %s", name), message.FormatFields(call.decoded[1])
 		if !o.RepliedLocally {
 			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})

@@ -122,7 +122,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		switch f.Action {
 		case faults.Snapshots:
 			c.snapshotEvery = int(f.Strength)
-			text = fmt.Sprintf("state machines take a snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
+			text = fmt.Sprintf("state machines snapshot every %d to %d entries", c.snapshotEvery, c.snapshotEvery+2)
 		case faults.StopLeader:
 			c.stopLeader = true
 			text = "the leader stops when all other faults end"

@@ -257,7 +257,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	case r.targetIndex != math.MaxInt:
 		late := slices.Sorted(maps.Keys(c.recovery.waitingFor))
 		text = fmt.Sprintf("Member %d has not caught up", late[0])
-	case r.deposed != nil && slices.Max(slices.Collect(maps.Keys(c.ledTerms))) <= r.deposedTerm:
+	case r.deposed != nil && c.checker.MaxLeaderTerm() <= r.deposedTerm:
 		text = fmt.Sprintf("Member %d, the leader, was stopped. No other member became leader", r.deposed.id)
 	case c.checker.Leader() < 0 || c.electionsOnly:
 		text = "No member became leader"

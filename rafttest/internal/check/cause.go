@@ -60,7 +60,9 @@ func (c *Checker) Paused(member int, until time.Duration) {
 // isPaused reports whether the current event may look like mistake m only because its member has a paused goroutine.
 func (c *Checker) isPaused(m *trace.Mistake) bool {
 	// These show in the messages, no matter how late they are sent.
-	certain := []*trace.Mistake{NotElected, TooFewVotes, VotesTwice, EntriesNotCopied, WrongSnapshotTerm}
+	certain := []*trace.Mistake{
+		NotElected, TooFewVotes, VotesTwice, CommitBeyondMatch, EntriesNotCopied, WrongSnapshotTerm,
+	}
 	until := c.members[c.now.member].pausedUntil
 	return until > 0 && c.now.at <= until && !slices.Contains(certain, m)
 }

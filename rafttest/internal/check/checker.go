@@ -181,6 +181,9 @@ func (c *Checker) Leader() int {
 // Term returns the current term of member id, as inferred from its messages.
 func (c *Checker) Term(id int) int { return c.members[id].term }
 
+// MaxLeaderTerm returns the highest term that has had a leader.
+func (c *Checker) MaxLeaderTerm() int { return c.maxLeaderTerm }
+
 // IsLeader reports whether member id acts as the leader of its current term.
 func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
 

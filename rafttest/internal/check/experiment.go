@@ -48,7 +48,7 @@ func lastReelection(events []trace.Event) (steps []trace.Step, ok bool) {
 		case vote != nil && e.Member == vote.Peer && e.Kind == trace.BecameLeader:
 			return []trace.Step{
 				event{e.At, e.Member, e.Kind}.step("%s", e.Text),
-				event{vote.At, vote.Peer, vote.Kind}.step("gets the vote of member %d in a later election", vote.Member),
+				event{vote.At, vote.Peer, vote.Kind}.step("gets the vote of member %d in a later term", vote.Member),
 			}, true
 		}
 	}

@@ -216,7 +216,7 @@ var (
 	}
 	OldSnapshot = &trace.Mistake{
 		Name:        "a snapshot is applied although the state machine is ahead of it",
-		Rule:        "One goroutine applies both entries and snapshots. It skips a snapshot that is behind lastApplied.",
+		Rule:        "One goroutine applies entries and snapshots. It skips a snapshot that is behind lastApplied.",
 		Source:      "Section 7; InstallSnapshot",
 		Consequence: "The state machine goes back in time, and clients read older data.",
 	}

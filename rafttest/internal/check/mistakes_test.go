@@ -256,7 +256,7 @@ func TestSimilarMistakes(t *testing.T) {
 		}},
 		"the voter never had the entries": {EntriesLost, func(s script) {
 			s.replicate("a1", 1)
-			s.call(0, 1, appendRequest(1, "a1", 1, 0), rejected(1))
+			s.call(0, 1, appendRequest(1, "a1 b1", 1, 0), rejected(1))
 			s.elect(2, 2, "", 1)
 		}},
 		"one late vote wins": {StaleVotesCounted, func(s script) {

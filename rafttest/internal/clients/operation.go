@@ -28,7 +28,7 @@ type Operation struct {
 	Member int
 	// RepliedLocally is set if the last member to reply did so instantly, without a round trip to any other member.
 	RepliedLocally bool
-	// TermChanged is set if the responding member has reached another term since the request arrived.
+	// TermChanged is set if the term in which the request arrived had ended before the response.
 	TermChanged bool
 }
 

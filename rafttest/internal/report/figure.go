@@ -109,7 +109,7 @@ func (f *figure) drawLabels(m *member, id, y int) {
 		labelX, y-3, m.formatRole(), wrong, labelX, y+16, vote)
 }
 
-// drawLog draws m's log entries in the figure's index range, at height y, and a post after the last applied one.
+// drawLog draws m's log entries in the figure's index range, at height y, as boxes that show their terms.
 func (f *figure) drawLog(m *member, y int) {
 	box := func(class string, index, cells int, above, text string) {
 		x, width := f.column(index), cells*f.cellWidth()-3
@@ -132,9 +132,6 @@ func (f *figure) drawLog(m *member, y int) {
 		default:
 			box(cellClass(m, i, i == f.highlighted), i, 1, "", formatTerm(entry))
 		}
-	}
-	if x := f.column(m.applied+1) - 1; m.applied >= max(f.from, 1) && m.applied < f.to {
-		f.Printf(`<path class="post" d="M%d %dv38"/>`, x, y-3)
 	}
 }
 

@@ -124,7 +124,7 @@ func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages [
 	w.Printf("<section><h2>How it happened</h2>\n")
 	if highlighted > 0 {
 		w.Printf(`<p class="soft">A square is an entry of the log, with its term. ` +
-			`Those before the green post were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
+			`Those with a solid border were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
 	}
 	w.Printf(`<ol class="steps">` + "\n")
 	entry := highlighted
