@@ -210,7 +210,9 @@ func (c *cluster) checkHistory() *trace.Finding {
 	if f != nil {
 		c.checker.AddEvidence(f)
 	}
-	c.undecided = f == nil && !clients.IsDecided(c.history)
+	if f == nil && !clients.IsDecided(c.history) {
+		c.undecided = "the history is too complex to check its linearizability."
+	}
 	return f
 }
 

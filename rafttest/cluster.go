@@ -41,8 +41,8 @@ type cluster struct {
 	coverage      trace.Coverage
 	// ledTerms holds the terms that had a leader.
 	ledTerms map[int]bool
-	// undecided is set if the linearizability checker ran out of budget.
-	undecided bool
+	// undecided says why the run has no verdict, if it has none.
+	undecided string
 	startTime time.Time
 	members   []*member
 	queue     []scheduledEvent // ordered by time
@@ -196,7 +196,7 @@ func (c *cluster) processOutputs() {
 	for _, call := range calls {
 		c.sendRequest(call)
 	}
-	if f := c.checker.Violation(); f != nil && !c.finished {
+	if f := c.checker.Violation(); f != nil { // even if the same event has completed the run
 		c.finish(f)
 	}
 }

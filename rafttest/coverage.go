@@ -33,6 +33,7 @@ func (c *cluster) countSnapshot(m *member) {
 	}
 	if _, snapshot := m.persistedState(); len(snapshot) > 0 && !bytes.Equal(snapshot, m.snapshot) {
 		m.snapshot = snapshot
+		c.checker.SnapshotSaved(m.id)
 		c.coverage.SnapshotsTaken++
 	}
 }
@@ -41,6 +42,9 @@ func (c *cluster) countSnapshot(m *member) {
 func (c *cluster) finalCoverage() (all trace.Coverage) {
 	all.Add(c.coverage)
 	all.Elections, all.Commits, all.Operations = len(c.ledTerms), len(c.appliedHashes), len(c.history)
+	if c.electionsOnly {
+		all.Commits = 0 // whatever was applied can't be matched with a proposal
+	}
 	var logs bool
 	if all.VotesFollowed, logs = c.checker.Followed(); logs {
 		all.CommitsFollowed = all.Commits
@@ -53,7 +57,7 @@ func (c *cluster) finalCoverage() (all trace.Coverage) {
 func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 	text, complete := c.Format(testedPart)
 	text = headline + "\n" + text
-	if warnings > 0 {
+	if warnings > 0 && !testing.Verbose() {
 		text += fmt.Sprintf("\nWarnings: %d. The flag -v shows them.", warnings)
 	}
 	if complete && warnings == 0 || testing.Verbose() || *jsonFlag != "" {

@@ -12,7 +12,7 @@ import "github.com/castaway-kv/castaway/rafttest/internal/lab"
 func Labrpc(make any) Start {
 	adapter, err := lab.NewRaftAdapter(make)
 	if err != nil {
-		return func(*Node) Raft { return invalidRaft{err} }
+		return func(*Node) Raft { return invalidRaft{err: err} }
 	}
 	return func(n *Node) Raft {
 		n.savesInTwoSteps = lab.SavesInTwoSteps(make)
@@ -35,7 +35,7 @@ func Labrpc(make any) Start {
 func LabKV(startKVServer, makeClerk any) Start {
 	adapter, err := lab.NewServiceAdapter(startKVServer, makeClerk)
 	if err != nil {
-		return func(*Node) Raft { return invalidRaft{err} }
+		return func(*Node) Raft { return invalidRaft{err: err} }
 	}
 	return func(n *Node) Raft {
 		n.savesInTwoSteps = lab.SavesInTwoSteps(startKVServer)
@@ -71,13 +71,7 @@ func (n *Node) maxRaftState() int {
 
 // invalidRaft is a placeholder Raft that fails the test with err. Labrpc and LabKV use it if their arguments have the
 // wrong types.
-type invalidRaft struct{ err error }
-
-// Propose rejects every command, because this placeholder Raft is never the leader.
-func (u invalidRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false }
-
-// State always reports term 0 and no leadership.
-func (u invalidRaft) State() (term int, leader bool) { return 0, false }
-
-// Stop does nothing, because this placeholder Raft has no goroutines.
-func (u invalidRaft) Stop() {}
+type invalidRaft struct {
+	Raft
+	err error
+}

@@ -40,7 +40,7 @@ func TestLabKVMistakes(t *testing.T) {
 	}
 }
 
-// firstFinding runs seeds until one has a finding.
+// firstFinding runs seeds until one has a finding that names a mistake.
 func firstFinding(t *testing.T, start Start, snapshots bool) *trace.Finding {
 	t.Helper()
 	const maxSeeds = 60
@@ -51,7 +51,7 @@ func firstFinding(t *testing.T, start Start, snapshots bool) *trace.Finding {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if run.Finding != nil {
+		if run.Finding != nil && run.Finding.Mistake != "" {
 			t.Logf("seed %d: %s", seed, run.Finding.Summary)
 			return run.Finding
 		}

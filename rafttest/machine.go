@@ -11,10 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// stateMachine is the state machine of a member: a hash of all commands, and the index of the last one.
+// stateMachine is the state machine of a member: a hash of all commands.
 type stateMachine struct {
-	index int
-	hash  mix.Hash
+	hash mix.Hash
 	// sinceSnapshot counts the entries applied after the last snapshot.
 	sinceSnapshot int
 }
@@ -31,13 +30,12 @@ func (n *Node) Apply(index int, command any) {
 		return
 	}
 	s := &n.machine
-	s.index = index
 	s.hash.String(text)
 	s.sinceSnapshot++
 	hash := s.hash.Sum()
 	raft := n.raft
-	n.appliesInFlight++
-	defer n.endApply()
+	n.appliesInFlight.Add(1)
+	defer n.appliesInFlight.Add(-1)
 	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery+n.id%3 // so that the snapshots differ
 	if snapshotDue {
 		s.sinceSnapshot = 0
@@ -51,26 +49,12 @@ func (n *Node) Apply(index int, command any) {
 	n.pause(faults.SlowApply)
 }
 
-// endApply decrements the count of Apply calls in progress.
-func (n *Node) endApply() {
-	n.cluster.mu.Lock()
-	defer n.cluster.mu.Unlock()
-	n.appliesInFlight--
-}
-
-// isApplying reports whether a call of Apply is in progress.
-func (n *Node) isApplying() bool {
-	n.cluster.mu.Lock()
-	defer n.cluster.mu.Unlock()
-	return n.appliesInFlight > 0
-}
-
 // ApplySnapshot replaces the state machine by a snapshot that contains all entries up to index.
 func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c := n.cluster
 	contained, hash, ok := decodeSnapshot(snapshot)
 	c.mu.Lock()
-	n.machine = stateMachine{index: contained, hash: hash}
+	n.machine = stateMachine{hash: hash}
 	crashed := n.crashed
 	c.mu.Unlock()
 	if crashed {
@@ -101,7 +85,7 @@ func (n *Node) restoreSnapshot() (index int, saved bool) {
 	}
 	index, hash, ok := decodeSnapshot(n.snapshot)
 	if ok {
-		n.machine, n.restoredIndex = stateMachine{index: index, hash: hash}, index
+		n.machine, n.restoredIndex = stateMachine{hash: hash}, index
 	}
 	return index, ok
 }

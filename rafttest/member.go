@@ -60,6 +60,7 @@ func (c *cluster) boot(m *member) {
 func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 	if u, ok := raft.(invalidRaft); ok {
 		c.setupErr, c.finished = u.err, true
+		return
 	}
 	if m.node != node {
 		return

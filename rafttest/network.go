@@ -52,7 +52,9 @@ type handledCall struct {
 // network holds the state that determines the delay and loss of messages.
 type network struct {
 	callCount int
-	seedHash  mix.Hash
+	// bytes estimates the size of all requests so far, which the trace keeps in memory.
+	bytes    int
+	seedHash mix.Hash
 	// linkCounts counts the random generators created for each link (one direction between two nodes). The count seeds
 	// the next generator, so an extra message on one link does not change the random choices on others.
 	linkCounts    map[link]uint64
@@ -116,6 +118,11 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 func (c *cluster) sendRequest(call *rpcCall) {
 	c.network.callCount++
 	call.number = c.network.callCount
+	const maxBytes, overhead = 50 << 20, 300
+	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
+		c.finished, c.recorder.events = true, nil
+		c.undecided = "the members send more than 50 MB. Do they repeat a request without waiting?"
+	}
 	if call.caller.crashed {
 		c.failCall(call)
 		return

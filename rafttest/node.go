@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/rpc"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -48,11 +49,11 @@ type Node struct {
 	pendingCalls map[*rpcCall]time.Duration
 	// restoredIndex is the last index of the snapshot with which the member has started, or 0.
 	restoredIndex int
-	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
-	raft    Raft
-	crashed bool
 	// appliesInFlight counts the calls of Apply that have not returned.
-	appliesInFlight int
+	appliesInFlight atomic.Int32
+	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
+	raft            Raft
+	crashed         bool
 	state, snapshot []byte
 	machine         stateMachine
 }

@@ -192,7 +192,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 	case r.deposed == nil && len(c.members) >= 3:
 		c.depose(c.members[node.id], term)
 	case term > r.deposedTerm:
-		c.finish(c.checker.Violation())
+		c.finish(nil)
 	}
 }
 
@@ -280,7 +280,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 			Kind:   trace.RequestArrived,
 			Text:   fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
 		}}
-		if c.members[pending.to].node.isApplying() {
+		if c.members[pending.to].node.appliesInFlight.Load() > 0 {
 			check.BlockedByApply.Explain(f)
 		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
 			check.BlockedByRPC.Explain(f)

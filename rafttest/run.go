@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -104,6 +105,7 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	}
 	plan := faults.Generate(seed, s.members)
 	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
+	reduced := slices.ContainsFunc(plan.Faults, disabled)
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
 	go virtual.Watchdog(false, func(reason string) {
 		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", reason)
@@ -117,11 +119,17 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if c.undecided != "" && (run.Finding == nil || run.Finding.DeviationOnly) {
+		t.Fatalf("This Raft could not be tested. With seed %d, %s", seed, c.undecided)
+	}
 	if !c.isReportable(run.Finding) {
 		length := run.Length.Round(time.Millisecond)
 		text := fmt.Sprintf("Seed %d: no violation found in %v of virtual time.", seed, length)
 		reportPass(t, text, c.finalCoverage(), 0)
 		return
+	}
+	if reduced { // as by the search that has printed this command
+		check.ExplainByFaults(run, plan.Faults)
 	}
 	reportFailure(t, run, 0)
 }

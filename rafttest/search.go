@@ -37,13 +37,11 @@ type seedSearch struct {
 	// firstViolation is the run with the lowest seed that violated a property, or nil if none did.
 	firstViolation *trace.Run
 	// warnings holds, for each mistake, the run with the lowest seed that deviated from Figure 2 without a violation.
-	warnings []*trace.Run
-	coverage trace.Coverage
-	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
-	undecidedRuns int
-	dataRace      *trace.Finding
-	setupError    string
-	fileCount     int
+	warnings   []*trace.Run
+	coverage   trace.Coverage
+	dataRace   *trace.Finding
+	setupError string
+	fileCount  int
 	// program is the test binary that workers run.
 	program string
 	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
@@ -63,11 +61,6 @@ func (s *seedSearch) run() {
 	s.t.Helper()
 	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
 	found := s.conclude()
-	if s.untestable == "" && s.undecidedRuns > 0 {
-		s.untestable = fmt.Sprintf(
-			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
-			s.runs, s.undecidedRuns)
-	}
 	s.writeJSON(found)
 	switch {
 	case s.setupError != "":
@@ -92,7 +85,7 @@ func (s *seedSearch) runBatch(t workerTask) {
 		s.mu.Lock()
 		s.runs += r.runs
 		s.coverage.Add(r.coverage)
-		s.undecidedRuns += r.undecidedRuns
+		s.untestable = cmp.Or(s.untestable, r.undecided)
 		for _, run := range r.failures {
 			s.addFailure(run)
 		}

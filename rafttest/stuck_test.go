@@ -1,6 +1,9 @@
 package rafttest_test
 
 import (
+	"bytes"
+	"os"
+	"os/exec"
 	"testing"
 
 	"github.com/castaway-kv/castaway/rafttest"
@@ -73,5 +76,29 @@ func TestBlockedEventLoop(t *testing.T) {
 		if mistake == "" && got != "" || mistake != "" && got != mistake+"." {
 			t.Errorf("got the mistake %q, want %q", got, mistake)
 		}
+	}
+}
+
+// chattyRaft sends large requests without end.
+type chattyRaft struct{ *peers.Raft }
+
+func (chattyRaft) Store([]byte, *bool) {}
+
+func TestFloodIsUndecided(t *testing.T) {
+	if os.Getenv("CASTAWAY_FLOOD") != "" {
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			go func() {
+				for {
+					n.Call(0, "Store", make([]byte, 1<<20), new(bool))
+				}
+			}()
+			return chattyRaft{peers.Start("")(n).(*peers.Raft)}
+		}, rafttest.Seeds(1))
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run=^TestFloodIsUndecided$")
+	child.Env = append(os.Environ(), "CASTAWAY_FLOOD=1")
+	if output, err := child.CombinedOutput(); err == nil || !bytes.Contains(output, []byte("could not be tested. With seed 0")) {
+		t.Errorf("got the error %v and the output:\n%s", err, output)
 	}
 }

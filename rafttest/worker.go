@@ -3,6 +3,7 @@ package rafttest
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"testing"
@@ -49,8 +50,8 @@ type workerRecord struct {
 	Run *trace.Run `json:",omitempty"`
 	// Coverage is what the run has exercised.
 	Coverage trace.Coverage `json:",omitzero"`
-	// Undecided is set if the linearizability checker ran out of budget.
-	Undecided bool `json:",omitempty"`
+	// Undecided says why the run has no verdict, if it has none.
+	Undecided string `json:",omitempty"`
 	// SetupError is set if the Raft can't be started at all.
 	SetupError string `json:",omitempty"`
 }
@@ -82,7 +83,10 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 		os.Exit(0)
 	})
 	task.forEachSeed(func(seed uint64) (f *trace.Finding, ok bool) {
-		plan := task.plan(seed)
+		plan := faults.Generate(seed, task.Members)
+		if task.Plan != nil {
+			plan = *task.Plan
+		}
 		write(workerRecord{Seed: seed, StartedMembers: plan.Members})
 		var c *cluster
 		run, err := simulate(t, start, seed, plan, func(made *cluster) {
@@ -124,15 +128,6 @@ func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok boo
 	}
 }
 
-// plan returns the faults to inject for a seed.
-func (t *workerTask) plan(seed uint64) faults.Plan {
-	plan := faults.Generate(seed, t.Members)
-	if t.Plan != nil {
-		plan = *t.Plan
-	}
-	return plan
-}
-
 // readRecords parses the named file, in which a worker process has written its results as JSON lines. It ignores an
 // incomplete last line, which a killed worker may leave.
 func readRecords(name string) (list []workerRecord, err error) {
@@ -165,8 +160,8 @@ type workerResults struct {
 	// setupError is set if the Raft or the worker can't be started at all.
 	setupError string
 	coverage   trace.Coverage
-	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
-	undecidedRuns int
+	// undecided names a run without a verdict, and says why.
+	undecided string
 	// stall is set if virtual time stalled in the run of nextSeed, and says why.
 	stall string
 	// dataRace is the first report of the race detector, or nil.
@@ -200,8 +195,8 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		default:
 			r.runs++
 			r.coverage.Add(l.Coverage)
-			if l.Undecided {
-				r.undecidedRuns++
+			if l.Undecided != "" {
+				r.undecided = fmt.Sprintf("With seed %d, %s", l.Seed, l.Undecided)
 			}
 			if l.Run != nil {
 				r.failures = append(r.failures, l.Run)
@@ -210,9 +205,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		}
 	}
 	if run != nil {
-		if run.Finding == nil {
-			run.Finding = failure.Crash(output)
-		}
+		run.Finding = failure.Crash(output)
 		r.runs++
 		r.failures = append(r.failures, run)
 	} else if bytes.Contains(output, []byte("WARNING: DATA RACE")) {

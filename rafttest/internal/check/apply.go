@@ -37,9 +37,12 @@ func (c *Checker) Applied(id, index int, command string) {
 		}
 		c.checkAppliedOnce(e)
 	} else if known.command != command {
+		who := fmt.Sprintf("Members %d and %d have", known.member, id)
+		if known.member == id {
+			who = fmt.Sprintf("Member %d has", id)
+		}
 		c.violate("StateMachineSafety", c.scopeOf(known, e),
-			fmt.Sprintf("Members %d and %d have applied different commands as entry %d.", known.member, id, index),
-			known.applyStep(), e.applyStep())
+			fmt.Sprintf("%s applied different commands as entry %d.", who, index), known.applyStep(), e.applyStep())
 	}
 }
 
@@ -83,7 +86,7 @@ func (c *Checker) checkSkipped(m *memberModel, skipped int, e committedEntry) {
 	_, applied := c.applied[skipped]
 	if applied && m.nextApply == 0 && m.lastApply.kind == trace.Started {
 		mistake := AppliedIndexSaved
-		if m.lostSnapshot >= c.logIndex(skipped) {
+		if m.savedSnapshot {
 			mistake = SnapshotNotSaved
 		}
 		c.violateBy(mistake, "ApplyOrder", fmt.Sprintf("Member %d has restarted with an empty state machine, "+
@@ -118,6 +121,14 @@ func (c *Checker) checkAppliedOnce(e committedEntry) {
 			p.step("accepts “%s” as entry %d", p.command, p.index), e.applyStep())
 	}
 	p.appliedIndex = e.applyIndex
+	// With e, the entry that the same leader has accepted before it is committed, too.
+	before, applied := c.assigned[position{p.index - 1, p.term}], c.applied[p.index-1]
+	if before != nil && applied.kind != "" && applied.command != before.command {
+		c.violate("Index", entryScope(e.index-1, e.index),
+			fmt.Sprintf("Entry %d was accepted as “%s” and committed, but applied as “%s”.",
+				before.index, before.command, applied.command),
+			before.step("accepts “%s” as entry %d", before.command, before.index), applied.applyStep(), e.applyStep())
+	}
 }
 
 // checkCommitted checks that m, which has applied the entry at p, could know that it is committed.
@@ -152,6 +163,9 @@ func (c *Checker) SnapshotTaken(id, index int) {
 	l := &c.members[id].log
 	l.snapshotIndex = max(l.snapshotIndex, c.logIndex(index))
 }
+
+// SnapshotSaved records that member id has written a snapshot to its disk.
+func (c *Checker) SnapshotSaved(id int) { c.members[id].savedSnapshot = true }
 
 // SnapshotApplied records that member id has installed a snapshot ending at index, and checks that its state machine
 // has not moved backward.

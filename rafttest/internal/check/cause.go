@@ -67,13 +67,13 @@ func (c *Checker) isPaused(m *trace.Mistake) bool {
 	return until > 0 && c.now.at <= until && !slices.Contains(certain, m)
 }
 
-// deviate records that a member has broken a rule of Figure 2, and blames mistake m. If the evidence is a delayed
-// reply, it is only a hint.
+// deviate records that a member has broken a rule of Figure 2, and blames mistake m. If the model is uncertain,
+// it is only a hint.
 func (c *Checker) deviate(m *trace.Mistake, s scope, summary string, steps ...trace.Step) {
 	f := trace.Finding{Property: "Figure 2", DeviationOnly: true, Summary: summary}
 	m.Explain(&f, steps...)
-	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.replyDelayed, c.isPaused(m)})
-	if !c.replyDelayed && c.OnDeviation != nil {
+	c.deviations = append(c.deviations, deviation{f, s, c.now, m, c.uncertain, c.isPaused(m)})
+	if !c.uncertain && c.OnDeviation != nil {
 		c.OnDeviation(c.now.member)
 	}
 }

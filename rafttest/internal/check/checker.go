@@ -16,8 +16,8 @@ type Checker struct {
 	members []*memberModel
 	// now is the event that is being checked.
 	now event
-	// lastRequest is when any member last sent or received a request, and lastAppend when a leader sent one.
-	lastRequest, lastAppend time.Duration
+	// lastActivity is when any member last sent or received a request, and lastLeaderRequest when a leader sent one.
+	lastActivity, lastLeaderRequest time.Duration
 	// leaders maps each term to the first event at which a member acted as its leader. maxLeaderTerm is the highest.
 	leaders       map[int]event
 	maxLeaderTerm int
@@ -44,9 +44,8 @@ type Checker struct {
 	// logsUnreadable is set once a replication message could not be parsed. The members' logs, which the checker
 	// reconstructs from such messages, are then unreliable.
 	logsUnreadable bool
-	// replyDelayed is set while checking a reply whose handler blocked for some virtual time. The member's state may
-	// have changed since it computed the reply.
-	replyDelayed bool
+	// uncertain is set if the model may be wrong about the current event. That makes a deviation a hint.
+	uncertain bool
 
 	violation  *trace.Finding
 	deviations []deviation
@@ -109,8 +108,8 @@ type memberModel struct {
 	nextApply int
 	// lastApply is the last time that the state machine has changed: by an entry, a snapshot or a restart.
 	lastApply event
-	// lostSnapshot is the end of a snapshot that the member had before its last restart, but not after it.
-	lostSnapshot int
+	// savedSnapshot is set once the member has had a snapshot on its disk.
+	savedSnapshot bool
 	// refusal is the last vote that the member has refused without a reason.
 	refusal exchange
 	// lastAppend is the last AppendEntries of its own term that the member has answered. If it has rejected that,
@@ -160,7 +159,7 @@ func (c *Checker) SetTime(now time.Duration) { c.now.at = now }
 
 // begin makes an event of the given kind at member id the current one, and returns the member's model.
 func (c *Checker) begin(id int, kind trace.Kind) *memberModel {
-	c.now.member, c.now.kind = id, kind
+	c.now.member, c.now.kind, c.uncertain = id, kind, false
 	return c.members[id]
 }
 
@@ -192,9 +191,9 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m := c.begin(id, trace.Started)
 	m.restart, m.termBeforeRestart = c.now, m.term
 	m.leader, m.campaignTerm, m.votesReceived = false, 0, nil
-	m.nextApply, m.lastApply, m.lostSnapshot = snapshotIndex+1, c.now, 0
+	m.nextApply, m.lastApply = snapshotIndex+1, c.now
 	if snapshotIndex = c.logIndex(snapshotIndex); !hasSnapshot {
-		snapshotIndex, m.nextApply, m.lostSnapshot = noIndex, 0, m.log.snapshotIndex
+		snapshotIndex, m.nextApply = noIndex, 0
 	}
 	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
 		c.RequestAborted(id, r)

@@ -10,6 +10,8 @@
 //     likely cause of a later violation only if both concern the same term or entry.
 //   - A hint is suspicious behavior that a correct Raft may show too. It only ever explains a violation.
 //
+// A run without such a cause can still get one from the faults that it needs: see [ExplainByFaults].
+//
 // For example, member 1 votes for 0 in term 5, restarts, and votes for 2 in term 5. That is the deviation
 // [VoteNotSaved]. If 0 and 2 then both send AppendEntries in term 5, ElectionSafety is violated, and the finding shows
 // the two votes and the restart.

@@ -35,8 +35,11 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int, saved boo
 	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.saved && m.lastAppend.at > earlier.at: // it may have cleared its vote when it heard from the winner
-		c.deviate(VotesTwice, s, "A member has voted twice in one term.", first,
-			m.lastAppend.step("hears from the leader of term %d", m.lastAppend.request.Term), second)
+		steps := []trace.Step{first, m.lastAppend.step("hears from the leader"), second}
+		if m.restart.at > earlier.at { // either may have caused it
+			steps = append(steps, m.restartStep())
+		}
+		c.deviate(VotesTwice, s, "A member has voted twice in one term.", steps...)
 	case m.restart.at > earlier.at && !c.HasDeviation(VotesTwice):
 		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
@@ -196,9 +199,9 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	}
 	now := c.now.step("says that its %s", r.FormatLastEntry())
 	switch {
-	case l.last == l.snapshotIndex && r.Index > l.last:
+	case l.last == l.snapshotIndex && r.Index > l.last && r.EntryTerm > 0:
 		c.deviate(SuffixKept, missing, "A member has kept entries that its snapshot contradicts.", had, now)
-	case r.Index > l.last && r.EntryTerm < l.entries[l.last].Term && m.restart.at < had.At:
+	case r.Index > l.last && r.EntryTerm > 0 && m.restart.at < had.At:
 		c.deviate(ConflictKept, missing, "A member has kept entries after one that it has replaced.", had, now)
 	case l.last == l.snapshotIndex:
 		c.deviate(WrongIndexAfterSnapshot, missing, "The log of a member is older than its snapshot.", had, now)
@@ -227,6 +230,8 @@ func (c *Checker) entriesBeyond(m *memberModel, r *message.Message) (had trace.S
 	if !c.logIsKnown(m) || !settled || !beyond(l.last) || last.Term >= r.Term {
 		return had, missing, false
 	}
+	// A leader need not save what a majority of its followers has: Ongaro's dissertation, §10.2.1.
+	c.uncertain = c.uncertain || last.writtenAsLeader && m.restart.at > last.at
 	first := l.last
 	for beyond(first - 1) {
 		first--

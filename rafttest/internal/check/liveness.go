@@ -22,7 +22,7 @@ func (c *Checker) ExplainNoProgress(f *trace.Finding, since time.Duration) {
 	newest := slices.MaxFunc(c.members, func(a, b *memberModel) int {
 		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.campaignTerm, b.campaignTerm))
 	})
-	if _, led := c.leaders[newest.term]; !led && newest.campaignTerm == max(newest.term, 1) && c.lastRequest < since {
+	if _, led := c.leaders[newest.term]; !led && newest.campaignTerm == max(newest.term, 1) && c.lastActivity < since {
 		NoSecondElection.Explain(f, newest.campaign.step(
 			"becomes a candidate in term %d, does not win, and starts no other election", newest.term))
 		return
@@ -46,7 +46,7 @@ func (c *Checker) IsReplicating(since time.Duration) bool {
 // explainRefusedVote reports whether m has refused a vote that it should have granted, while there was no leader. The
 // logs don't change then, so m's own vote requests show where its log ends.
 func (c *Checker) explainRefusedVote(f *trace.Finding, m *memberModel, since time.Duration) bool {
-	if m.refusal.at < since || c.lastAppend > since {
+	if m.refusal.at < since || c.lastLeaderRequest > since {
 		return false
 	}
 	VoteRefused.Explain(f, m.refusal.step("refuses member %d, whose %s, its vote in term %d; its own log is not newer",
@@ -58,7 +58,7 @@ func (c *Checker) explainRefusedVote(f *trace.Finding, m *memberModel, since tim
 func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Message) {
 	_, voted := m.votes[r.Term]
 	own := &m.campaign.request
-	if !voted && r.Term >= m.term && m.campaign.at > c.lastAppend &&
+	if !voted && r.Term >= m.term && m.campaign.at > c.lastLeaderRequest &&
 		cmp.Or(cmp.Compare(r.EntryTerm, own.EntryTerm), cmp.Compare(r.Index, own.Index)) >= 0 {
 		m.refusal = exchange{c.now, *r, candidate}
 	}
@@ -76,7 +76,7 @@ func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since t
 		if r.Index == leader.log.snapshotIndex {
 			mistake = SnapshotNotSent
 		}
-		mistake.Explain(f, first.step("rejects entries that follow entry %d, which it does not have", r.Index),
+		mistake.Explain(f, first.step("rejects entries that follow entry %d", r.Index),
 			m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
 	case m.lastApply.at < since && m.commit > c.logIndex(m.nextApply)+len(c.members): // no-ops need not be applied
 		NotApplied.Explain(f, m.lastAppend.step("knows that entries up to %d are committed, but has not applied them",

@@ -227,10 +227,10 @@ var (
 		Consequence: "The state machine executes these commands twice.",
 	}
 	ConcurrentApply = &trace.Mistake{
-		Name:        "entries overtake each other while the state machine is busy",
-		Rule:        "Entries are applied in log order. Let a single goroutine do that.",
+		Name:        "entries get out of order while the state machine is busy",
+		Rule:        "A single goroutine applies entries, and advances lastApplied only over those that it has sent.",
 		Source:      "Rules for servers, all servers",
-		Consequence: "Several goroutines that wait for the state machine take turns in any order.",
+		Consequence: "While it waits for the state machine, commitIndex grows, and other goroutines run.",
 	}
 	BlockedByApply = &trace.Mistake{
 		Name:        "a member handles no requests while an entry is applied",

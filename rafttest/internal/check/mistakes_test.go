@@ -144,7 +144,12 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 		func(s script) { s.compactFollower("a1 b1", 2, 1); s.SnapshotApplied(2, 2) },
 	},
 	SnapshotNotSaved: {
-		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 2, 1) },
+		func(s script) {
+			s.compactFollower("a1 b1", 1, 1)
+			s.SnapshotSaved(1)
+			s.restart(1)
+			s.apply("a1 b1", 2, 1)
+		},
 		func(s script) { s.compactFollower("a1 b1", 1, 1); s.restart(1); s.apply("a1 b1", 1, 1) },
 	},
 	AppliedIndexSaved: {

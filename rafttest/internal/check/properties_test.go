@@ -90,6 +90,11 @@ func TestProperties(t *testing.T) {
 			func(s script) { s.replicate("a1", 1, 2); s.Applied(0, 1, "a") },
 		},
 		{
+			"Index", "a command is replaced",
+			func(s script) { s.replicate("a1 b1", 1, 2); s.Applied(0, 1, "<nil>"); s.Applied(0, 2, "b") },
+			func(s script) { s.replicate("-1 b1", 1, 2); s.Applied(0, 1, "<nil>"); s.Applied(0, 2, "b") },
+		},
+		{
 			"AppliedOnce", "a command comes twice",
 			func(s script) { s.commitFirstEntry(); s.Proposed(0, 2, 1, "b"); s.Applied(0, 2, "a") },
 			func(s script) {

@@ -10,15 +10,16 @@ import (
 // RequestSent checks that request r, which member senderID is sending now, is consistent with that member's inferred
 // term, vote and log.
 func (c *Checker) RequestSent(senderID int, r *message.Message) {
-	c.lastRequest = c.now.at
+	c.lastActivity = c.now.at
 	if !r.Readable {
 		c.logsUnreadable = c.logsUnreadable || r.Detached || r.Class != trace.OtherRPC && r.Class != trace.RequestVote
 		return
 	}
 	m := c.begin(senderID, trace.RequestSent)
 	if known, ok := c.committed[r.Index]; ok && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index) &&
-		r.EntryTerm > 0 && r.EntryTerm != known.term && !c.logsUnreadable {
-		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(0, r.Index+1)},
+		r.EntryTerm > 0 && r.EntryTerm != known.term && r.Term >= max(m.term, known.maxCommitTerm) &&
+		!c.logsUnreadable {
+		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(r.Index, r.Index+1)},
 			"A member has the wrong term for the last entry of its snapshot.",
 			c.now.step("says that entry %d is of term %d, not %d", r.Index, r.EntryTerm, known.term))
 	}
@@ -26,7 +27,7 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	case trace.RequestVote:
 		c.checkVoteRequest(m, r)
 	case trace.AppendEntries, trace.Heartbeat:
-		c.lastAppend = c.now.at
+		c.lastLeaderRequest = c.now.at
 		c.checkLeader(m, r.Term)
 		c.checkSentEntries(m, r)
 		if m.term == r.Term && c.logIsKnown(m) {

@@ -7,7 +7,7 @@ import (
 
 // RequestArrived records that member id starts to handle request r.
 func (c *Checker) RequestArrived(id int, r *message.Message) {
-	c.members[id].pendingRequests[r], c.lastRequest = c.now.at, c.now.at
+	c.members[id].pendingRequests[r], c.lastActivity = c.now.at, c.now.at
 }
 
 // RequestAborted records that member id will not reply to request r, although r may already have changed its log and
@@ -36,8 +36,7 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 // member's persisted state has changed since r arrived.
 func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, saved bool) {
 	m := c.begin(id, trace.ReplySent)
-	c.replyDelayed = m.pendingRequests[r] < c.now.at
-	defer func() { c.replyDelayed = false }()
+	c.uncertain = m.pendingRequests[r] < c.now.at // the member may have changed since it computed the reply
 	delete(m.pendingRequests, r)
 	if !r.Readable {
 		return
@@ -146,11 +145,11 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
 	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:
 		c.hint(TruncateAlways, s, "A member has deleted entries without a conflict.", had, c.truncationStep(m), rejects)
-	case len(r.Entries) > 0 && !c.hasApplied(m, r.Index) && !e.writtenAsLeader: // the model can't be trusted then
+	case len(r.Entries) > 0 && !c.hasApplied(m, r.Index) && !e.writtenAsLeader:
 		c.hint(EntriesLost, s, "A member lacks entries that it has acknowledged.",
 			e.step("acknowledges entry %d of term %d", r.Index, e.Term), rejects)
 		m.log.maybeLast = max(m.log.maybeLast, m.log.last)
-		m.log.markUnknown(0)
+		m.log.markUnknown(0) // its acknowledgments are unreliable, so they must not make a later vote look wrong
 	}
 }
 

@@ -38,9 +38,6 @@ func diagnose(ops []*Operation, badOp *Operation) (*trace.Mistake, *Operation) {
 	if lost != nil && lost.TermChanged {
 		return resultOfOtherEntry, lost
 	}
-	if badOp.Kind == Get && badOp.TermChanged {
-		return resultOfOtherEntry, badOp
-	}
 	return nil, badOp
 }
 

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -14,7 +15,7 @@ import (
 func Crash(output []byte) *trace.Finding {
 	text := string(output)
 	if message, dump, ok := stacks.LastPanic(text); ok {
-		return explainPanic(shorten(message), dump)
+		return explainPanic(markup.Clip(message, 200), dump)
 	}
 	if f := explainDataRace(text); f != nil {
 		return f
@@ -73,16 +74,7 @@ func lastLine(text string) string {
 			last = line
 		}
 	}
-	return shorten(last)
-}
-
-// shorten truncates text to 200 bytes, marking the cut with an ellipsis.
-func shorten(text string) string {
-	const maxBytes = 200
-	if len(text) > maxBytes {
-		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
-	}
-	return text
+	return markup.Clip(last, 200)
 }
 
 // raceAccessLine matches the first line of each of the two accesses in a race report.

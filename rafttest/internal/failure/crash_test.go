@@ -68,22 +68,7 @@ var crashCases = map[string]crashCase{
 	"before the log": {
 		func(rf *student) { rf.readAt(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
 	},
-	"closed twice": {
-		func(rf *student) {
-			close(rf.stop)
-			close(rf.stop)
-		},
-		"NoPanic", "a channel is closed twice", "close(rf.stop)",
-	},
-	"closed early": {
-		func(rf *student) {
-			close(rf.stop)
-			rf.stop <- true
-		},
-		"NoPanic", "a channel is closed while others still send", "rf.stop <- true",
-	},
-	"nil map":     {func(rf *student) { rf.sessions[1] = 1 }, "NoPanic", "a map is used before it is made", "rf.sessions[1] = 1"},
-	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "NoPanic", "a nil pointer is used", "rf.next.commitIndex"},
+	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "NoPanic", "", "rf.next.commitIndex"},
 	"own panic":   {func(*student) { panic("two leaders") }, "NoPanic", "", `panic("two leaders")`},
 	"two writers": {
 		func(rf *student) {

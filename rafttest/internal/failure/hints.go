@@ -48,31 +48,6 @@ var panicHints = []panicHint{
 		ruleSource:  "AppendEntries, receiver, 2",
 		consequence: "A follower that was unreachable has a shorter log than the leader expects.",
 	},
-	{
-		message:     regexp.MustCompile(`^close of closed channel`),
-		mistake:     "a channel is closed twice",
-		rule:        "Only one goroutine closes a channel, and only once. A sync.Once makes sure of it.",
-		consequence: "A member can be stopped, or lose its role, at two places at the same time.",
-	},
-	{
-		message:     regexp.MustCompile(`^send on closed channel`),
-		mistake:     "a channel is closed while others still send",
-		rule:        "Only the sender closes a channel. To stop others, close a channel from which they only receive.",
-		consequence: "Replies can arrive after a member was stopped or has lost its role.",
-	},
-	{
-		message:     regexp.MustCompile(`^assignment to entry in nil map`),
-		mistake:     "a map is used before it is made",
-		rule:        "A map needs make before the first entry.",
-		consequence: "After a restart, a map that was not saved is nil again.",
-	},
-	{
-		message: regexp.MustCompile(`nil pointer dereference`),
-		mistake: "a nil pointer is used",
-		rule: "All fields are set before the first goroutine starts, " +
-			"and replies are only read if the call has succeeded.",
-		consequence: "RPCs can arrive while a member still starts, and replies can be lost.",
-	},
 	dataRaceHint,
 	{
 		message:     regexp.MustCompile(`(?i)unlock of unlocked`),

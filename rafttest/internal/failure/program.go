@@ -2,6 +2,7 @@ package failure
 
 import (
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/stacks"
@@ -62,11 +63,5 @@ func inNewestBubble(all []goroutine) []goroutine {
 	for _, g := range all {
 		bubble = max(bubble, g.Bubble)
 	}
-	var in []goroutine
-	for _, g := range all {
-		if g.Bubble == bubble {
-			in = append(in, g)
-		}
-	}
-	return in
+	return slices.DeleteFunc(all, func(g goroutine) bool { return g.Bubble != bubble })
 }

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -204,10 +205,5 @@ func FormatFields(value any) string {
 	if !v.IsValid() {
 		return ""
 	}
-	const maxBytes = 400
-	text := strings.Trim(fmt.Sprintf("%+v", v), "{}")
-	if len(text) > maxBytes {
-		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
-	}
-	return text
+	return markup.Clip(strings.Trim(fmt.Sprintf("%+v", v), "{}"), 400)
 }

@@ -72,7 +72,7 @@ const (
 	// FaultBegan and FaultEnded mark the start and end of an injected fault. Event.RPC holds the fault's number.
 	FaultBegan Kind = "fault began"
 	FaultEnded Kind = "fault ended"
-	// Paused means that a goroutine is delayed before a lock or a save. Event.RPC holds the fault's number.
+	// Paused means that a goroutine is delayed at a lock, a save or an apply. Event.RPC holds the fault's number.
 	Paused Kind = "paused"
 	// AllFaultsEnded starts the recovery phase, in which the cluster must make progress.
 	AllFaultsEnded Kind = "all faults ended"

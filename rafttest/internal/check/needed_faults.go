@@ -20,9 +20,9 @@ func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
 	}
 	outOfRange := f.Property == "NoPanic" && strings.Contains(f.Summary, "out of range")
 	switch again, ok := lastReelection(run.Events); {
+	case f.Mistake != "":
 	case outOfRange && ok:
 		StaleIndices.Explain(f, again...)
-	case f.Mistake != "":
 	case outOfRange && needs(faults.Snapshots):
 		WrongIndexAfterSnapshot.Explain(f)
 	case f.Property == "ApplyOrder" && needs(faults.SlowApply):
@@ -34,18 +34,15 @@ func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
 	}
 }
 
-// lastReelection reports whether the last message in events is a vote for a member that has led before, without a
-// restart in between. It returns both events.
+// lastReelection reports whether the last event is a vote for a member that has led before, without a restart in
+// between. It returns both events.
 func lastReelection(events []trace.Event) (steps []trace.Step, ok bool) {
-	var vote *trace.Event
 	for _, e := range slices.Backward(events) {
-		switch {
-		case vote == nil && e.Kind == trace.ReplyArrived && e.Class == trace.RequestVote && e.OK:
-			vote = &e
-		case vote == nil && (e.Class != "" && e.Class != trace.RequestVote || e.Kind == trace.RequestSent),
-			vote != nil && e.Member == vote.Peer && e.Kind == trace.Started:
+		switch vote := events[len(events)-1]; {
+		case vote.Kind != trace.ReplyArrived || vote.Class != trace.RequestVote || !vote.OK,
+			e.Member == vote.Peer && e.Kind == trace.Started:
 			return nil, false
-		case vote != nil && e.Member == vote.Peer && e.Kind == trace.BecameLeader:
+		case e.Member == vote.Peer && e.Kind == trace.BecameLeader:
 			return []trace.Step{
 				event{e.At, e.Member, e.Kind}.step("%s", e.Text),
 				event{vote.At, vote.Peer, vote.Kind}.step("gets the vote of member %d in a later term", vote.Member),
