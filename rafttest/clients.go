@@ -140,7 +140,7 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 		Peer:   -1,
 		Text:   fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult()),
 	})
-	c.leaderSeen(-1) // in case no message can be read
+	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {
 		c.countSnapshot(m)
 	}

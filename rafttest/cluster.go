@@ -29,8 +29,7 @@ type cluster struct {
 	plan  faults.Plan
 	// snapshotEvery is the number of entries between snapshots, or 0 to take no snapshots.
 	snapshotEvery int
-	// After all other faults have ended, stopLeader forces an election, and replayStale makes the network keep
-	// redelivering requests of past terms.
+	// stopLeader and replayStale are set if the run has the faults with these names.
 	stopLeader, replayStale bool
 	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
 	noCrashes bool
@@ -39,8 +38,6 @@ type cluster struct {
 	// electionsOnly is set if the Raft under test gives proposals no log index, so only its elections were tested.
 	electionsOnly bool
 	coverage      trace.Coverage
-	// ledTerms holds the terms that had a leader.
-	ledTerms map[int]bool
 	// undecided says why the run has no verdict, if it has none.
 	undecided string
 	startTime time.Time
@@ -110,7 +107,6 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		wake:          make(chan struct{}, 1),
 		pauseEnds:     map[time.Duration]trace.Step{},
 		appliedHashes: map[int]uint64{},
-		ledTerms:      map[int]bool{},
 	}
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
@@ -128,7 +124,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 			text = "the leader stops when all other faults end"
 		case faults.ReplayStale:
 			c.replayStale = true
-			text = "old requests are duplicated after all other faults have ended"
+			text = "old requests arrive again after each restart, and after all other faults"
 		default:
 			c.network.plannedFaults = append(c.network.plannedFaults, f)
 			continue
@@ -177,6 +173,11 @@ func (c *cluster) step() {
 func (c *cluster) processOutputs() {
 	synctest.Wait()
 	virtual.NoteProgress()
+	for _, m := range c.members {
+		if m.node != nil {
+			m.node.lockCount.Store(0)
+		}
+	}
 	c.checker.SetTime(c.now())
 	c.mu.Lock()
 	calls, replies, callbacks := c.newCalls, c.newReplies, c.callbacks

@@ -41,7 +41,7 @@ func (c *cluster) countSnapshot(m *member) {
 // finalCoverage returns the coverage of a finished run.
 func (c *cluster) finalCoverage() (all trace.Coverage) {
 	all.Add(c.coverage)
-	all.Elections, all.Commits, all.Operations = len(c.ledTerms), len(c.appliedHashes), len(c.history)
+	all.Elections, all.Commits, all.Operations = c.checker.Elections(), len(c.appliedHashes), len(c.history)
 	if c.electionsOnly {
 		all.Commits = 0 // whatever was applied can't be matched with a proposal
 	}

@@ -120,7 +120,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 			Term:   r.Term,
 			Text:   fmt.Sprintf("leads term %d", r.Term),
 		})
-		c.leaderSeen(r.Term)
+		c.leaderSeen()
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
 	case trace.OtherRPC:
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/drive"
-	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -36,7 +35,7 @@ func (c *cluster) boot(m *member) {
 	node := &Node{
 		cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot,
 	}
-	node.goroutines = locks.NewMember(func() { node.pause(faults.Pauses) })
+	node.goroutines = locks.NewMember(node.beforeLock)
 	m.node = node
 	m.incarnation++
 	if m.incarnation > 1 {
@@ -66,6 +65,7 @@ func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
 		return
 	}
 	m.raft = raft
+	c.redeliver(func(old *rpcCall) bool { return old.to == m.id && old.request.Term == c.checker.Term(m.id) })
 	if m.incarnation == 1 {
 		for _, r := range m.rpcReceivers() {
 			c.unexportedFields = append(c.unexportedFields, message.UnexportedFields(r)...)

@@ -49,8 +49,8 @@ type Node struct {
 	pendingCalls map[*rpcCall]time.Duration
 	// restoredIndex is the last index of the snapshot with which the member has started, or 0.
 	restoredIndex int
-	// appliesInFlight counts the calls of Apply that have not returned.
-	appliesInFlight atomic.Int32
+	// appliesInFlight counts the calls of Apply that have not returned, and lockCount the locks since the last step.
+	appliesInFlight, lockCount atomic.Int32
 	// The fields below are guarded by cluster.mu. raft is nil until the Start function has returned.
 	raft            Raft
 	crashed         bool
@@ -68,6 +68,7 @@ func (n *Node) Members() int { return len(n.cluster.members) }
 // returns false if no reply came: the request or the reply was lost, or the other member has crashed. Arguments and
 // replies are encoded with encoding/gob, so that only exported fields arrive.
 func (n *Node) Call(peer int, method string, args, reply any) bool {
+	n.pause(faults.Pauses) // args may share memory that the caller's lock no longer protects
 	return n.prepare(peer, method, args)(reply)
 }
 

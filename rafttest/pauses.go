@@ -13,12 +13,18 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
+// beforeLock is called by a goroutine of n that is about to take a substituted mutex.
+func (n *Node) beforeLock() {
+	n.cluster.locked.Store(true)
+	if n.lockCount.Add(1)%10_000 == 0 { // a loop may spin until the clock moves, as a real one soon does
+		time.Sleep(time.Microsecond)
+	}
+	n.pause(faults.Pauses)
+}
+
 // pause may delay the calling goroutine of n, if the run has a fault with the given action.
 func (n *Node) pause(action faults.Action) {
 	c := n.cluster
-	if action == faults.Pauses {
-		c.locked.Store(true)
-	}
 	schedule := c.schedule.Load()
 	if schedule == nil || c.now() >= schedule.End {
 		return

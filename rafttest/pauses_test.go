@@ -3,6 +3,7 @@ package rafttest
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
@@ -27,6 +28,20 @@ func (r *lockingRaft) Start(command any) (index, term int, leader bool) {
 func (r *lockingRaft) first() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+}
+
+// A loop that sleeps until its deadline, and then waits for the clock to pass it, must not stall virtual time.
+func TestSpinAtDeadline(t *testing.T) {
+	start := Labrpc(func(peers []*labrpc.ClientEnd, me int, p *mutex.Persister, applyCh chan mutex.ApplyMsg) *mutex.Raft {
+		r := &lockingRaft{Raft: mutex.Make(peers, me, p, applyCh)}
+		for deadline := time.Now(); !time.Now().After(deadline); {
+			r.first()
+		}
+		return r.Raft
+	})
+	if run, err := simulate(t, start, 0, faults.Plan{Members: 3}, func(*cluster) {}); err != nil || run.Finding != nil {
+		t.Errorf("error %v, finding %v", err, run.Finding)
+	}
 }
 
 // A fault pauses only at its own line, only until the faults end, and in the same way each time.

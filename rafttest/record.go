@@ -84,7 +84,7 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 		Text: fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
 	})
 	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
-	c.leaderSeen(term)
+	c.leaderSeen()
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }
 

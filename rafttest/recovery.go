@@ -43,17 +43,14 @@ const (
 	maxSilence = 10 * time.Minute
 )
 
-// leaderSeen notes that term, or an unknown one if it is -1, has a leader. The first leader gives an estimate of the
-// election timeout, and starts the faults. One that has not talked to anybody does not count.
-func (c *cluster) leaderSeen(term int) {
-	if term >= 0 {
-		c.ledTerms[term] = true
-	}
+// leaderSeen notes that there is a leader. The first one gives an estimate of the election timeout, and starts the
+// faults. One that has not talked to anybody does not count.
+func (c *cluster) leaderSeen() {
 	if c.measuredTimeout > 0 || c.lastRequest == 0 && len(c.members) > 1 {
 		return
 	}
 	if c.now() < minObservation {
-		c.after(minObservation-c.now(), func() { c.leaderSeen(term) })
+		c.after(minObservation-c.now(), c.leaderSeen)
 		return
 	}
 	// Split votes delay the last campaign, but don't lengthen the silence before an election.
@@ -186,7 +183,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 	}
 	c.electionsOnly = true
 	c.checker.ClaimedLeadership(node.id, term)
-	c.leaderSeen(term)
+	c.leaderSeen()
 	switch r := &c.recovery; {
 	case r.start == 0 || c.now() <= r.start+startDelay(len(c.members)) || c.finished: // members are still starting
 	case r.deposed == nil && len(c.members) >= 3:
@@ -198,22 +195,30 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 
 // replayStaleRequests periodically redelivers requests of past terms. A correct Raft ignores them.
 func (c *cluster) replayStaleRequests() {
-	for i, call := range c.network.staleRequests {
-		if call.request.Term < c.checker.Term(call.to) {
-			c.after(startDelay(i), func() {
-				copied := *call
-				copied.isDuplicate = true
-				c.deliverRequest(&copied)
-			})
-		}
-	}
+	sent := map[int]int{}
+	c.redeliver(func(old *rpcCall) bool {
+		sent[old.to]++
+		return sent[old.to] <= 3 && old.request.Term < c.checker.Term(old.to)
+	})
 	c.after(c.electionTimeouts(0.2), c.replayStaleRequests)
 }
 
+// redeliver delivers a duplicate of each kept request that matches, the latest first.
+func (c *cluster) redeliver(matches func(*rpcCall) bool) {
+	for i, call := range c.network.staleRequests {
+		if copied := *call; matches(call) {
+			copied.isDuplicate = true
+			c.after(time.Duration(len(c.network.staleRequests)-i)*1001, func() { c.deliverRequest(&copied) })
+		}
+	}
+}
+
 // keepForReplay saves sentCall so that it can be redelivered later as a stale request. Only the first request of each
-// RPC type to each receiver is kept.
+// RPC type and term to each receiver is kept.
 func (c *cluster) keepForReplay(sentCall *rpcCall) {
-	same := func(old *rpcCall) bool { return old.to == sentCall.to && old.request.Class == sentCall.request.Class }
+	same := func(old *rpcCall) bool {
+		return old.to == sentCall.to && old.method == sentCall.method && old.request.Term == sentCall.request.Term
+	}
 	eligible := c.replayStale && c.recovery.start == 0 && sentCall.request.Readable
 	if eligible && !slices.ContainsFunc(c.network.staleRequests, same) {
 		c.network.staleRequests = append(c.network.staleRequests, sentCall)

@@ -114,17 +114,16 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 // forEachSeed calls run for the seeds of the task until it returns false. A seed with a deviation from Figure 2 is a
 // lead, and gets follow-ups. Their number is limited, because a correct Raft may deviate in every run.
 func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok bool)) {
-	const followUpsPerLead, leadsPerWorker = 4, 4
-	leads := 0
+	followUps := uint64(12) // halved for each further lead
 	for seed, ok := t.From, true; seed < t.To && ok; seed++ {
 		var f *trace.Finding
-		if f, ok = run(seed); f == nil || t.Plan != nil || leads == leadsPerWorker {
+		if f, ok = run(seed); f == nil || t.Plan != nil {
 			continue
 		}
-		leads++
-		for i := uint64(1); i <= followUpsPerLead && ok; i++ {
+		for i := uint64(1); i <= followUps && ok; i++ {
 			_, ok = run(seed + i*faults.FollowUp)
 		}
+		followUps /= 2
 	}
 }
 
@@ -189,7 +188,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			run.Faults = append(run.Faults, *l.Fault)
 		case l.Stall != "":
 			if r.stall = l.Stall; run != nil { // the watchdog may also fire between runs
-				r.nextSeed = faults.BaseSeed(run.Seed)
+				r.nextSeed, r.stall = faults.BaseSeed(run.Seed), fmt.Sprintf("%s The seed is %d.", l.Stall, run.Seed)
 			}
 			return r
 		default:

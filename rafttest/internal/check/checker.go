@@ -183,6 +183,9 @@ func (c *Checker) Term(id int) int { return c.members[id].term }
 // MaxLeaderTerm returns the highest term that has had a leader.
 func (c *Checker) MaxLeaderTerm() int { return c.maxLeaderTerm }
 
+// Elections returns the number of terms that have had a leader.
+func (c *Checker) Elections() int { return len(c.leaders) }
+
 // IsLeader reports whether member id acts as the leader of its current term.
 func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
 

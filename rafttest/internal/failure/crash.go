@@ -44,8 +44,10 @@ func explainPanic(message, dump string) *trace.Finding {
 		source += l.funcName() + l.sourceText() + "\n"
 	}
 	for _, h := range panicHints {
-		if h.message.MatchString(message) && (h.source == nil || h.source.MatchString(source)) {
-			h.explain(f)
+		if h.pattern.MatchString(message + "\n" + source) {
+			if h.mistake.Explain(f); h.mistake == dataRace {
+				f.Property = "DataRace"
+			}
 			break
 		}
 	}
@@ -92,7 +94,7 @@ func explainDataRace(text string) *trace.Finding {
 		Property: "DataRace",
 		Summary:  "Two goroutines use the same data at the same time, and one of them changes it.",
 	}
-	dataRaceHint.explain(f)
+	dataRace.Explain(f)
 	var sides []string
 	for part := range strings.SplitSeq(text, "\n\n") {
 		first, calls, _ := strings.Cut(part, "\n")

@@ -33,7 +33,7 @@ func TestDataRace(t *testing.T) {
 	}
 	f := Crash(output)
 	t.Logf("%+v", f)
-	if f.Property != "DataRace" || f.Mistake != dataRaceHint.mistake {
+	if f.Property != "DataRace" || f.Mistake != dataRace.Name {
 		t.Errorf("got %s, %q", f.Property, f.Mistake)
 	}
 	if want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}; !slices.Equal(f.Locations, want) {

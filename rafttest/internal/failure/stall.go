@@ -15,7 +15,7 @@ func BusyLoop(stackDump []byte) *trace.Finding {
 			f := &trace.Finding{
 				Summary:     "A goroutine runs without ever waiting.",
 				Mistake:     "a loop never waits",
-				Consequence: "A loop that waits for a change must sleep a little, or use a channel or a sync.Cond.",
+				Consequence: "Either the loop never ends, or it waits for a change without sleeping or blocking.",
 			}
 			for _, l := range lines {
 				f.Locations = append(f.Locations, l.String())

@@ -74,7 +74,7 @@ const (
 	SlowApply
 	// StopLeader crashes the leader for good when all other faults end.
 	StopLeader
-	// ReplayStale keeps delivering duplicates of old requests after all other faults have ended.
+	// ReplayStale delivers duplicates of old requests after each restart, and after all other faults have ended.
 	ReplayStale
 	// Pauses sometimes delays goroutines before they take a lock, at the lines in the group Fault.Strength.
 	Pauses

@@ -211,6 +211,9 @@ func returningLeaders(r *rng) (list []Fault) {
 	for at := r.Float64(); at < PhaseLength; {
 		alone := 1.5 + 1.5*r.Float64()
 		list = append(list, Fault{After: at, When: pick(r, OnElected, OnPropose), Action: IsolateExceptOne, For: alone})
+		if r.oneIn(3) { // its replies may arrive when it leads again
+			list = append(list, Fault{After: at, When: OnAppend, Action: DelayReplies, For: alone / 2, Strength: 10})
+		}
 		for at += alone + 0.3; r.IntN(3) > 0; at += 1.2 {
 			list = append(list, Fault{
 				After: at, When: pick(r, Immediately, OnPropose), Action: Isolate, For: 1 + r.Float64(),

@@ -146,7 +146,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 	case m.Class == trace.InstallSnapshot:
 	case r.has(rejectRole) && !r.has(successRole):
 		// Neither an empty reply nor one that only announces a newer term is a success.
-		m.OK = !isTrue(r.get(rejectRole, "reject")) && m.Term == request.Term
+		m.OK = !isTrue(r.get(rejectRole, "reject")) && m.Term > 0 && m.Term <= request.Term
 		if m.Term == 0 && !containsAny(r.kind(), "heartbeat") {
 			r.problem = cmp.Or(r.problem, "has no term")
 		}

@@ -65,7 +65,7 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, s
 			s.lines = append(s.lines, line)
 		}
 		group, longest = slices.Index(s.lines, line)%faults.LockGroups, 2*s.Timeout
-		text = "goroutines sometimes pause before they take the lock at " + line
+		text = "goroutines sometimes pause at " + line
 	}
 	for _, f := range s.Faults {
 		if key := [2]int{member, f.Number}; f.Action == action && int(f.Strength) == group {

@@ -48,7 +48,7 @@ func Text(run *trace.Run, plannedFaults int) string {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if f.Rule != "" {
-		fmt.Fprintf(&b, "The rule: %s (%s)\n", f.Rule, f.RuleSource)
+		fmt.Fprintln(&b, "The rule:", strings.TrimSuffix(f.Rule+" ("+f.RuleSource+")", " ()"))
 	}
 	if f.Consequence != "" {
 		fmt.Fprintf(&b, "Why it matters: %s\n", f.Consequence)
