@@ -12,6 +12,9 @@ soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin
 	go build -o bin/castaway-fuzz ./cmd/castaway
 	nice -n 19 bin/castaway-fuzz fuzz --out bin/campaign
 
+soak-mutants: ## Run the fuzzer and the tests against 100 mutants (ARGS: flags and packages; see go doc ./tools/mutate).
+	go run ./tools/mutate -n $(or $(RUNS),100) $(ARGS)
+
 soak-go-fuzz: ## Run each native Go fuzz target for FUZZTIME.
 	tools/scripts/fuzz $(FUZZTIME)
 

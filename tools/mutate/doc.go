@@ -1,0 +1,24 @@
+// Mutate measures how many small mistakes the fuzzer and the tests notice, by mutation testing (DeMillo, Lipton and
+// Sayward, "Hints on Test Data Selection", 1978). Run it in the root of the repository: make soak PART=mutants.
+//
+// A mutant is the code with one change, such as a flipped operator, a dropped statement or a dropped clone. It is
+// killed if castaway fuzz reports a violation within a limit of CPU time, or else if a test of its top-level folder
+// fails. A mutant that crashes, hangs or uses up memory is killed, too. The survivors show what nothing checks.
+//
+// Building castaway takes longer than killing most mutants. So all mutants of a sample are compiled into one program
+// (Untch, Offutt and Harrold, "Mutation Analysis Using Mutant Schemata", 1993). A build overlay puts a changed copy of
+// a function's body in front of the original, and an environment variable selects which one runs:
+//
+//	func f() int {
+//		if mutant.Active == 7 {
+//			return a - b
+//		}
+//		return a + b
+//	}
+//
+// gremlins and go-mutesting build once for each mutant, and neither drops clones.
+//
+// The sample consists of the mutants with the lowest hashes of the seed and the mutant's text. An edit elsewhere in the
+// code therefore does not change it. Formatting, panics and the assertions in files named invariant.go are not
+// mutated, and the mutants in equivalent.txt are skipped.
+package main

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"crypto/sha256"
+	_ "embed" // for the list of equivalent mutants
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+var (
+	seed     = flag.Uint64("seed", 1, "`number` that selects the mutants and the fuzzer's runs")
+	count    = flag.Int("n", 100, "`number` of mutants")
+	only     = flag.String("only", "", "run only the mutants with these `IDs`, separated by commas")
+	limit    = flag.Duration("limit", time.Minute, "CPU `time` of the fuzzer for each mutant; 0 skips the fuzzer")
+	tests    = flag.Bool("tests", true, "run the tests against the mutants that survive the fuzzer")
+	coverage = flag.Bool("cover", false, "instead, list the statements that one campaign of -limit never executes")
+	jobs     = flag.Int("jobs", runtime.NumCPU(), "`number` of mutants that run at once")
+	out      = flag.String("out", "bin/mutants", "`directory` for builds and results; the same command resumes")
+)
+
+// equivalent has a line for each mutant that behaves like the original: its ID, and why.
+//
+//go:embed equivalent.txt
+var equivalent string
+
+func main() {
+	log.SetFlags(0)
+	flag.Parse()
+	patterns := flag.Args()
+	if len(patterns) == 0 {
+		patterns = []string{"./raft", "./replica/...", "./kv/..."}
+	}
+	if err := run(patterns); err != nil {
+		log.Fatal("mutate: ", err)
+	}
+}
+
+func run(patterns []string) error {
+	dir, err := filepath.Abs(*out)
+	if err := errors.Join(err, os.MkdirAll(dir, 0o700)); err != nil {
+		return err
+	}
+	s, err := readSource(patterns)
+	if err != nil {
+		return err
+	}
+	if *coverage {
+		blocks, err := measureCoverage(dir, patterns, *seed, *limit)
+		reportCoverage(os.Stdout, s, blocks)
+		return err
+	}
+	mutants := s.sample(*seed, *count, func(m *mutant) bool {
+		return *only == "" && !strings.Contains(equivalent, "\n"+m.id+" ") || strings.Contains(*only, m.id)
+	})
+	if len(mutants) == 0 {
+		return errors.New("there is no such mutant: the code may have changed, or the packages are others")
+	}
+	log.Printf("building %d mutants", len(mutants))
+	r, err := newRunner(dir, mutants)
+	if err != nil {
+		return err
+	}
+	results, err := killAll(r)
+	if err == nil {
+		printSummary(mutants, results)
+	}
+	return err
+}
+
+// result says what has killed a mutant. Both texts are empty if it has survived.
+type result struct {
+	Fuzzer, Tests string
+	// CPU is the time that the fuzzer has used.
+	CPU time.Duration
+}
+
+func (r result) String() string {
+	switch {
+	case r.Fuzzer != "":
+		failure, _, _ := strings.Cut(r.Fuzzer, " of shard")
+		return fmt.Sprintf("killed by the fuzzer in %.1f s (%.70s)", r.CPU.Seconds(), failure)
+	case r.Tests != "":
+		return fmt.Sprintf("killed by the tests (%.70s)", r.Tests)
+	}
+	return "survived"
+}
+
+// killAll returns the result of each of r's mutants. It saves each one, and reuses those of the same code and flags.
+func killAll(r *runner) ([]result, error) {
+	program := filepath.Join(r.dir, "castaway")
+	if *limit > 0 {
+		if _, err := goCommand("build", "-overlay", r.overlay, "-o", program, "./cmd/castaway"); err != nil {
+			return nil, err
+		}
+	}
+	saved, err := resultDirectory(r)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]result, len(r.mutants))
+	var group errgroup.Group
+	group.SetLimit(max(*jobs, 1))
+	for i, m := range r.mutants {
+		group.Go(func() error {
+			err := cached(filepath.Join(saved, m.id), &results[i], func(x *result) error { return kill(r, program, m, x) })
+			log.Printf("%d/%d %v: %v", i+1, len(results), m, results[i])
+			return err
+		})
+	}
+	return results, group.Wait()
+}
+
+// resultDirectory creates a directory whose name depends on the flags, and on all Go files and their changes.
+func resultDirectory(r *runner) (string, error) {
+	h := sha256.New()
+	_, _ = fmt.Fprint(h, *seed, *limit, *tests)
+	const each = `}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}`
+	const format = "{{range .GoFiles" + each + "{{range .TestGoFiles" + each + "{{range .XTestGoFiles" + each
+	list, err := goCommand("list", "-f", format, "./raft/...", "./replica/...", "./kv/...", "./linearize/...",
+		"./raftsim/...", "./fuzz/...", "./internal/...")
+	for name := range strings.Lines(list) {
+		text, _ := os.ReadFile(strings.TrimSpace(name)) // the build has just read it
+		h.Write(text)
+	}
+	dir := filepath.Join(r.dir, fmt.Sprintf("results-%.4x", h.Sum(nil)))
+	return dir, errors.Join(err, os.MkdirAll(dir, 0o700))
+}
+
+// cached reads x from the named file, or else computes it and writes it there.
+func cached(name string, x *result, compute func(*result) error) error {
+	if text, err := os.ReadFile(name); err == nil && json.Unmarshal(text, x) == nil {
+		return nil
+	}
+	if err := compute(x); err != nil {
+		return err
+	}
+	text, err := json.Marshal(x)
+	return errors.Join(err, os.WriteFile(name, text, 0o600))
+}
+
+// kill runs the fuzzer against m, and then the tests. A failure counts only if the original code passes.
+func kill(r *runner, program string, m *mutant, x *result) (err error) {
+	if *limit > 0 {
+		if x.Fuzzer, x.CPU = r.fuzz(program, m.id, *seed, *limit); x.Fuzzer != "" {
+			return r.checkOriginal("the fuzzer", func() (string, error) {
+				failure, _ := r.fuzz(program, "", *seed, *limit)
+				return failure, nil
+			})
+		}
+	}
+	if *tests {
+		if x.Tests, err = r.test(m, m.id); x.Tests != "" && err == nil {
+			top, _, _ := strings.Cut(m.file.name, "/")
+			return r.checkOriginal("the tests of "+top, func() (string, error) { return r.test(m, "") })
+		}
+	}
+	return err
+}
+
+// printSummary prints the mutants that the fuzzer has missed, and the scores.
+func printSummary(mutants []*mutant, results []result) {
+	byFuzzer, byTests := 0, 0
+	for i, r := range results {
+		if r.Fuzzer != "" {
+			byFuzzer++
+			continue
+		}
+		if r.Tests != "" {
+			byTests++
+		}
+		if r.Tests == "" || *limit > 0 {
+			fmt.Printf("%v: %v\n", mutants[i], r)
+		}
+	}
+	fmt.Printf("%d mutants: the fuzzer killed %d, the tests %d more, and %d survived\n",
+		len(results), byFuzzer, byTests, len(results)-byFuzzer-byTests)
+}
