@@ -32,7 +32,7 @@ func (n *Node) pause(action faults.Action) {
 	c.mu.Lock()
 	running := n.raft != nil && !n.crashed
 	c.mu.Unlock()
-	p := schedule.Choose(c.now(), n.id, action, locks.Callers())
+	p := schedule.Choose(c.now(), n.id, action)
 	if p.For > 0 && running && (!n.savesInTwoSteps || !strings.Contains(p.Line, "(*Persister).")) {
 		c.post(n.id, func() {
 			if !slices.ContainsFunc(c.recorder.faults, func(f trace.Fault) bool { return f.Text == p.Fault.Text }) {

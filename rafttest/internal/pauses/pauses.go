@@ -41,7 +41,12 @@ type Pause struct {
 
 // Choose returns the pause, usually of length 0, of a goroutine of member that is about to take a lock (faults.Pauses)
 // or to save (faults.SlowDisk), or has applied an entry (faults.SlowApply).
-func (s *Schedule) Choose(now time.Duration, member int, action faults.Action, stack locks.Stack) Pause {
+func (s *Schedule) Choose(now time.Duration, member int, action faults.Action) Pause {
+	mayApply := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
+	if !slices.ContainsFunc(s.Faults, mayApply) {
+		return Pause{}
+	}
+	stack := locks.Callers() // this is expensive
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.counts == nil {
