@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"reflect"
+	"runtime"
 	"strings"
 	"time"
 
@@ -99,6 +100,14 @@ func (m *member) persistedState() (state, snapshot []byte) {
 		return k.PersistedState()
 	}
 	return m.node.Saved()
+}
+
+// isAdapter reports whether raft's Propose is in a test file. Such an adapter for a library may read the index and the
+// term in separate steps, so they are reliable only if no virtual time has passed during the call.
+func isAdapter(raft Raft) bool {
+	method, _ := reflect.TypeOf(raft).MethodByName("Propose")
+	file, _ := runtime.FuncForPC(method.Func.Pointer()).FileLine(method.Func.Pointer())
+	return strings.HasSuffix(file, "_test.go")
 }
 
 // hasSaved reports whether there is anything on the member's disk.

@@ -159,7 +159,7 @@ func (c *cluster) proposeCommands() {
 		node := m.node
 		go func() {
 			node.goroutines.Enter()
-			index, term, ok := -1, 0, true
+			index, term, ok, began := -1, 0, true, c.now()
 			if testedPart > trace.Elections {
 				index, term, ok = raft.Propose(command)
 			}
@@ -167,7 +167,7 @@ func (c *cluster) proposeCommands() {
 				if term, ok = raft.State(); ok {
 					c.post(m.id, func() { c.leadershipClaimed(node, term) })
 				}
-			} else if ok {
+			} else if ok && (c.now() == began || !isAdapter(raft)) {
 				c.post(m.id, func() { c.proposalAccepted(node, index, term, command) })
 			}
 		}()

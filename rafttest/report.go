@@ -38,7 +38,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := report.Write(&b, run, []string{repeatCommand}); err != nil {
+	if err := report.Write(&b, run, repeatCommand); err != nil {
 		return fmt.Sprintf("(not saved: %v)", err)
 	}
 	return seedtest.SaveReport(t, ".html", b.Bytes())

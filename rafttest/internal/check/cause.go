@@ -80,8 +80,8 @@ func (c *Checker) deviate(m *trace.Mistake, s scope, summary string, steps ...tr
 
 // hint records suspicious behavior that points to mistake m, but that a correct Raft may show too.
 func (c *Checker) hint(m *trace.Mistake, s scope, summary string, steps ...trace.Step) {
-	f := trace.Finding{Summary: summary, Steps: steps}
-	m.Explain(&f)
+	f := trace.Finding{Summary: summary}
+	m.Explain(&f, steps...)
 	c.deviations = append(c.deviations, deviation{f, s, c.now, m, true, c.isPaused(m)})
 }
 

@@ -110,6 +110,8 @@ type memberModel struct {
 	lastApply event
 	// savedSnapshot is set once the member has had a snapshot on its disk.
 	savedSnapshot bool
+	// heartbeatSaved is when a heartbeat of its own term last changed the member's disk, as a cleared vote would.
+	heartbeatSaved time.Duration
 	// refusal is the last vote that the member has refused without a reason.
 	refusal exchange
 	// lastAppend is the last AppendEntries of its own term that the member has answered. If it has rejected that,
@@ -125,8 +127,6 @@ type memberModel struct {
 type vote struct {
 	event
 	candidate int
-	// saved is set if the member has written to its disk as it voted.
-	saved bool
 }
 
 // receivedVote is the arrival of a granted vote at a candidate.

@@ -15,17 +15,17 @@ func (c *Checker) checkVoteRequest(m *memberModel, r *message.Message) {
 		return // this campaign was already checked, with an earlier request
 	}
 	m.campaignTerm, m.campaign = r.Term, exchange{c.now, *r, m.id}
-	c.checkSingleVote(m, m.id, r.Term, false)
+	c.checkSingleVote(m, m.id, r.Term)
 	if r.Term == m.term {
 		c.checkCandidateLog(m, r)
 	}
 }
 
 // checkSingleVote records m's vote for candidate, which may be m itself, and checks that m has voted for no other
-// candidate in term. saved is set if m is known to have written to its disk.
-func (c *Checker) checkSingleVote(m *memberModel, candidate, term int, saved bool) {
+// candidate in term.
+func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	earlier, ok := m.votes[term]
-	m.votes[term] = vote{c.now, candidate, saved}
+	m.votes[term] = vote{c.now, candidate}
 	if !ok || earlier.candidate == candidate {
 		return
 	}
@@ -34,13 +34,7 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int, saved boo
 	switch s := electionScope(term); {
 	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
-	case earlier.saved && m.lastAppend.at > earlier.at: // it may have cleared its vote when it heard from the winner
-		steps := []trace.Step{first, m.lastAppend.step("hears from the leader"), second}
-		if m.restart.at > earlier.at { // either may have caused it
-			steps = append(steps, m.restartStep())
-		}
-		c.deviate(VotesTwice, s, "A member has voted twice in one term.", steps...)
-	case m.restart.at > earlier.at && !c.HasDeviation(VotesTwice):
+	case m.restart.at > earlier.at && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
 		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
 		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.",

@@ -45,6 +45,9 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 		c.logsUnreadable = c.logsUnreadable || r.Class != trace.RequestVote
 		return
 	}
+	if saved && r.Class == trace.Heartbeat && r.Term == m.term {
+		m.heartbeatSaved = c.now.at
+	}
 	c.checkReplyTerm(m, r, reply)
 	switch {
 	case r.Class == trace.RequestVote && reply.OK:
@@ -84,7 +87,7 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 		return // the same reply as before needs no new comparison
 	}
 	c.checkVoteAllowed(m, candidate, r)
-	c.checkSingleVote(m, candidate, r.Term, saved)
+	c.checkSingleVote(m, candidate, r.Term)
 	if !again && !saved {
 		c.hint(VoteNotSaved, electionScope(r.Term), "A member has voted without saving its vote.",
 			c.now.step("votes for member %d in term %d, and has not written that to its disk", candidate, r.Term))

@@ -123,7 +123,7 @@ func finalCloseUp(run *trace.Run, messages []message) closeUp {
 	const limit = 20
 	c := closeUp{to: run.Length, title: "The last messages"}
 	if len(messages) > limit {
-		c.from = messages[len(messages)-limit].lastEventTime()
+		c.from = messages[len(messages)-limit].Sent
 	}
 	c.to += (c.to-c.from)/20 + time.Microsecond
 	return c

@@ -82,9 +82,6 @@ func (m *message) title() string {
 		m.From, m.sent.Text, m.sent.Fields, formatTime(m.Sent), m.formatStatus())
 }
 
-// lastEventTime returns when m was delivered or lost or, if it is still in flight, when it was sent.
-func (m *message) lastEventTime() time.Duration { return max(m.Sent, m.Ended) }
-
 // formatStatus formats the delivery status of a message.
 func (m *message) formatStatus() string {
 	switch m.Status {

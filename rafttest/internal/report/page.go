@@ -21,9 +21,9 @@ const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/example
 const unrepeatable = "This run did not repeat, so its faults were not reduced, and the command may pass. Something " +
 	"in the code does not follow the seed: its own random source, math/rand/v2, the order of a map, or a select."
 
-// Write writes the HTML report of a failed run to out, including rerunCommands, the shell commands that reproduce it.
+// Write writes the HTML report of a failed run to out, including command, which repeats the run.
 // It returns an error if the run passed or the write fails.
-func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
+func Write(out io.Writer, run *trace.Run, command string) error {
 	f := run.Finding
 	if f == nil {
 		return fmt.Errorf("report: the run of seed %d has no finding", run.Seed)
@@ -53,7 +53,7 @@ func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
 		}
 	}
 	writeFaults(w, run)
-	writeRerun(w, run, rerunCommands)
+	writeRerun(w, run, command)
 	w.Printf("</main>\n")
 	_, err := w.WriteTo(out)
 	return err
@@ -191,15 +191,13 @@ func writeFaults(w *markup.Writer, run *trace.Run) {
 	w.Printf("</table></section>\n")
 }
 
-// writeRerun writes the commands that reproduce the run.
-func writeRerun(w *markup.Writer, run *trace.Run, rerunCommands []string) {
+// writeRerun writes the command that reproduces the run.
+func writeRerun(w *markup.Writer, run *trace.Run, command string) {
 	w.Printf("<section><h2>Run it again</h2>\n")
 	if run.Unrepeatable {
 		w.Printf("<p>%s</p>\n", unrepeatable)
 	}
-	for _, command := range rerunCommands {
-		w.Printf(`<pre>%s</pre>`+"\n", command)
-	}
+	w.Printf(`<pre>%s</pre>`+"\n", command)
 	w.Printf(`<p class="soft">%d members, %s of virtual time, %d events.`,
 		run.Members, formatTime(run.Length), len(run.Events))
 	if run.Hash != "" {

@@ -106,7 +106,7 @@ func twoLeaders() *trace.Run {
 func pageOf(t *testing.T, run *trace.Run) string {
 	t.Helper()
 	var page bytes.Buffer
-	if err := Write(&page, run, []string{"go test -run '^TestRaft$' -castaway.seed=32"}); err != nil {
+	if err := Write(&page, run, "go test -run '^TestRaft$' -castaway.seed=32"); err != nil {
 		t.Fatal(err)
 	}
 	checkPage(t, page.String())
@@ -243,7 +243,7 @@ func TestTextIsEscaped(t *testing.T) {
 	}
 	checkEvil := func() {
 		var page bytes.Buffer
-		if err := Write(&page, run, []string{evil}); err != nil {
+		if err := Write(&page, run, evil); err != nil {
 			t.Fatal(err)
 		}
 		checkPage(t, strings.ReplaceAll(page.String(), "src=x", ""))
@@ -289,10 +289,10 @@ func TestSize(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	if err := Write(failing{}, twoLeaders(), nil); !errors.Is(err, errFull) {
+	if err := Write(failing{}, twoLeaders(), ""); !errors.Is(err, errFull) {
 		t.Errorf("%v", err)
 	}
-	if err := Write(failing{}, &trace.Run{}, nil); err == nil {
+	if err := Write(failing{}, &trace.Run{}, ""); err == nil {
 		t.Error("no error for a run without a finding")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest"
@@ -117,6 +118,21 @@ func TestHarmlessDeviationIsAWarning(t *testing.T) {
 	if warnings := run(t, start, 2); len(warnings) == 0 || !warnings[0].Finding.DeviationOnly {
 		t.Errorf("got the warnings %+v, want one about the term", warnings)
 	}
+}
+
+// looseAdapter sometimes waits between proposing and reading the index, which is outdated by then.
+type looseAdapter struct{ *Raft }
+
+func (r looseAdapter) Propose(command any) (index, term int, leader bool) {
+	if index, term, leader = r.Raft.Propose(command); command.(int)%5 == 0 {
+		time.Sleep(time.Millisecond)
+		index++
+	}
+	return index, term, leader
+}
+
+func TestLooseAdapter(t *testing.T) {
+	run(t, func(n *rafttest.Node) rafttest.Raft { return looseAdapter{variant(0).start(n).(*Raft)} }, 2)
 }
 
 // A failure that does not happen again must be reported as such, with its faults.
