@@ -64,6 +64,9 @@ type Campaign struct {
 	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
 	// the user; the caller updates Reported, and the campaign only persists it.
 	Violations, Reported map[string]int
+	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
+	Counts Counts
+	Growth []Sample
 
 	runCoverage fuzz.Coverage
 }
@@ -87,7 +90,8 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop})
+	counts := newCounter(a)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop})
 	if err != nil {
 		return nil, err
 	}
@@ -103,6 +107,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
+	c.recordStatistics(counts, &x, o.At)
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,6 +71,9 @@ func TestEveryFault(t *testing.T) {
 	for _, name := range actionTypes(t) {
 		if !strings.Contains(string(exec), "case action."+name+":") {
 			t.Errorf("action.%s is never executed: add a case to World.exec in raftsim/exec.go", name)
+		}
+		if !slices.ContainsFunc(action.Types(), func(a action.Action) bool { return fmt.Sprintf("%T", a) == "action."+name }) {
+			t.Errorf("action.%s is missing from action.Types in raftsim/action/action.go", name)
 		}
 		switch name {
 		case "Invoke", "StartWatch", "StopWatch", "RequestProgress": // client requests are not faults
