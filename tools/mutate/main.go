@@ -112,7 +112,8 @@ func killAll(r *runner) ([]result, error) {
 	group.SetLimit(max(*jobs, 1))
 	for i, m := range r.mutants {
 		group.Go(func() error {
-			err := cached(filepath.Join(saved, m.id), &results[i], func(x *result) error { return kill(r, program, m, x) })
+			name := filepath.Join(saved, m.id)
+			err := cached(name, &results[i], func(x *result) error { return kill(r, program, m, x) })
 			log.Printf("%d/%d %v: %v", i+1, len(results), m, results[i])
 			return err
 		})
