@@ -75,6 +75,8 @@ type cluster struct {
 	armedFaults []faults.Fault
 	// lastCampaign is when a member last became a candidate.
 	lastCampaign time.Duration
+	// lastSaveSender is the sender of the last request that guessElection has seen.
+	lastSaveSender int
 	// lastCommand is the most recently proposed command. Commands are consecutive integers.
 	lastCommand int
 	// appliedHashes maps a log index to the hash of all commands up to that index.

@@ -93,6 +93,9 @@ func (c *cluster) followDeviation(member int) {
 func (c *cluster) observeRequest(call *rpcCall) {
 	r := &call.request
 	if !r.Readable {
+		if call.operation == nil && c.checker.Leader() < 0 { // without a leader, it is probably about an election
+			c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
+		}
 		return
 	}
 	if r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.IsLeader(call.from)) {
@@ -150,6 +153,17 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
 	case trace.Heartbeat, trace.InstallSnapshot, trace.OtherRPC:
 	}
+}
+
+// guessElection stands in for the triggers of an election if messages can't be read. It is called when a request has
+// made its receiver save while no leader is known: the member has probably voted, or won.
+func (c *cluster) guessElection(call *rpcCall) {
+	trigger := faults.OnVote
+	if call.to == c.lastSaveSender {
+		trigger = faults.OnElected
+	}
+	c.lastSaveSender = call.from
+	c.fireTrigger(triggerEvent{trigger, call.to, call.from})
 }
 
 // inject starts fault f and schedules its end. The triggering event determines which members f affects.

@@ -218,6 +218,9 @@ func (c *cluster) sendReply(h handledCall) {
 	}
 	c.recordMessage(call, trace.ReplySent)
 	c.observeReply(call, &reply)
+	if !reply.Readable && call.operation == nil && saved && c.checker.Leader() < 0 {
+		c.guessElection(call)
+	}
 	if call.isDuplicate {
 		return
 	}

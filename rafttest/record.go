@@ -94,7 +94,7 @@ func (c *cluster) buildTrace() *trace.Run {
 		Seed:    c.seed,
 		Members: len(c.members),
 		Length:  c.now(),
-		Hash:    c.formatHash(),
+		Hash:    fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)),
 		Faults:  c.recorder.faults,
 		Finding: c.recorder.finding,
 	}
@@ -106,11 +106,6 @@ func (c *cluster) buildTrace() *trace.Run {
 		trimAfterViolation(run)
 	}
 	return run
-}
-
-// formatHash returns the low 48 bits of the run's hash in hexadecimal.
-func (c *cluster) formatHash() string {
-	return fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1))
 }
 
 // fillFromCall sets a message event's sender, receiver, term and text from its RPC. Other events are unchanged.

@@ -28,20 +28,13 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	} else if run.Members == 0 { // a data race belongs to no run
 		label, command = "To search again", seedtest.Command(t.Name(), "-race")
 	}
-	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run, plannedFaults), saveHTML(t, run, command), label, command)
+	var page bytes.Buffer
+	_ = report.Write(&page, run, command) // it fails only without a finding
+	saved := seedtest.SaveReport(t, ".html", page.Bytes())
+	logf(t, "%s\nReport: %s\n%s: %s", report.Text(run, plannedFaults), saved, label, command)
 	if !run.Finding.DeviationOnly {
 		t.Fail()
 	}
-}
-
-// saveHTML writes the HTML report of a run. It returns the name of the file, or the error as text.
-func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
-	t.Helper()
-	var b bytes.Buffer
-	if err := report.Write(&b, run, repeatCommand); err != nil {
-		return fmt.Sprintf("(not saved: %v)", err)
-	}
-	return seedtest.SaveReport(t, ".html", b.Bytes())
 }
 
 // logf is like t.Logf, but omits the file name and line number.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/minimize"
@@ -41,7 +42,7 @@ type seedSearch struct {
 	coverage   trace.Coverage
 	dataRace   *trace.Finding
 	setupError string
-	fileCount  int
+	fileCount  atomic.Int64
 	// program is the test binary that workers run.
 	program string
 	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
@@ -146,7 +147,7 @@ func (s *seedSearch) conclude() *trace.Run {
 // spawnWorker runs a task in a child process and returns its results.
 func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	t.Test, t.Members, t.NoCrashes = s.t.Name(), s.settings.members, s.settings.noCrashes
-	t.ResultFile = s.newResultFile()
+	t.ResultFile = filepath.Join(s.dir, fmt.Sprint(s.fileCount.Add(1)))
 	text, err := json.Marshal(t)
 	if err != nil {
 		return workerResults{setupError: err.Error()}
@@ -163,14 +164,6 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 			err, output.Bytes())}
 	}
 	return collectResults(t, lines, output.Bytes())
-}
-
-// newResultFile returns an unused file name in the test's temporary directory.
-func (s *seedSearch) newResultFile() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.fileCount++
-	return filepath.Join(s.dir, fmt.Sprint(s.fileCount))
 }
 
 // shrink repeats failedRun with fewer and fewer faults, and returns the smallest run with the same finding. That run
