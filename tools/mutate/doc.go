@@ -10,11 +10,14 @@
 // a function's body in front of the original, and an environment variable selects which one runs:
 //
 //	func f() int {
-//		if mutant.Active == 7 {
+//		if mutant.Is(7) {
 //			return a - b
 //		}
 //		return a + b
 //	}
+//
+// The tests first run without a mutant, which shows how long each package's tests take and which mutants they reach.
+// For each mutant, only those that reach it run, the fastest first.
 //
 // gremlins and go-mutesting build once for each mutant, and neither drops clones.
 //

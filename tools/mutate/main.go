@@ -160,10 +160,7 @@ func kill(r *runner, program string, m *mutant, x *result) (err error) {
 		}
 	}
 	if *tests {
-		if x.Tests, err = r.test(m, m.id); x.Tests != "" && err == nil {
-			top, _, _ := strings.Cut(m.file.name, "/")
-			return r.checkOriginal("the tests of "+top, func() (string, error) { return r.test(m, "") })
-		}
+		x.Tests, err = r.test(m)
 	}
 	return err
 }

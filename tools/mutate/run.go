@@ -2,13 +2,14 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	_ "embed" // for the package that selects a mutant
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,8 +38,8 @@ func goCommand(args ...string) (string, error) {
 type runner struct {
 	dir, overlay string
 	mutants      []*mutant
-	// tests maps a top-level folder to a function that builds its tests once, and returns their packages' directories.
-	tests map[string]func() ([]string, error)
+	// tests maps a top-level folder to a function that builds its tests once, and returns them.
+	tests map[string]func() ([]testProgram, error)
 	// checked has the names of the checks that have been started without a mutant.
 	checked sync.Map
 }
@@ -46,14 +47,19 @@ type runner struct {
 // newRunner writes the overlay for mutants into dir, which must be absolute.
 func newRunner(dir string, mutants []*mutant) (*runner, error) {
 	r := &runner{dir: dir, overlay: filepath.Join(dir, "overlay.json"), mutants: mutants}
-	r.tests = map[string]func() ([]string, error){}
+	r.tests = map[string]func() ([]testProgram, error){}
+	var building sync.Mutex // the folders share r.reachedFile
 	texts := map[string]string{"internal/mutant/mutant.go": mutantPackage}
 	for _, m := range mutants {
-		text := instrument(m.file, mutants, func(m *mutant) string { return "mutant.Active == 0x" + m.id })
+		text := instrument(m.file, mutants, func(m *mutant) string { return "mutant.Is(0x" + m.id + ")" })
 		end := m.file.offset(m.file.syntax.Name.End())
 		texts[m.file.name] = text[:end] + `; import "` + module + `/internal/mutant"` + text[end:]
 		top, _, _ := strings.Cut(m.file.name, "/")
-		r.tests[top] = sync.OnceValues(func() ([]string, error) { return r.buildTests(top) })
+		r.tests[top] = sync.OnceValues(func() ([]testProgram, error) {
+			building.Lock()
+			defer building.Unlock()
+			return r.buildTests(top)
+		})
 	}
 	replace := map[string]string{}
 	for name, text := range texts {
@@ -74,15 +80,42 @@ func (r *runner) flatName(name string) string {
 	return filepath.Join(r.dir, strings.ReplaceAll(name, "/", "-")+".out")
 }
 
-// buildTests builds the tests under a top-level folder, and returns the directories that have some.
-func (r *runner) buildTests(top string) ([]string, error) {
-	list, err := goCommand("list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./"+top+"/...")
-	dirs := strings.Fields(strings.ReplaceAll(list, module+"/", ""))
-	for i := 0; i < len(dirs) && err == nil; i++ {
-		_, err = goCommand("test", "-c", "-vet=off", "-overlay", r.overlay, "-o", r.flatName(dirs[i]), "./"+dirs[i])
-	}
-	return dirs, err
+// testProgram is the compiled tests of one package.
+type testProgram struct {
+	dir string
+	// cpu is the time that the tests take without a mutant.
+	cpu time.Duration
+	// reached has the IDs of the mutants whose functions the tests call. No other mutant can make them fail.
+	reached string
 }
+
+// buildTests builds the tests under a top-level folder, and runs them without a mutant. The fastest come first.
+func (r *runner) buildTests(top string) (programs []testProgram, err error) {
+	list, err := goCommand("list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./"+top+"/...")
+	if err != nil {
+		return nil, err
+	}
+	for dir := range strings.FieldsSeq(strings.ReplaceAll(list, module+"/", "")) {
+		_, err := goCommand("test", "-c", "-vet=off", "-overlay", r.overlay, "-o", r.flatName(dir), "./"+dir)
+		if err := errors.Join(err, os.WriteFile(r.reachedFile(), nil, 0o600)); err != nil {
+			return nil, err
+		}
+		failure, cpu := r.runTests("", dir, 10*time.Minute)
+		if failure != "" {
+			return nil, fmt.Errorf("the tests of %s fail without a mutant: %s; fix that first", dir, failure)
+		}
+		reached, err := os.ReadFile(r.reachedFile())
+		if err != nil {
+			return nil, err
+		}
+		programs = append(programs, testProgram{dir, cpu, string(reached)})
+	}
+	slices.SortStableFunc(programs, func(a, b testProgram) int { return cmp.Compare(a.cpu, b.cpu) })
+	return programs, nil
+}
+
+// reachedFile is the file to which a program without an active mutant appends the IDs of those that it reaches.
+func (r *runner) reachedFile() string { return filepath.Join(r.dir, "reached") }
 
 // run runs a program in dir with mutant id active, and interrupts it after limit of CPU time. It returns the first
 // line of output that reports a failure, or "" if the program has succeeded, and the CPU time used.
@@ -91,7 +124,8 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 	defer stop()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "MUTANT="+id, "MUTANT_LIMIT="+limit.String())
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "MUTANT="+id, "MUTANT_LIMIT="+limit.String(),
+		"MUTANT_REACHED="+r.reachedFile(), "RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=0s")
 	output, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err == nil {
 		err = cmd.Start()
@@ -126,16 +160,18 @@ func (r *runner) fuzz(program, id string, seed uint64, limit time.Duration) (fai
 	return r.run(id, r.dir, limit, program, "fuzz", "--quiet", "--jobs=1", "--shrink=1", fmt.Sprint("--seed=", seed))
 }
 
-// test runs the tests of m's package and then the others of its top-level folder, with mutant id active.
-func (r *runner) test(m *mutant, id string) (failure string, err error) {
-	const limit = 5 * time.Minute
+// runTests runs the short tests of the package in dir, with mutant id active.
+func (r *runner) runTests(id, dir string, limit time.Duration) (failure string, used time.Duration) {
+	return r.run(id, dir, limit, r.flatName(dir), "-test.short", "-test.failfast")
+}
+
+// test runs the tests of m's top-level folder that reach m, until one fails or takes far longer than without m.
+func (r *runner) test(m *mutant) (failure string, err error) {
 	top, _, _ := strings.Cut(m.file.name, "/")
-	dirs, err := r.tests[top]()
-	own := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return dir != path.Dir(m.file.name) })
-	others := slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return dir == path.Dir(m.file.name) })
-	for _, dir := range append(own, others...) {
-		if failure == "" && err == nil {
-			failure, _ = r.run(id, dir, limit, r.flatName(dir), "-test.short", "-test.failfast")
+	programs, err := r.tests[top]()
+	for _, p := range programs {
+		if failure == "" && strings.Contains(p.reached, m.id) {
+			failure, _ = r.runTests(m.id, p.dir, 5*p.cpu+10*time.Second)
 		}
 	}
 	return failure, err

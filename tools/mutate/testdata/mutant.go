@@ -7,13 +7,41 @@ import (
 	"os"
 	"runtime/metrics"
 	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/cputime"
 )
 
-// Active is the ID of the mutant that runs instead of the original code, or 0.
-var Active, _ = strconv.ParseUint(os.Getenv("MUTANT"), 16, 32)
+// Is reports whether the mutant with this ID runs instead of the original code.
+func Is(id uint64) bool {
+	if noting {
+		noteReached(id)
+	}
+	return id == active
+}
+
+// noting is set in a run of tests without a mutant.
+var noting = active == 0 && strings.HasPrefix(os.Args[min(1, len(os.Args)-1)], "-test.")
+
+// reached has the IDs that noteReached has seen.
+var reached sync.Map
+
+// noteReached appends id to the file that MUTANT_REACHED names.
+func noteReached(id uint64) {
+	if _, ok := reached.Load(id); ok {
+		return
+	}
+	reached.Store(id, true)
+	if f, err := os.OpenFile(os.Getenv("MUTANT_REACHED"), os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		fmt.Fprintf(f, "%08x\n", id)
+		f.Close()
+	}
+}
+
+// active is the ID of the selected mutant, or 0.
+var active, _ = strconv.ParseUint(os.Getenv("MUTANT"), 16, 32)
 
 func init() {
 	if limit, err := time.ParseDuration(os.Getenv("MUTANT_LIMIT")); err == nil {
