@@ -1,6 +1,7 @@
 package fuzz
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,6 +27,8 @@ const (
 	// NoPanic requires that the simulated code, the simulator and the checkers never panic, even after a fault
 	// outside the fault model.
 	NoPanic = "NoPanic"
+	// Progress requires that no simulated second takes more than Config.MaxSteps steps.
+	Progress = "Progress"
 )
 
 // Outcome is the result of simulating and checking a Case: the violated property, if any, and statistics.
@@ -79,7 +82,13 @@ type Options struct {
 	Observer Observer
 	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
 	Stop func() bool
+	// MaxSteps replaces Config.MaxSteps if that is 0. If the run exceeds it, it is added to the case.
+	MaxSteps int
 }
+
+// MaxSteps is a value of Options.MaxSteps that no generated case needs, unless it is stuck in a loop or its messages
+// multiply.
+const MaxSteps = 250_000
 
 // ErrStopped is returned when Options.Stop aborts a run.
 var ErrStopped = errors.New("fuzz: the run was stopped")
@@ -102,7 +111,9 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 			}
 		}
 	}()
-	if w, err = raftsim.New(c.WithBugApplied().Config); err != nil {
+	config := c.WithBugApplied().Config
+	config.MaxSteps = cmp.Or(config.MaxSteps, options.MaxSteps)
+	if w, err = raftsim.New(config); err != nil {
 		return Outcome{}, err
 	}
 	if observer != nil {
@@ -151,11 +162,14 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 }
 
 // recordEnd copies the final time, hash and counters of w into o. If observer is not nil, it also updates the schedule
-// of c to include the observer's actions.
+// of c to include the observer's actions. If the run has exceeded a limit on its steps, c gets that limit.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
 	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)
+	}
+	if v := w.Violation(); v != nil && v.Property == Progress {
+		c.Config.MaxSteps = w.Config().MaxSteps
 	}
 }
 

@@ -68,6 +68,8 @@ type Config struct {
 	Quota int64
 	// StepBudget is the most work that a member does in one step; see machine.Config.Budget. 0 means the default.
 	StepBudget int
+	// MaxSteps, if positive, limits the steps within one simulated second. A run that needs more violates Progress.
+	MaxSteps int
 	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in

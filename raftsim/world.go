@@ -27,6 +27,9 @@ type World struct {
 	steps       int64
 	actionsDone int
 	queue       queue
+	// stepsThisSecond counts the steps in the latest whole second of virtual time that had any.
+	second          unit.Time
+	stepsThisSecond int
 	// actionTimer expires when the next action of Config.Schedule is due.
 	actionTimer timer
 
@@ -166,12 +169,18 @@ func (w *World) Step() {
 		return
 	}
 	at, x := w.queue.pop()
+	if second := at / unit.Second; second != w.second {
+		w.second, w.stepsThisSecond = second, 0
+	}
 	w.now = at
 	w.steps++
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()
 	}
 	w.handleEvent(x)
+	if w.stepsThisSecond++; w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
+		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
+	}
 	w.checkResponses()
 	w.skipEarlyTimers()
 	if w.derive != nil {

@@ -91,7 +91,8 @@ func (c *Campaign) Step() (*Finding, error) {
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
 	counts := newCounter(a)
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop})
+	options := fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
+	o, err := fuzz.RunWith(&x, options)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +191,7 @@ func (c *Campaign) Load(x fuzz.Case) error {
 	x.Bug = c.Bug
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.Run(&x, &c.runCoverage)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})
 	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
 		c.addToCorpus(x)
 	}

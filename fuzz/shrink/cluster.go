@@ -172,7 +172,8 @@ func (s *Shrinker) removeConfigWords() {
 func (s *Shrinker) removeWordsInLine(i int) bool {
 	lines := strings.Split(s.Best.String(), "\n")
 	words := strings.Fields(lines[i])
-	if len(words) == 0 || slices.Contains([]string{"bug", "client", "at", "run", "pin", "seed"}, words[0]) {
+	kept := []string{"bug", "client", "at", "run", "pin", "seed", "max-steps"}
+	if len(words) == 0 || slices.Contains(kept, words[0]) {
 		return false
 	}
 	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {

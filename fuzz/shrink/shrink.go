@@ -36,6 +36,8 @@ type Shrinker struct {
 	tried map[string]bool
 	// extraSeeds is the number of other seeds to try when a simplification makes the failure disappear.
 	extraSeeds int
+	// maxSteps ends a candidate that never would, although the original case does.
+	maxSteps int
 }
 
 // MaxEvents bounds the total number of events that one Shrinker simulates, to less than a minute of CPU time.
@@ -52,6 +54,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 		property:      o.Property,
 		excused:       o.Excuse != "",
 		hasCustomCode: err != nil,
+		maxSteps:      max(fuzz.MaxSteps, int(min(o.Events, MaxEvents))),
 		tried:         map[string]bool{},
 	}
 }
@@ -139,7 +142,7 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 	}
 	s.tried[digest] = true
 	s.Runs++
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.RunWith(&c, fuzz.Options{MaxSteps: s.maxSteps})
 	s.Events += o.Events
 	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property ||
 		(o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {

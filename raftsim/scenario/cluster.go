@@ -33,6 +33,9 @@ var (
 	stepBudgetSetting = &countSetting{
 		"step-budget", "how many keys", 1 << 30, func(c *raftsim.Config) *int { return &c.StepBudget },
 	}
+	maxStepsSetting = &countSetting{
+		"max-steps", "how many steps", 1 << 30, func(c *raftsim.Config) *int { return &c.MaxSteps },
+	}
 )
 
 func (s *countSetting) parse(r *parser) (statement, error) {

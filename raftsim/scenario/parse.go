@@ -106,6 +106,7 @@ var statementKinds = []statementKind{
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
 	{keyword: "benign", parse: parseBenignStatement, phase: phaseCluster},
 	{keyword: "pin", parse: parsePinStatement, repeatable: true, phase: phaseCluster},
+	{keyword: "max-steps", parse: maxStepsSetting.parse, phase: phaseCluster},
 	{keyword: "checker", parse: parseCheckerStatement, phase: phaseCluster},
 	{keyword: "run", parse: parseRunStatement, phase: phaseCluster},
 	{keyword: "bug", parse: parseBugStatement, phase: phaseClients},

@@ -108,6 +108,9 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	if c.CorruptCheckTime != 0 {
 		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
 	}
+	if c.MaxSteps > 0 {
+		w.writeLine(countStatement{maxStepsSetting, c.MaxSteps}.canonicalText())
+	}
 	if c.BeyondModel {
 		w.writeLine("beyond-model")
 	}
