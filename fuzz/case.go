@@ -30,6 +30,8 @@ type Case struct {
 	// CrossCheck, if set, double-checks the client history with the porcupine library. The run fails if porcupine
 	// contradicts our own linearizability checker.
 	CrossCheck bool
+	// Clones, if set, also checks ClonesAreIndependent, which takes several times as long as the run.
+	Clones bool
 }
 
 // Text formats the case as a scenario that Parse accepts. It returns an error if the case contains something

@@ -55,9 +55,11 @@ type Outcome struct {
 	Agreement crosscheck.Agreement
 }
 
-// IsCastawayBug reports whether the run exposed a real bug rather than an injected one: it panicked, or our
-// linearizability checker and porcupine disagreed.
-func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
+// IsCastawayBug reports whether the run exposed a real bug rather than an injected one: it panicked, cloning
+// changed it, or our linearizability checker and porcupine disagreed.
+func (o *Outcome) IsCastawayBug() bool {
+	return o.Property == NoPanic || o.Property == CheckersAgree || o.Property == ClonesAreIndependent
+}
 
 // Run simulates c and checks Raft's invariants and the client history. It records the run's events in coverage, which
 // may be nil. A violation is reported in the Outcome; an error means that the configuration is invalid.
@@ -154,6 +156,11 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	}
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
+	}
+	if c.Clones && o.Property == "" {
+		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
+			o.Property, o.Detail, o.Excuse, o.At = ClonesAreIndependent, detail, "", at
+		}
 	}
 	if c.CrossCheck {
 		o.crossCheck(w, verdict)

@@ -88,6 +88,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	x, a := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
+	x.Clones = c.Bug == "" && c.Runs%clonesEvery == clonesEvery-1
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
 	counts := newCounter(a)
@@ -118,6 +119,9 @@ func (c *Campaign) Step() (*Finding, error) {
 	c.Violations[o.Property]++
 	return &Finding{x, o, c.Runs}, err
 }
+
+// clonesEvery is the interval, in runs, at which clones are checked. It is prime, so that all kinds of runs are.
+const clonesEvery = 23
 
 // isBurstRun reports whether the given run, numbered from 1, is a fault-free burst of concurrent requests. Such runs
 // stay out of the corpus, where their many clients would slow down every mutation.

@@ -48,6 +48,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	_, err := c.Text()
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
+	best.Clones = o.Property == fuzz.ClonesAreIndependent
 	return &Shrinker{
 		Best:          best,
 		Outcome:       o,
@@ -144,6 +145,9 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 	s.Runs++
 	o, err := fuzz.RunWith(&c, fuzz.Options{MaxSteps: s.maxSteps})
 	s.Events += o.Events
+	if c.Clones {
+		s.Events += 4 * o.Events // CheckClones repeats the run
+	}
 	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property ||
 		(o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false

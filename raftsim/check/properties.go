@@ -52,6 +52,7 @@ var historyProperties = [...]property{
 	{"Fencing", "Whoever has lost a lock can't change what the lock protects."},
 	{"BankKeepsMoney", "Transfers between accounts never change the total."},
 	{"CheckersAgree", "Castaway's checker and porcupine never have opposite results on a history."},
+	{"ClonesAreIndependent", "A copy of a simulation continues like the original, and neither affects the other."},
 	{"NoPanic", "The code of the members, the simulator and the checkers never panics."},
 	{"Stability", "A leader that works is not replaced again and again."},
 }

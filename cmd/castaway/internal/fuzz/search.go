@@ -256,6 +256,9 @@ func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, shri
 	if shrunk.Property == fuzz.CheckersAgree {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
 	}
+	if shrunk.Property == fuzz.ClonesAreIndependent {
+		text += "This is a bug in Castaway. castaway run --clones with this scenario repeats it.\n"
+	}
 	if shrunk.File != "" {
 		text = fmt.Sprintf("%s%s\n\n", text, shrunk.File)
 	}

@@ -104,7 +104,7 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 	if err != nil {
 		return c, fuzz.Outcome{}, cli.FileError(file, err)
 	}
-	c.CrossCheck = true
+	c.CrossCheck, c.Clones = true, true
 	o, err := fuzz.Run(&c, nil)
 	if err != nil {
 		return c, o, cli.FileError(file, err)
@@ -151,6 +151,9 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		Engine:        cli.Version(),
 		Violation:     &report.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
 		RerunCommands: []string{"castaway run " + title + ".scenario"},
+	}
+	if c.Clones {
+		about.RerunCommands = []string{"castaway run --clones " + title + ".scenario"}
 	}
 	err = recorder.HTML(&file, about, s, result)
 	return file.Bytes(), err

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -35,7 +36,7 @@ func Commands() []*cobra.Command {
 
 func newRunCommand() *cobra.Command {
 	var seed, reportPath string
-	var asJSON bool
+	var asJSON, clones bool
 	cmd := &cobra.Command{
 		Use:   "run FILE",
 		Short: "Run a scenario and check its history",
@@ -66,12 +67,13 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 			if asJSON {
 				r = newJSONPrinter(out)
 			}
-			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath})
+			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath, clones: clones})
 		},
 	}
 	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
 	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
+	cmd.Flags().BoolVar(&clones, "clones", false, "also check that cloning the simulation does not change the run")
 	return cmd
 }
 
@@ -81,6 +83,7 @@ type runOutput struct {
 	out        *cli.Output
 	name       string // display name of the scenario, usually its file name
 	reportPath string // output file for the HTML report, or "" for none
+	clones     bool   // whether to check fuzz.ClonesAreIndependent
 	// observers are called after every step of the simulator.
 	observers []func(*raftsim.World)
 }
@@ -108,6 +111,11 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		if err := r.writeReport(recorder, marker.Marks, s, result); err != nil {
 			return cli.Failure(err)
+		}
+	}
+	if r.clones {
+		if detail, at := fuzz.CheckClones(s.Config(), s.Length()); detail != "" {
+			return cli.Failure(fmt.Errorf("%s is violated at %v: %s", fuzz.ClonesAreIndependent, at, detail))
 		}
 	}
 	if !result.OK() {
