@@ -177,6 +177,8 @@ type trigger struct {
 	matches int
 	// disarmed is set once the conditional action has fired or was canceled.
 	disarmed bool
+	// canceled keeps an action that has just fired from running after all faults have ended.
+	canceled bool
 }
 
 // fireTriggers counts e against each waiting conditional action (action.When) whose pattern it matches, and schedules

@@ -338,6 +338,7 @@ func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
 		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: term, Index: index, Request: r})
 		if r.Alarm == kv.Corrupt { // no lease can be revoked now, and the keep-alive of an expired one waits for that
 			w.responses = responseCheck{disabled: true}
+			w.reportViolation(w.safety.CorruptionReported(raft.ID(r.Member), opOfTicket(a.Ticket) >= 0))
 		}
 	}
 }

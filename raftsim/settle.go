@@ -36,7 +36,7 @@ func (w *World) endFaults() {
 		w.clients[i].responseFault = pendingResponseFault{}
 	}
 	for i := range w.triggers {
-		w.triggers[i].disarmed = true
+		w.triggers[i].disarmed, w.triggers[i].canceled = true, true
 	}
 }
 
@@ -172,7 +172,7 @@ func (w *World) whyNotSettled() string {
 		if text := w.describeLag(w.host(id), last); text != "" {
 			return text
 		}
-		if w.host(id).replica.Machine().Hash() != w.host(leader).replica.Machine().Hash() {
+		if m, want := w.Replica(id).Machine(), w.Replica(leader).Machine(); !w.safety.IsSettled(m, want) {
 			w.checkUserState(id, leader)
 			return fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leader))
 		}

@@ -63,6 +63,8 @@ type World struct {
 	lastStepped raft.ID
 	// excuse describes the first injected fault that Raft is not designed to survive, or is "" if there was none.
 	excuse string
+	// excusesCluster is set if a fault excuses violations of the cluster's properties too, not only of the history's.
+	excusesCluster bool
 
 	// ownsSchedule is set if no clone of this World shares config.Schedule, so that it can be modified in place.
 	ownsSchedule bool
@@ -201,7 +203,9 @@ func (w *World) handleEvent(x scheduledEvent) {
 	case doAction:
 		w.runNextAction()
 	case doTrigger:
-		w.runAction(w.triggers[x.number].Action)
+		if t := &w.triggers[x.number]; !t.canceled {
+			w.runAction(t.Action)
+		}
 	case doStart:
 		w.startMember(w.host(x.member))
 	case doMemberTimer:

@@ -106,7 +106,7 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
+	if !isBurstRun(c.Runs) && !c.isDisasterRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
 	c.recordStatistics(counts, &x, o.At)
@@ -127,6 +127,12 @@ const clonesEvery = 23
 // stay out of the corpus, where their many clients would slow down every mutation.
 func isBurstRun(run int) bool { return run%64 == 0 }
 
+// isDisasterRun reports whether the given run, numbered from 1, comes from generate.Disaster. Such runs stay out of the
+// corpus, where they would pass their excuses on.
+func (c *Campaign) isDisasterRun(run int) bool {
+	return run%16 == 8 && c.Bug == "" && c.Core == nil && c.Profile.HasDisasters()
+}
+
 // nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
 // during that run (see generate.Adversary), or nil.
 func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
@@ -136,6 +142,9 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	rng := generate.NewSource(h.Sum())
 	if isBurstRun(c.Runs + 1) {
 		return generate.FaultFree(c.Profile, rng), nil
+	}
+	if c.isDisasterRun(c.Runs + 1) {
+		return generate.Disaster(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case

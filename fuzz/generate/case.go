@@ -98,6 +98,12 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))
 	}
 	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.millis("sync", 0, 20)
+	if s[slowDisks] {
+		c.Disk.Write.Max = c.Disk.Write.Min + rng.millis("write", 0, 2)
+	}
+	if rng("corrupt check", 4) == 3 {
+		c.CorruptCheckTime = rng.millis("corrupt check time", 20, 1000)
+	}
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
 			Every: 1 + rng("snapshots", 2<<rng("seldom", 6)),

@@ -14,7 +14,7 @@ func (o Options) Core() *fuzz.Core {
 
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.
 func (o Options) restrict(c *raftsim.Config) {
-	c.Options.NoOp = true
+	c.Options.NoOp, c.CorruptCheckTime = true, 0
 	c.Snapshots.Chunk = 1 << 30
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
