@@ -136,7 +136,7 @@ func (w *World) Violation() *trace.Violation { return w.violation }
 func (w *World) IgnoreViolation() { w.violation = nil }
 
 // Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a
-// store, or returns "". Violations after such a fault do not indicate a bug.
+// store, or returns "". It also returns "" after a violation that the fault can't explain, which indicates a bug.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the trace events that the last Step emitted. The slice is valid until the next Step.
