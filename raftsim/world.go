@@ -171,10 +171,9 @@ func (w *World) Step() {
 		return
 	}
 	at, x := w.queue.pop()
-	if second := at / unit.Second; second != w.second {
-		w.second, w.stepsThisSecond = second, 0
+	if w.now = at; at/unit.Second != w.second {
+		w.second, w.stepsThisSecond = at/unit.Second, 0
 	}
-	w.now = at
 	w.steps++
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()

@@ -14,7 +14,8 @@ import (
 // reach every state between two operations.
 func crashPoints(rng Source) []sequence {
 	begins := []trigger{
-		truncatesLog(), truncatesLog(), receivesSnapshot, installsSnapshot, installsSnapshot, savesSnapshot, memberStarts,
+		truncatesLog(), truncatesLog(), receivesSnapshot, installsSnapshot, installsSnapshot, savesSnapshot,
+		memberStarts,
 	}[rng("procedure", 7)]
 	steps := stopAfter(rng, step{when: begins, skip: rng("skip", 3)})
 	for range rng("crashes in recovery", 3) {
