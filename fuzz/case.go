@@ -32,6 +32,8 @@ type Case struct {
 	CrossCheck bool
 	// Clones, if set, also checks ClonesAreIndependent, which takes several times as long as the run.
 	Clones bool
+	// Audit, if set, also checks the run with package audit, as `castaway run` does.
+	Audit bool
 }
 
 // Text formats the case as a scenario that Parse accepts. It returns an error if the case contains something
@@ -62,7 +64,7 @@ func Parse(text string) (Case, error) {
 	if err != nil {
 		return Case{}, err
 	}
-	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug()}, nil
+	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug(), Audit: true}, nil
 }
 
 // WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
@@ -160,6 +161,11 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	if c.Clones && o.Property == "" {
 		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
 			o.Property, o.Detail, o.Excuse, o.At = ClonesAreIndependent, detail, "", at
+		}
+	}
+	if c.Audit && o.Property == "" {
+		if violated := audit.Check(w); violated != nil {
+			o.Property, o.Detail = string(violated.Name), violated.Reason
 		}
 	}
 	if c.CrossCheck {

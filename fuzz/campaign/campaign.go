@@ -89,6 +89,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.Bug == "" && c.Runs%clonesEvery == clonesEvery-1
+	x.Audit = c.isStoreRun(c.Runs+1) || c.Bug == "" && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
 	counts := newCounter(a)
@@ -106,7 +107,8 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isBurstRun(c.Runs) && !c.isDisasterRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
+	isSpecial := isBurstRun(c.Runs) || c.isDisasterRun(c.Runs) || c.isStoreRun(c.Runs)
+	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
 	c.recordStatistics(counts, &x, o.At)
@@ -133,6 +135,13 @@ func (c *Campaign) isDisasterRun(run int) bool {
 	return run%16 == 8 && c.Bug == "" && c.Core == nil && c.Profile.HasDisasters()
 }
 
+// auditEvery is the interval, in runs, at which runs other than those for the store are audited.
+const auditEvery = 61
+
+// isStoreRun reports whether the given run, numbered from 1, comes from generate.StoreRequests. Such runs stay out of
+// the corpus, because coverage does not measure what they vary.
+func (c *Campaign) isStoreRun(run int) bool { return run%6 == 3 && c.Bug == "" && c.Core == nil }
+
 // nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
 // during that run (see generate.Adversary), or nil.
 func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
@@ -145,6 +154,9 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	}
 	if c.isDisasterRun(c.Runs + 1) {
 		return generate.Disaster(c.Profile, rng), nil
+	}
+	if c.isStoreRun(c.Runs + 1) {
+		return generate.StoreRequests(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
@@ -201,7 +213,7 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 
 // Load runs x and adds it to the corpus if it passes and reaches new coverage.
 func (c *Campaign) Load(x fuzz.Case) error {
-	x.Bug = c.Bug
+	x.Bug, x.Audit = c.Bug, false
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
 	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})

@@ -17,8 +17,6 @@ var notGenerated = map[string]string{
 	"Config.Choices": "written by the shrinker", "Config.Benign": "written by the shrinker",
 	"Config.Bug": "injected on request", "Config.SkipInvariants": "set with an injected bug",
 	"Config.Machine": "the user's code", "Config.MaxSteps": "set for each run by fuzz.Options",
-	"Config.Quota": "pending", "Config.Timing.MinTTL": "pending",
-	"action.StartWatch": "pending", "action.StopWatch": "pending", "action.RequestProgress": "pending",
 }
 
 // markChanged adds the name of each setting in x to changed, and marks those that differ from the default.

@@ -194,7 +194,7 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 // far, it replaces s.Best and tryText returns true.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
-	x.CrossCheck, x.Clones = s.Best.CrossCheck, s.Best.Clones
+	x.CrossCheck, x.Clones, x.Audit = s.Best.CrossCheck, s.Best.Clones, s.Best.Audit
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 

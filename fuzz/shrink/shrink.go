@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -49,6 +50,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
 	best.Clones = o.Property == fuzz.ClonesAreIndependent
+	best.Audit = o.Property == string(audit.StoreIsConsistent)
 	return &Shrinker{
 		Best:          best,
 		Outcome:       o,

@@ -39,6 +39,7 @@ export const meanings: Readonly<Record<string, string>> = {
   LeaseIsKept: "A lease does not end before the time that its client was promised.",
   Fencing: "Whoever has lost a lock can't change what the lock protects.",
   BankKeepsMoney: "Transfers between accounts never change the total.",
+  StoreIsConsistent: "The store behaves the same with any limits, and its counters and indexes fit its data.",
   CheckersAgree: "Castaway's checker and porcupine never have opposite results on a history.",
   ClonesAreIndependent: "A copy of a simulation continues like the original, and neither affects the other.",
   NoPanic: "The code of the members, the simulator and the checkers never panics.",

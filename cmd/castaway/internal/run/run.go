@@ -11,6 +11,8 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/audit"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -104,6 +106,11 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	result, err := scenario.Run(s, options)
 	if err != nil {
 		return err
+	}
+	if result.OverallResult() != linearize.Violation { // the audit's finding could only be a consequence
+		if violated := audit.Check(result.World); violated != nil {
+			result.Guarantees = append(result.Guarantees, *violated)
+		}
 	}
 	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
