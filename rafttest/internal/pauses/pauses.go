@@ -65,7 +65,8 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action) P
 	group, longest, text := 0, s.Timeout/4, "saving is sometimes slow" // short, as the member usually holds its lock
 	if action == faults.SlowApply {
 		line, text = "the state machine", "state machines are sometimes slow"
-	} else if action == faults.Pauses {
+	}
+	if action == faults.Pauses {
 		if !slices.Contains(s.lines, line) {
 			s.lines = append(s.lines, line)
 		}
