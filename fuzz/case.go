@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/fuzz/monitor"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -67,10 +68,12 @@ func Parse(text string) (Case, error) {
 	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug(), Audit: true}, nil
 }
 
-// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any.
+// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the
+// monitor, which is active only without a bug.
 func (c *Case) WithBugApplied() Case {
 	p := *c
 	p.Config = c.Clone().Config
+	p.Config.Monitor = monitor.New
 	if b, ok := bugs.Find(c.Bug); ok {
 		b.Apply(&p.Config)
 	}

@@ -30,6 +30,7 @@ const (
 // time, either the clone or the original continues the run. The other one gets additional requests and faults, and
 // runs both before and alongside it, so that any memory that they wrongly share is overwritten.
 func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.Time) {
+	config.Monitor = nil // a clone has none
 	x := Case{Config: config}
 	reference, err := raftsim.New(x.Clone().Config)
 	if err != nil || config.Core != nil {

@@ -98,7 +98,8 @@ func New(c Config) (*World, error) {
 		actionTimer:   stoppedTimer,
 		clientIndexes: indexClients(c.Clients),
 	}
-	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
+	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
+		c.RaftLimits.MaxUncommittedBytes > 0 || c.RaftLimits.Priorities > 1 // the leader may drop forwarded proposals
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})

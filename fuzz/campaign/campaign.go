@@ -125,9 +125,9 @@ func (c *Campaign) Step() (*Finding, error) {
 // clonesEvery is the interval, in runs, at which clones are checked. It is prime, so that all kinds of runs are.
 const clonesEvery = 23
 
-// isBurstRun reports whether the given run, numbered from 1, is a fault-free burst of concurrent requests. Such runs
+// isBurstRun reports whether the given run, numbered from 1, is from generate.FaultFree or generate.Stress. Such runs
 // stay out of the corpus, where their many clients would slow down every mutation.
-func isBurstRun(run int) bool { return run%64 == 0 }
+func isBurstRun(run int) bool { return run%32 == 0 }
 
 // isDisasterRun reports whether the given run, numbered from 1, comes from generate.Disaster. Such runs stay out of the
 // corpus, where they would pass their excuses on.
@@ -149,8 +149,11 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	rng := generate.NewSource(h.Sum())
-	if isBurstRun(c.Runs + 1) {
+	switch run := c.Runs + 1; {
+	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil
+	case isBurstRun(run):
+		return generate.Stress(c.Profile, rng), nil
 	}
 	if c.isDisasterRun(c.Runs + 1) {
 		return generate.Disaster(c.Profile, rng), nil

@@ -28,6 +28,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
+	randomizeRaftLimits(&c)
 	length := rng.millis("length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
 	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}

@@ -128,6 +128,7 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
 		func(c *raftsim.Config) { c.Timing = defaults.Timing },
 		func(c *raftsim.Config) { c.Batch = defaults.Batch },
+		func(c *raftsim.Config) { c.RaftLimits = defaults.RaftLimits },
 		func(c *raftsim.Config) { c.Options.EmptyHeartbeat = false },
 		func(c *raftsim.Config) { c.BeyondModel = false },
 		func(c *raftsim.Config) { c.Members = 3 },

@@ -96,6 +96,7 @@ var statementKinds = []statementKind{
 	{keyword: "rules", parse: parseRulesStatement, phase: phaseCluster},
 	{keyword: "batch", parse: batchSetting.parse, phase: phaseCluster},
 	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
+	{keyword: "raft-limits", parse: clusterSettingsParser("raft-limits", raftLimitsSettings), phase: phaseCluster},
 	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
 	{keyword: "network", parse: parseNetworkStatement, phase: phaseCluster},
 	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},

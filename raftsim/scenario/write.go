@@ -94,6 +94,7 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	if c.Batch != defaults.Batch {
 		w.writeLine(countStatement{batchSetting, c.Batch}.canonicalText())
 	}
+	w.writeSettings("raft-limits", formatChanged(raftLimitsSettings, defaults, c))
 	w.writeSettings("timing", formatChanged(timingSettings, defaults, c))
 	w.writeSettings("clocks", formatChanged(clocksSettings, defaults, c))
 	w.writeSettings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))

@@ -16,6 +16,7 @@ func (o Options) Core() *fuzz.Core {
 func (o Options) restrict(c *raftsim.Config) {
 	c.Options.NoOp, c.CorruptCheckTime = true, 0
 	c.Snapshots.Chunk = 1 << 30
+	c.RaftLimits, c.CorruptCheckTime = raftsim.RaftLimits{}, 0
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
 	c.Options.Stickiness = c.Options.CheckQuorum

@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/monitor"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -141,7 +142,7 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		return nil, err
 	}
 	recorder := report.New()
-	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe})
+	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe, Monitor: monitor.New})
 	if err != nil {
 		return nil, err
 	}

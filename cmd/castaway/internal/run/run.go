@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/audit"
+	"github.com/castaway-kv/castaway/fuzz/monitor"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/report"
@@ -98,7 +99,7 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
-	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
+	options := scenario.Options{Observe: r.event, Monitor: monitor.New, AfterStep: func(w *raftsim.World) {
 		for _, observe := range r.observers {
 			observe(w)
 		}
