@@ -12,7 +12,7 @@ type leader struct {
 	followers []follower
 	// firstIndex is the first index of this term.
 	firstIndex raft.Index
-	// nextReview is when the leader next looks at its quorum and at priorities, which it does once per election timeout.
+	// nextReview is when the leader next looks at its quorum and at priorities, once per election timeout.
 	nextReview time.Duration
 	// reviewed holds the end of the log at the last two reviews, the older one first.
 	reviewed [2]raft.Index
@@ -23,7 +23,7 @@ type leader struct {
 	// round is the newest round of heartbeats, and previousRound what it was before this step.
 	round, previousRound uint64
 	reads                []queuedRead
-	// proposals holds the forwarded proposals that have arrived, and forwarders the newest incarnation of their senders.
+	// proposals holds the forwarded proposals that arrived, and forwarders the newest incarnation of their senders.
 	proposals  map[raft.RequestID]bool
 	forwarders map[raft.ID]raft.Incarnation
 }
@@ -47,7 +47,7 @@ func (m *monitor) checkLeader() {
 	if b.Role != raft.Leader {
 		last := b.Last.Index
 		*l = leader{firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last}}
-		expect(m, messages, "whether it begins its term with an entry", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
+		expect(m, messages, "whether it has appended a no-op", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
 	}
 	accepted := m.recordReply()
 	if b.Role != raft.Leader || a.MembersAt != b.MembersAt {
