@@ -7,13 +7,14 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/internal/storecase"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 func storeCase(seed uint64) fuzz.Case {
-	return generate.StoreRequests(&generate.Profiles[len(generate.Profiles)-1], generate.NewSource(seed))
+	return storecase.New(&generate.Profiles[len(generate.Profiles)-1], generate.NewSource(seed))
 }
 
 // The cases for the store pass, and make the same runs as their scenarios.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/internal/storecase"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -138,7 +139,7 @@ func (c *Campaign) isDisasterRun(run int) bool {
 // auditEvery is the interval, in runs, at which runs other than those for the store are audited.
 const auditEvery = 61
 
-// isStoreRun reports whether the given run, numbered from 1, comes from generate.StoreRequests. Such runs stay out of
+// isStoreRun reports whether the given run, numbered from 1, comes from storecase.New. Such runs stay out of
 // the corpus, because coverage does not measure what they vary.
 func (c *Campaign) isStoreRun(run int) bool { return run%6 == 3 && c.Bug == "" && c.Core == nil }
 
@@ -159,7 +160,7 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 		return generate.Disaster(c.Profile, rng), nil
 	}
 	if c.isStoreRun(c.Runs + 1) {
-		return generate.StoreRequests(c.Profile, rng), nil
+		return storecase.New(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case

@@ -1,25 +1,42 @@
-package generate
+// Package storecase generates test cases for the store rather than for consensus.
+package storecase
 
 import (
 	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// StoreRequests returns a random test case for the store rather than for consensus. It schedules requests of all kinds
-// with all options, invalid ones too, and watches. Most of these cases have one member and no faults, which is cheap.
-func StoreRequests(p *Profile, rng Source) fuzz.Case {
-	c := Case(p, rng).Config
-	faultsEnd := c.Schedule[len(c.Schedule)-1].At
+const ms = unit.Millisecond
+
+// source is a generate.Source with shorthands for common choices.
+type source generate.Source
+
+func (d source) coinFlip(label string) bool { return d(label, 2) == 1 }
+
+func (d source) oneInThree(label string) bool { return d(label, 3) == 2 }
+
+// millis returns a random duration of whole milliseconds in [minimum, limit].
+func (d source) millis(label string, minimum, limit int) unit.Time {
+	return unit.Time(minimum+d(label, limit-minimum+1)) * ms
+}
+
+// New returns a random test case. It schedules requests of all kinds with all options, invalid ones too, and watches.
+// Most of these cases have one member and no faults, which is cheap.
+func New(p *generate.Profile, random generate.Source) fuzz.Case {
+	c, rng := generate.Case(p, random).Config, source(random)
+	last := c.Schedule[len(c.Schedule)-1]
+	faultsEnd, settle := last.At, last.Action.(action.Settle)
 	removeWorkloads(&c) // their invariants don't survive the deletion of arbitrary keys
 	if rng("faults", 8) > 0 {
 		c.Members, c.Schedule, faultsEnd = []int{1, 1, 1, 3}[rng("members", 4)], nil, 0
-		c.Network.Drop, c.Timing = 0, timings[0]
+		c.Network.Drop, c.Timing = 0, raftsim.DefaultConfig(1).Timing
 	}
 	c.StepBudget = []int{0, 1 + rng("step budget", 4), 1 + rng("step budget", 64)}[rng("budget", 3)]
 	c.Timing.MinTTL = choose[kv.TTL](rng, "min ttl", 0, 0, 1, 2)
@@ -33,8 +50,8 @@ func StoreRequests(p *Profile, rng Source) fuzz.Case {
 	}
 	end := max(faultsEnd, scheduleRequests(&c, g)+ms)
 	fuzz.SortByTime(c.Schedule)
-	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: action.Settle{Within: settleLimit}})
-	return fuzz.Case{Config: c, Length: end + settleLimit, Audit: true}
+	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: settle})
+	return fuzz.Case{Config: c, Length: end + settle.Within, Audit: true}
 }
 
 // removeWorkloads removes all clients that are not manual from c, the actions that refer to them, and the final

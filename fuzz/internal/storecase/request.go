@@ -1,4 +1,4 @@
-package generate
+package storecase
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 
 // requestGenerator generates a sequence of requests without seeing the responses.
 type requestGenerator struct {
-	rng         Source
+	rng         source
 	numRequests int
 	// kinds lists the generators that this run uses. Some are repeated to give them more weight.
 	kinds []func() kv.Request
@@ -31,7 +31,7 @@ var someKeys = []string{
 	"-d", "#", "it's", `"\`, "é\n",
 }
 
-func newRequestGenerator(rng Source) *requestGenerator {
+func newRequestGenerator(rng source) *requestGenerator {
 	g := &requestGenerator{rng: rng, numRequests: 4 + rng("requests", 16<<rng("more requests", 4)), revision: 1}
 	g.keys = someKeys[:2+rng("keys", len(someKeys)-1)]
 	g.kinds = []func() kv.Request{g.put, g.put, g.put}
@@ -59,7 +59,7 @@ func newRequestGenerator(rng Source) *requestGenerator {
 	return g
 }
 
-func choose[T any](rng Source, label string, options ...T) T {
+func choose[T any](rng source, label string, options ...T) T {
 	return options[rng(label, len(options))]
 }
 
