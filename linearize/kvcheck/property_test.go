@@ -115,6 +115,14 @@ func compareWithBruteForce(t kvtest.TB, choose kvtest.Chooser, f kvtest.Fault) b
 	if v.Result != want {
 		t.Fatalf("brute force says %v, the check %v\n%s", want, v, kvtest.Format(h))
 	}
+	if countUnknownWrites(h) > 1 && !h.LacksRevisions() { // Check itself falls back only after a long search
+		c := &checker{verdict: new(linearize.Verdict), replayPlan: newReplayPlan(h, new(linearize.Verdict))}
+		if c.checkRevisions() == nil && c.findGaps(0) == nil {
+			if c.runFallback(linearize.DefaultSteps(len(h))); c.verdict.Result != want {
+				t.Fatalf("brute force says %v, the fallback %v\n%s", want, c.verdict, kvtest.Format(h))
+			}
+		}
+	}
 	if v.Result == linearize.Violation && (v.Reason == "" || len(v.Conflict) == 0) {
 		t.Fatalf("a violation without a reason: %+v", v)
 	}

@@ -65,8 +65,9 @@ func readSource(patterns []string) (*source, error) {
 	return s, nil
 }
 
-// unmutatedFile matches the files that only format text or assert. A weaker assertion needs a second bug to matter.
-var unmutatedFile = regexp.MustCompile(`^kv/format\.go$|/(describe|invariant)\.go$`)
+// unmutatedFile matches the files that only format text, help tests or assert. A weaker assertion needs a second bug to
+// matter.
+var unmutatedFile = regexp.MustCompile(`^kv/format\.go$|/kvtest/|/(describe|invariant)\.go$`)
 
 // sample returns up to n mutants that compile and that include accepts. The seed decides which.
 func (s *source) sample(seed uint64, n int, include func(*mutant) bool) (list []*mutant) {

@@ -2,6 +2,7 @@ package soundness
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -33,6 +34,9 @@ type falsification struct {
 }
 
 const linearizability = linearize.PropertyLinearizability
+
+// onlySuspected stands for a log that contradicts the history, although no response shows that yet.
+const onlySuspected linearize.PropertyName = "Incremental"
 
 // far is larger than any revision, version, count or TTL of a run.
 const far = 1000
@@ -252,6 +256,19 @@ func falsifyEntry(r *record, i int) (list []falsification) {
 	add("log truncated", guarantee.Durability, func(r *record) { r.Applied = r.Applied[:k] })
 	add("entry lost", guarantee.Durability, func(r *record) { r.Applied = slices.Delete(r.Applied, k, k+1) })
 	add("entry replaced", guarantee.Durability, func(r *record) { r.Applied[k].Request = kv.PutRequest{Key: "?"} })
+	if put, ok := r.History[i].Request.(kv.PutRequest); ok && k == len(r.Applied)-1 {
+		again := linearize.AppliedEntry{Index: far, Op: i, Request: put, Changed: true}
+		extend := func(name string, a linearize.AppliedEntry, at int64) {
+			add(name, onlySuspected, func(r *record) {
+				r.Applied, r.appliedAt = append(r.Applied, a), maps.Clone(r.appliedAt)
+				r.appliedAt[a.Index] = at
+			})
+		}
+		extend("applied twice", again, r.appliedAt[r.Applied[k].Index])
+		extend("applied again after its return", again, r.History[i].Return+1)
+		again.Op = -1
+		extend("entry that nobody requested", again, r.History[i].Return+1)
+	}
 	if len(r.History) > 1 {
 		add("entry of another", guarantee.Durability, func(r *record) { r.Applied[k].Op = 1 - min(i, 1) })
 	}

@@ -2,6 +2,7 @@ package soundness
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -98,6 +99,17 @@ func (r *record) swap(i, j int) {
 	}
 }
 
+// withTimeouts returns a copy in which some responses, other than that of operation keep, are lost. It stays valid.
+func (r *record) withTimeouts(rng *rand.Rand, keep int) *record {
+	c := r.clone()
+	for i := range c.History {
+		if op := &c.History[i]; i != keep && op.Outcome == linearize.Completed && rng.IntN(6) == 0 {
+			op.Outcome, op.Response = linearize.Unknown, nil
+		}
+	}
+	return c
+}
+
 // events returns the events that the watches have received.
 func (r *record) events() (events []kv.Event) {
 	for _, w := range r.Watches {
@@ -108,12 +120,15 @@ func (r *record) events() (events []kv.Event) {
 	return events
 }
 
+// maxSteps keeps the rare hard search short.
+const maxSteps = 5000
+
 const withHints = "Check with the log and the watches"
 
 // linearizability returns the verdicts of all ways to run kvcheck on a history with revisions.
 func (r *record) linearizability() map[string]linearize.Verdict {
 	h := r.History
-	stream := kvcheck.NewStream(linearize.Options{})
+	stream := kvcheck.NewStream(linearize.Options{Steps: maxSteps})
 	var err error
 	for _, op := range slices.SortedStableFunc(slices.Values(h), func(a, b linearize.Operation) int {
 		return cmp.Compare(a.Call, b.Call)
@@ -123,8 +138,8 @@ func (r *record) linearizability() map[string]linearize.Verdict {
 		}
 	}
 	verdicts := map[string]linearize.Verdict{
-		"Check":   kvcheck.Check(h, linearize.Options{}),
-		withHints: kvcheck.Check(h, linearize.Options{Applied: r.Applied, WatchEvents: r.events()}),
+		"Check":   kvcheck.Check(h, linearize.Options{Steps: maxSteps}),
+		withHints: kvcheck.Check(h, linearize.Options{Steps: maxSteps, Applied: r.Applied, WatchEvents: r.events()}),
 		"Stream":  {Err: err},
 	}
 	if err == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -42,6 +43,7 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 		w := simulate(t, seed)
 		whole := recordUntil(w, w.Record().LogicalTime()+1)
 		x.expectValid(seed, whole)
+		x.expectNoVerdictWithoutLog(seed, whole)
 		seen := map[string]bool{}
 		for i, op := range whole.History {
 			if op.Outcome != linearize.Completed {
@@ -52,8 +54,12 @@ func TestFalsifiedRecordsAreRejected(t *testing.T) {
 				at, seen[kind] = first, true
 			}
 			prefix := recordUntil(w, op.Return/tick)
+			other := whole
+			if i%2 == 1 {
+				prefix, other = prefix.withTimeouts(x.rng, i), whole.withTimeouts(x.rng, i)
+			}
 			x.expectValid(seed, prefix)
-			x.falsifyOperation(seed, whole, i, at)
+			x.falsifyOperation(seed, other, i, at)
 			x.falsifyOperation(seed, prefix, i, last)
 		}
 		x.falsifyWatches(seed, whole)
@@ -78,9 +84,24 @@ func (x *tester) expectValid(seed uint64, r *record) {
 		if v.Result == linearize.Violation || v.Result != linearize.Linearizable && how == withHints {
 			x.Fatalf("seed %d: %s says %v:\n%s", seed, how, v, kvtest.Format(r.History))
 		}
+		if how == withHints && strings.Contains(v.Rationale, "a search chose") {
+			x.Fatalf("seed %d: the log was not enough: %s\n%s", seed, v.Rationale, kvtest.Format(r.History))
+		}
 	}
 	if p, suspicion := linearize.FirstViolated(guarantee.Check(&r.Record)), r.suspicion(); p != nil || suspicion != "" {
 		x.Fatalf("seed %d: %v, suspicion %q:\n%s", seed, p, suspicion, kvtest.Format(r.History))
+	}
+}
+
+// expectNoVerdictWithoutLog checks that a missing log violates nothing, and is no pass for what can't be checked then.
+func (x *tester) expectNoVerdictWithoutLog(seed uint64, r *record) {
+	r = r.clone()
+	r.Applied = nil
+	for _, p := range guarantee.Check(&r.Record) {
+		needsLog := p.Name != guarantee.Compaction && p.Name != guarantee.ExplicitRevisions
+		if p.Result == linearize.Violated || p.Result == linearize.Holds && needsLog {
+			x.Fatalf("seed %d, without the log: %v", seed, p)
+		}
 	}
 }
 
@@ -149,7 +170,7 @@ func (r *record) check(f *falsification) (rejected bool, mistake string) {
 	}
 	if f.violates == linearizability {
 		rejected, mistake = r.checkLinearizability(f.certainty == invalid || f.certainty == contradictsLog && r.showsLog())
-	} else {
+	} else if f.violates != onlySuspected {
 		results := guarantee.Check(&r.Record)
 		p := results[slices.IndexFunc(results, func(p linearize.Property) bool { return p.Name == f.violates })]
 		if rejected = p.Result == linearize.Violated; !rejected && f.certainty != maybeValid {
@@ -168,7 +189,7 @@ func (r *record) check(f *falsification) (rejected bool, mistake string) {
 func (r *record) checkLinearizability(isInvalid bool) (rejected bool, mistake string) {
 	want := linearize.Violation
 	if !isInvalid {
-		want = crosscheck.ForStore(r.History).Check(linearize.Options{Steps: 5000}).Result
+		want = crosscheck.ForStore(r.History).Check(linearize.Options{Steps: maxSteps}).Result
 	}
 	for how, v := range r.linearizability() {
 		if how == withHints && v.Result == linearize.Violation {
