@@ -66,6 +66,7 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 			want = linearize.Linearizable
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+		verifyFallback(t, h, want)
 		v := Check(h, linearize.Options{})
 		if v.Result != want && v.Result != linearize.Undecided || !corrupt && v.Result != linearize.Linearizable {
 			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
