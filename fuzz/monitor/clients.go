@@ -47,7 +47,8 @@ type submission struct {
 	// index, if decided, is what must be applied before the response.
 	index   raft.Index
 	decided bool
-	// refusal is Raft's, or nil. unknown is set if an installed snapshot may contain the proposal.
+	// refusal is Raft's, or nil. unknown is set if an installed snapshot may contain the proposal, or if any
+	// leader will complete it because its joint configuration is committed.
 	refusal *raft.Refusal
 	unknown bool
 }
@@ -87,7 +88,11 @@ func (m *monitor) recordForClients() {
 		s.index, s.decided = x.Index, true
 	}
 	for i := range m.out.Committed {
-		if e := &m.out.Committed[i]; e.Request.Member == m.ID() && !isJoint(e) {
+		switch e := &m.out.Committed[i]; {
+		case e.Request.Member != m.ID():
+		case isJoint(e):
+			c.find(e.Request).unknown = true
+		default:
 			s := c.find(e.Request)
 			s.index, s.decided = e.Index, true
 		}

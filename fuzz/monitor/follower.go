@@ -189,13 +189,16 @@ func (m *monitor) checkCompaction() {
 		if f == nil { // the member has stepped down in this step
 			return
 		}
-		reached := max(s.Match, f.snapshot.Last.Index)
+		reached := s.Match
+		if s.State == snapshotting {
+			reached = max(reached, f.snapshot.Last.Index)
+		}
 		if f.snapshot.Last.Index > 0 || m.lead.forwarders[f.id] > 0 {
 			low = min(low, max(s.Match, in.Index-min(in.Index, raft.Index(c.MaxKeepEntries))))
 		}
 		if (s.State == snapshotting || m.lead.forwarders[f.id] > 0) && m.isResponsive(f) &&
 			reached+raft.Index(c.MaxKeepEntries) >= in.Index {
-			high = min(high, reached)
+			high = min(high, max(s.Match, f.snapshot.Last.Index))
 		}
 	}
 	if low, high = max(low+1, b.First), max(high+1, b.First); a.First < low || a.First > high {
