@@ -134,6 +134,7 @@ func (d *disturber) randomRequest(w *raftsim.World) kv.Request {
 		kv.CompactRequest{Revision: w.CommittedStore().Revision()},
 		kv.LeaseGrantRequest{TTL: 1},
 		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
+		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
 	}
 	return list[d.choose(len(list))]
 }
