@@ -191,8 +191,5 @@ func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",
 			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), leaderLast)
 	}
-	if n.State().Lost != (raft.Position{}) {
-		return raft.Name(h.id) + " has not recovered its lost entries"
-	}
-	return ""
+	return w.safety.WhyNotRecovered(h.id, n)
 }
