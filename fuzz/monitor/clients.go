@@ -15,7 +15,7 @@ type clients struct {
 	// waiting lists the requests that wait for a leader, and submitted those that were passed to Raft.
 	waiting   []waitingRequest
 	submitted []submission
-	// queries lists the followers' requests for a hash that Raft has confirmed, and the replica has not answered.
+	// queries lists the followers' queries that Raft has confirmed, and the replica has not answered.
 	queries []raft.ReadReady
 	// leader and wasLearner describe the member after the replica's last step.
 	leader     raft.ID
@@ -81,7 +81,7 @@ func (m *monitor) recordForClients() {
 		c.find(x.Request).refusal = &x
 	}
 	for _, x := range m.out.Reads {
-		if isHashQuery(x.Query) {
+		if x.Query != "" {
 			c.queries = append(c.queries, x)
 		}
 		s := c.find(x.Request)
@@ -151,7 +151,7 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 	}
 	if c.changed || appliedTerm > 0 || len(e.Replies) > 0 {
 		c.submitted = slices.DeleteFunc(c.submitted, func(s submission) bool {
-			return replies.settle(&s, r.Applied(), appliedTerm)
+			return replies.settle(&s, r, appliedTerm)
 		})
 	}
 	c.changed = false
@@ -199,14 +199,27 @@ func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.R
 	return nil
 }
 
-// checkQueries checks that a leader answers a request for its hash once it has applied the read index.
+// checkQueries checks that a leader answers the query of a follower once it has applied the read index.
 func (m *monitor) checkQueries(r *replica.Replica) {
 	c := &m.clients
+	if m.after.Role != raft.Leader {
+		c.queries = nil
+	}
 	for _, q := range c.queries {
-		if q.Index <= r.Applied() {
-			m.fail(requests, "does not answer a request for its hash")
+		if q.Index > r.Applied() {
+			continue
+		}
+		if request, _ := kv.DecodeRequestString(q.Query); !mayAwaitRevocation(r, request) {
+			m.fail(requests, "does not answer the query of %s", raft.Name(q.Request.Member))
 		}
 	}
+}
+
+// mayAwaitRevocation reports whether request is a keep-alive of a lease that exists. If that has expired, the response
+// waits until it is revoked.
+func mayAwaitRevocation(r *replica.Replica, request kv.Request) bool {
+	x, ok := request.(kv.LeaseKeepAliveRequest)
+	return ok && r.Machine().Leases().Granted(x.ID)
 }
 
 // timeoutError returns etcd's error for a request that finds no leader.
@@ -258,26 +271,28 @@ func (r *responses) expectResult(ticket uint64) replica.Reply {
 	if !ok {
 		r.m.fail(requests, "does not respond to a request that is complete")
 	}
-	if errors.Is(x.Err, kv.ErrLeaderChanged) {
-		r.m.fail(requests, "refuses a request that is complete")
+	if errors.Is(x.Err, kv.ErrLeaderChanged) || errors.Is(x.Err, kv.ErrMalformed) {
+		r.m.fail(requests, "refuses a request that is complete: %v", x.Err)
 	}
 	return x
 }
 
 // settle checks the response to s if one is due, and reports whether s has ended. appliedTerm is the term of the last
 // entry that the step has applied, or 0.
-func (r *responses) settle(s *submission, applied raft.Index, appliedTerm raft.Term) bool {
-	_, isKeepAlive := s.request.(kv.LeaseKeepAliveRequest)
-	switch complete := s.decided && s.index <= applied; {
+func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm raft.Term) bool {
+	isAnswered := func(x replica.Reply) bool { return x.Ticket == s.ticket }
+	switch complete := s.decided && s.index <= member.Applied(); {
 	case s.refusal != nil && s.refusal.Reason == raft.NotLeader:
 		r.expectError(s.ticket, &replica.NotLeaderError{Leader: s.refusal.Leader})
 	case s.refusal != nil:
 		r.expectError(s.ticket, refusalErrors[s.refusal.Reason])
-	case complete && isKeepAlive: // that of an expired lease waits for the revocation
-		_, ok := r.take(s.ticket)
-		return ok
+	case complete && mayAwaitRevocation(member, s.request) && !slices.ContainsFunc(r.rest, isAnswered):
+		return false
 	case complete && s.isRead:
-		r.expectResult(s.ticket)
+		var notLeader *replica.NotLeaderError
+		if err := r.expectResult(s.ticket).Err; errors.As(err, &notLeader) || errors.Is(err, kv.ErrNoLeader) {
+			expect(r.m, requests, "whether it leads when it refuses a read", r.m.after.Role == raft.Leader, false)
+		}
 	case complete && s.request == nil: // a later leader may have completed the membership change
 		_, ok := r.take(s.ticket)
 		expect(r.m, requests, "whether to respond to a membership change", ok || s.unknown, true)
