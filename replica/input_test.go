@@ -183,3 +183,65 @@ func TestSnapshotMustMatchItsName(t *testing.T) {
 		}
 	}
 }
+
+// recorder is a monitor and a core that counts its calls, and reports a violation in each step of Raft.
+type recorder struct {
+	*raft.Node
+	raftSteps int
+	inputs    []replica.Input
+}
+
+func (x *recorder) Step(now time.Duration, in raft.Input) *raft.Output {
+	x.raftSteps++
+	out := x.Node.Step(now, in)
+	out.Violation = &raft.Violation{Detail: "recorded"}
+	return out
+}
+
+func (x *recorder) Stepped(_ *replica.Replica, _ time.Duration, in replica.Input, _ *replica.Effects) {
+	x.inputs = append(x.inputs, in)
+}
+
+func TestMonitorSeesSteps(t *testing.T) {
+	x := &recorder{}
+	s := newSingle(t, func(c *replica.Config) {
+		c.Raft.CheckInvariants = true
+		c.Monitor = func(_ replica.Config, n *raft.Node) replica.Monitor { x.Node = n; return x }
+	})
+	x.inputs, x.raftSteps = nil, 0
+	request := replica.Request{Ticket: 1, Request: getX()}
+	if v := s.Step(0, request).Violation; v == nil || v.Error() != "recorded" {
+		t.Errorf("the violation is %v", v)
+	}
+	s.Clone().Step(0, request)
+	if x.raftSteps != 1 || !reflect.DeepEqual(x.inputs, []replica.Input{request}) {
+		t.Errorf("the monitor has seen %d steps of Raft and the inputs %v", x.raftSteps, x.inputs)
+	}
+}
+
+func TestCustomCore(t *testing.T) {
+	x := &recorder{}
+	s := newSingle(t, func(c *replica.Config) {
+		c.Core = func(c raft.Config, b raft.Base, tail []raft.Record, i raft.Incarnation) (_ replica.Core, err error) {
+			x.Node, err = raft.Restore(c, b, tail, i)
+			return x, err
+		}
+	})
+	if s.grant(7) != 7 || x.raftSteps == 0 || s.Clone() != nil {
+		t.Errorf("the core has taken %d steps, the grant has failed, or there is a clone", x.raftSteps)
+	}
+}
+
+// A clone from before the first step writes the records of the start too.
+func TestCloneBeforeFirstStep(t *testing.T) {
+	config := replica.DefaultConfig(1, 1)
+	config.FirstStart = true
+	r, _, err := replica.Open(config, replica.DiskContents{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, want := r.Clone().Step(0, replica.Wake{}).Write, r.Step(0, replica.Wake{}).Write
+	if len(want) == 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("the clone writes %v, the original %v", got, want)
+	}
+}

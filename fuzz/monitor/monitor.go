@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -43,6 +44,8 @@ type monitor struct {
 	background background
 	// received counts the messages from other members.
 	received int
+	// rng chooses when and how to probe.
+	rng mix.Hash
 
 	// violation is the first failed check. The monitor's account may be wrong afterwards, so it checks no more.
 	violation *raft.Violation
@@ -95,6 +98,7 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	m.checkCompaction()
 	m.recordForClients()
 	m.recordBackground()
+	m.probe()
 	return m.out
 }
 
