@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,9 @@ import (
 
 // maxSteps is far more steps than any backlog of a replay needs.
 const maxSteps = 1_000_000
+
+// unlimited is the size of a buffer that no replay fills.
+const unlimited = 1<<31 - 1
 
 // padding makes values and keys long without copying them.
 var padding = strings.Repeat("x", watch.FragmentBytes/2)
@@ -64,6 +68,9 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	config.Budget = a.limit(64)
 	config.Watch.MaxWatchers = [...]int{0, 0, 1 + a.choose(30), 1000 + a.choose(2000)}[a.choose(4)]
 	config.Watch.Buffer, config.Watch.TotalBuffer = a.limit(4000*scale*pause), a.limit(8000*scale*pause)
+	if a.oneIn(4) {
+		config.Watch.Buffer, config.Watch.TotalBuffer = unlimited, unlimited
+	}
 	a.setting = fmt.Sprintf(" (budget %d, watch buffer %d, in total %d)",
 		config.Budget, config.Watch.Buffer, config.Watch.TotalBuffer)
 	x.config = config
@@ -167,6 +174,8 @@ func (m *member) act() {
 		}
 	case n < 28:
 		m.grant(c, 1+m.choose(8))
+	case n == 28:
+		m.settle(false)
 	case n < 42:
 		for range 1 + m.choose(8) {
 			m.machine.Work()
@@ -197,6 +206,9 @@ func (m *member) catchUp() {
 	if m.isBehind {
 		m.machine.Adopt(m.leader.CloneState())
 		m.isBehind = false
+		for _, c := range m.clients {
+			c.setUpToDate(false)
+		}
 	}
 }
 
@@ -217,14 +229,34 @@ func (m *member) flush() (n int) {
 			m.failf("stream %d gets the response %v, although it is closed or has no credit", id, r)
 		}
 		n++
-		m.clients[i].credit--
+		m.send(m.clients[i], r)
 		m.receive(m.clients[i], r)
 	})
 	return n
 }
 
+// send checks that the response r respects the limit on unacknowledged bytes, and charges it to c.
+func (m *member) send(c *client, r watch.Response) {
+	total := 0
+	for _, other := range m.clients {
+		total += other.unacknowledged
+	}
+	if total > cmp.Or(m.config.Watch.TotalBuffer, watch.DefaultTotalBuffer)/2 {
+		limit := cmp.Or(m.config.Watch.Buffer, watch.DefaultBuffer) / scarceDivisor
+		if len(c.inFlight) > 0 || len(c.fragments) == 0 && !endsInTime(r.Events, limit) {
+			m.failf("%d bytes are unacknowledged, but stream %d gets a second or a long response", total, c.stream)
+		}
+	}
+	size := eventsSize(r.Events)
+	if !r.Fragment {
+		size += eventOverhead
+	}
+	c.credit, c.inFlight, c.unacknowledged = c.credit-1, append(c.inFlight, size), c.unacknowledged+size
+}
+
 func (m *member) grant(c *client, n int) {
 	c.credit += n
+	c.acknowledge(n)
 	m.hub().Stream(c.stream).Grant(n)
 }
 
@@ -238,6 +270,8 @@ func (m *member) drain(c *client) (responses []watch.Response) {
 		}
 	}
 	m.checkComplete(c)
+	c.acknowledge(len(c.inFlight))
+	c.setUpToDate(true)
 	return responses
 }
 

@@ -14,6 +14,7 @@ const (
 	eventOverhead      = 128
 	maxBatchRevisions  = 1000
 	spanBytesPerWeight = 256
+	scarceDivisor      = 256
 )
 
 // client knows which responses a stream owes it.
@@ -22,6 +23,9 @@ type client struct {
 	id     watch.ClientID
 	// credit is how many more responses the client has allowed. It tops that up to window once it reads promptly.
 	credit, window int
+	// inFlight lists the sizes of the responses that the client has not acknowledged, and unacknowledged is their sum.
+	inFlight       []int
+	unacknowledged int
 	// weights holds the weight of each watcher according to the requests, and nextID is the next ID to assign.
 	weights map[watch.ID]int
 	nextID  watch.ID
@@ -44,6 +48,8 @@ type watcher struct {
 	// next is the first revision that the watcher has not received.
 	next        kv.Revision
 	isCompacted bool
+	// isUpToDate is set if only a full buffer can make the watcher lag.
+	isUpToDate bool
 }
 
 func (m *member) open() *client {
@@ -63,8 +69,27 @@ func (c *client) clone() *client {
 	twin := *c
 	twin.weights, twin.controls = maps.Clone(c.weights), slices.Clone(c.controls)
 	twin.watchers, twin.fragments = slices.Clone(c.watchers), slices.Clone(c.fragments)
+	twin.inFlight = slices.Clone(c.inFlight)
 	return &twin
 }
+
+func (c *client) acknowledge(n int) {
+	for ; n > 0 && len(c.inFlight) > 0; n-- {
+		c.unacknowledged, c.inFlight = c.unacknowledged-c.inFlight[0], c.inFlight[1:]
+	}
+}
+
+func (c *client) setUpToDate(isUpToDate bool) {
+	for i := range c.watchers {
+		c.watchers[i].isUpToDate = isUpToDate
+	}
+	for i := range c.controls {
+		c.controls[i].watcher.isUpToDate = isUpToDate
+	}
+}
+
+// mayLag reports whether w has a reason to read its events from history.
+func (m *member) mayLag(w *watcher) bool { return !w.isUpToDate || m.config.Watch.Buffer != unlimited }
 
 // create requests a random watcher.
 func (m *member) create(c *client) {
@@ -107,7 +132,8 @@ func (m *member) expectCreation(c *client, r watch.CreateRequest) control {
 		r.ID, isTaken = c.nextID, c.weights[c.nextID] > 0
 	}
 	response.ID, c.weights[r.ID] = r.ID, weight
-	return control{response, watcher{CreateRequest: r, next: cmp.Or(r.Start, m.revision()+1)}}
+	next := cmp.Or(r.Start, m.revision()+1)
+	return control{response, watcher{CreateRequest: r, next: next, isUpToDate: next > m.revision()}}
 }
 
 func (m *member) refusal(c *client, r watch.CreateRequest, weight int) error {
@@ -170,7 +196,8 @@ func (m *member) receive(c *client, r watch.Response) {
 		m.failf("the response %v is for a watcher that does not exist or was canceled", r)
 	case r.CompactRevision != 0:
 		w := &c.watchers[i]
-		if !r.Canceled || r.CompactRevision > m.machine.Store().Compacted() || w.next >= r.CompactRevision {
+		if !r.Canceled || r.CompactRevision > m.machine.Store().Compacted() || w.next >= r.CompactRevision ||
+			!m.mayLag(w) {
 			m.failf("a watcher at revision %d gets %v", w.next, r)
 		}
 		w.isCompacted = true
@@ -219,7 +246,7 @@ func (m *member) joinFragments(w *watcher, parts []watch.Response) watch.Respons
 // receiveEvents checks that r has the next events of w, in whole revisions, and is not too long.
 func (m *member) receiveEvents(w *watcher, r watch.Response) {
 	last := r.Events[len(r.Events)-1].KV.ModRevision
-	if r.Revision < last || r.Revision > m.revision() {
+	if r.Revision < last || r.Revision > m.revision() || !m.mayLag(w) && r.Revision != r.Events[0].KV.ModRevision {
 		m.failf("at revision %d, a response of revision %d has events of %d", m.revision(), r.Revision, last)
 	}
 	want, rest := m.eventsFor(w, last), r.Events
@@ -234,14 +261,20 @@ func (m *member) receiveEvents(w *watcher, r watch.Response) {
 		m.failf("watcher %d at revision %d gets %.300v, of which %d events are not due", w.ID, w.next, r, len(rest))
 	}
 	w.next = last + 1
-	n := slices.IndexFunc(r.Events, func(e kv.Event) bool { return e.KV.ModRevision == last })
-	revisions := slices.CompactFunc(slices.Clone(r.Events), func(a, b kv.Event) bool {
-		return a.KV.ModRevision == b.KV.ModRevision
-	})
-	size, limit := eventOverhead+eventsSize(r.Events[:n]), cmp.Or(m.config.Watch.Buffer, watch.DefaultBuffer)
-	if n > 0 && size >= limit || len(revisions) > maxBatchRevisions {
-		m.failf("a response has %d revisions, and %d bytes before the last one", len(revisions), size)
+	if !endsInTime(r.Events, cmp.Or(m.config.Watch.Buffer, watch.DefaultBuffer)) {
+		m.failf("a response with %d events of %d bytes is too long", len(r.Events), eventsSize(r.Events))
 	}
+}
+
+// endsInTime reports whether a response ends at the first revision that reaches maxSize or the limit on revisions.
+func endsInTime(events []kv.Event, maxSize int) bool {
+	revisions, lastStart := 1, 0
+	for i := 1; i < len(events); i++ {
+		if events[i].KV.ModRevision != events[i-1].KV.ModRevision {
+			revisions, lastStart = revisions+1, i
+		}
+	}
+	return revisions == 1 || revisions <= maxBatchRevisions && eventOverhead+eventsSize(events[:lastStart]) < maxSize
 }
 
 // isSameEvent compares two events. A compaction may have taken the previous pair.
