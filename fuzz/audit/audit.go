@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -29,7 +30,7 @@ func Check(w *raftsim.World) *linearize.Property {
 	if c.Benign { // its scenario has no seed
 		c.Seed = 0
 	}
-	err := checkMembers(w)
+	err := cmp.Or(checkMembers(w), checkSilence(w))
 	if err == nil {
 		err = replay(c.Seed, requests, machine.DefaultConfig(1))
 	}

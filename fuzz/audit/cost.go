@@ -196,3 +196,32 @@ func (x *machineReplay) checkFinisher(unfinished, response kv.Response, numDefer
 		x.wantError("refusing a deferred read", err, errRefused)
 	}
 }
+
+// checkReclaiming compacts a clone of the idle store s, and checks that freeing the memory takes one unit of budget
+// for each change since the last compaction.
+func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
+	changes := 0
+	for c := range s.Versions() {
+		if c.ModRevision >= s.Compacted() {
+			changes++
+		}
+	}
+	if changes < 2 || s.Compacted() == s.Revision() {
+		return
+	}
+	s = s.Clone()
+	budget := mvcc.Budget(changes - x.choose(2))
+	isShort := int(budget) < changes
+	_, err := s.ExecuteValid(kv.CompactRequest{Revision: s.Revision()}, nil, &budget)
+	x.noError("a compaction", err)
+	if s.Reclaim(changes - 1); s.Reclaiming() != isShort {
+		x.failf("compacting %d changes is not limited by the budget, or deferred although it fits", changes)
+	}
+	if x.oneIn(2) {
+		s.Reclaim(1)
+	} else { // writes pay for it, so that it catches up with them
+		_, err = s.Apply(kv.PutRequest{Key: "k"})
+		x.noError("a put", err)
+	}
+	equal(x.auditor, "that the store is reclaiming after enough work", s.Reclaiming(), false)
+}

@@ -1,6 +1,7 @@
 // Package audit checks the parts of package kv that the clients of a simulated cluster can't observe, or that only a
-// server uses. It checks the invariants of each member's state machine. Then it replays the run's requests on a lone
-// machine, where a step costs microseconds, with limits and interruptions that it derives from the run's seed:
+// server uses. It checks the invariants of each member's state machine, and that no watch has fallen silent. Then it
+// replays the run's requests on a lone machine, where a step costs microseconds, with limits and interruptions that it
+// derives from the run's seed:
 //
 //   - Each request survives its encoding and its text, and a damaged encoding is rejected or means what it says.
 //   - Each response and each error is that of the specification, or of a model of lease deadlines, alarms and the

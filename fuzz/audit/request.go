@@ -6,9 +6,14 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
@@ -26,8 +31,11 @@ func (a *auditor) checkRequest(r kv.Request) {
 	if bound := kv.MaxEncodedSize(r); bound < len(encoding) {
 		a.failf("its encoding has %d bytes, but the upper bound is %d", len(encoding), bound)
 	}
-	if kv.Validate(r) == nil {
+	if invalid := kv.Validate(r); invalid == nil {
 		a.checkLimits(r, len(encoding))
+	} else {
+		_, err := mvcc.New().Apply(r)
+		a.wantError("a store without a machine", err, invalid)
 	}
 	if len(encoding) > maxShortRequest {
 		return
@@ -36,7 +44,7 @@ func (a *auditor) checkRequest(r kv.Request) {
 		a.checkDamagedRequest(a.damage(encoding))
 	}
 	if a.oneIn(4) {
-		a.checkText(r, encoding)
+		a.checkText(r)
 	}
 }
 
@@ -138,12 +146,13 @@ func (a *auditor) checkDamagedRequest(encoding []byte) {
 		a.failf("%x is decoded as %v, which has another encoding", encoding, r)
 	}
 	if x, ok := r.(kv.AlarmRequest); ok && (x.Action > kv.DisarmAlarm || x.Alarm > kv.Corrupt) {
-		a.wantError("an unknown alarm", kv.Validate(r), kv.ErrUnknownAlarm)
+		_, err := machine.New(machine.DefaultConfig(1)).Apply(0, r)
+		a.wantError("an unknown alarm", err, kv.ErrUnknownAlarm)
 	}
 }
 
 // checkText checks that r's keys survive quoting, and that r survives being written as a command if etcdctl has one.
-func (a *auditor) checkText(r kv.Request, encoding []byte) {
+func (a *auditor) checkText(r kv.Request) {
 	hasCommand := kv.Validate(r) == nil
 	for op := range operations(r) {
 		switch op := op.(type) {
@@ -155,18 +164,39 @@ func (a *auditor) checkText(r kv.Request, encoding []byte) {
 					c.Target == kv.TargetValue && c.Number != 0 || c.Target != kv.TargetValue && c.Value != ""
 			})
 		case kv.PutRequest:
-			words, _, err := syntax.Split(kv.Quote(op.Key) + " " + kv.Quote(op.Value))
-			if err != nil || len(words) != 2 || words[0].Text != op.Key || words[1].Text != op.Value {
-				a.failf("%q and %q are quoted as %s and %s", op.Key, op.Value, kv.Quote(op.Key), kv.Quote(op.Value))
-			}
+			a.checkQuote(op.Key)
+			a.checkQuote(op.Value)
 		}
 	}
 	if !hasCommand {
 		return
 	}
-	parsed, err := etcdctl.ParseRequest(kv.Command(r))
-	if err != nil || !bytes.Equal(kv.AppendRequest(nil, parsed), encoding) {
+	if isOperation(r) && a.oneIn(16) { // its escapes must not double with each level
+		const levels = 16
+		maxLength := 4 * levels * (len(kv.Command(r)) + 4*levels)
+		for range levels {
+			r = kv.TxnRequest{Success: []kv.Request{r}}
+		}
+		if n := len(kv.Command(r)); n > maxLength {
+			a.failf("nested %d times, its command has %d bytes", levels, n)
+		}
+	}
+	if parsed, err := etcdctl.ParseRequest(kv.Command(r)); err != nil || !isSameRequest(parsed, r) {
 		a.failf("the command %s is parsed as %v (%v)", kv.Command(r), parsed, err)
+	}
+}
+
+// checkQuote checks that text is quoted as one printable word, and with escapes only if it needs them.
+func (a *auditor) checkQuote(text string) {
+	isPrintable := func(s string) bool {
+		return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) })
+	}
+	quoted := kv.Quote(text)
+	words, _, err := syntax.Split(quoted)
+	if err != nil || len(words) != 1 || words[0].Text != text || !isPrintable(quoted) || quoted[0] == '-' ||
+		(quoted[0] == '"') != (!isPrintable(text) || strings.Contains(text, "'")) ||
+		quoted != text && text != "" && strings.Trim(text, "abc0123/") == "" {
+		a.failf("%q is quoted as %s", text, quoted)
 	}
 }
 

@@ -39,7 +39,13 @@ func (x *machineReplay) checkState() {
 			x.failf("restoring a snapshot, or background work, has changed the state")
 		}
 	}
+	x.checkReclaiming(idle.Store())
 	x.checkRebuild(versions)
+	x.checkDeadlines()
+	x.checkLessorHash()
+	if x.checkQueue(); x.oneIn(200) {
+		x.checkMassExpiry()
+	}
 	x.checkOperatorTools(versions)
 	if len(snapshot) > maxSmallSnapshot {
 		return

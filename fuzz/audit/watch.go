@@ -28,6 +28,8 @@ type watchReplay struct {
 	// events holds the leader's events by revision.
 	events  [][]kv.Event
 	members []*member
+	// maxEvents is the greatest number of events in a revision.
+	maxEvents int
 	// spans lists the keys and ranges that the requests name, for the watchers to choose from.
 	spans []kv.Span
 	// maxBurst limits how many watchers a client creates at once, and maxActive how many it has.
@@ -117,7 +119,7 @@ func spansOf(requests []kv.Request) []kv.Span {
 // inflate gives a put a long value.
 func (x *watchReplay) inflate(r kv.Request) kv.Request {
 	if put, ok := r.(kv.PutRequest); ok && !put.IgnoreValue {
-		put.Value = padding[:len(padding)/(1+x.choose(4))-x.choose(512)]
+		put.Value = padding[:len(padding)/(1+x.choose(2)*x.choose(4))-x.choose(512)]
 		return put
 	}
 	return r
@@ -137,11 +139,12 @@ func (x *watchReplay) write(r kv.Request, pause int) {
 	_, _ = x.leader.Apply(0, r)
 	if s := x.leader.Store(); int(s.Revision()) == len(x.events) {
 		x.events = append(x.events, s.LatestEvents())
+		x.maxEvents = max(x.maxEvents, len(x.events[s.Revision()]))
 	}
 	for _, m := range x.members {
 		if !m.isBehind {
 			budget := m.machine.Budget()
-			_, _ = m.machine.ApplyWithin(0, r, &budget)
+			m.meter(func() { _, _ = m.machine.ApplyWithin(0, r, &budget) })
 		}
 		if x.oneIn(4) { // one step applies several entries
 			continue
@@ -162,6 +165,19 @@ func (m *member) revision() kv.Revision { return m.machine.Store().Revision() }
 
 func (m *member) checkInvariants() { m.noError("the watch hub", watch.CheckInvariants(m.hub())) }
 
+// meter makes a call that reaches the hub, and sometimes checks its work, which takes longer than the call.
+func (m *member) meter(call func()) { m.meterAs(false, call) }
+
+func (m *member) work() { m.meterAs(true, m.machine.Work) }
+
+func (m *member) meterAs(isWork bool, call func()) {
+	if m.oneIn(m.maxActive) {
+		m.noError("the watch hub", watch.CheckWork(m.hub(), isWork, m.maxEvents, call))
+	} else {
+		call()
+	}
+}
+
 // act makes a client or the member do something.
 func (m *member) act() {
 	i := m.choose(len(m.clients))
@@ -178,20 +194,20 @@ func (m *member) act() {
 		m.settle(false)
 	case n < 42:
 		for range 1 + m.choose(8) {
-			m.machine.Work()
+			m.work()
 			m.flush()
 		}
 	case n < 47:
 		m.cancel(c, watch.ID(m.choose(m.maxActive+2)-2))
 	case n < 52:
-		s.RequestProgress()
+		m.meter(s.RequestProgress)
 	case n < 56:
-		s.Tick()
+		m.meter(s.Tick)
 	case n < 58:
 		m.drain(c)
 		m.checkProgressIsSent(c)
 	case n == 58:
-		s.Close()
+		m.meter(s.Close)
 		m.clients[i], m.hasClosed = m.open(), true
 	case n == 59 && len(m.members) == 1:
 		m.members = append(m.members, m.clone())
@@ -204,7 +220,7 @@ func (m *member) act() {
 
 func (m *member) catchUp() {
 	if m.isBehind {
-		m.machine.Adopt(m.leader.CloneState())
+		m.meter(func() { m.machine.Adopt(m.leader.CloneState()) })
 		m.isBehind = false
 		for _, c := range m.clients {
 			c.setUpToDate(false)
@@ -223,7 +239,7 @@ func (m *member) clone() *member {
 
 // flush ends a step, checks its responses, and returns their number.
 func (m *member) flush() (n int) {
-	m.hub().Flush(func(id watch.StreamID, r watch.Response) {
+	send := func(id watch.StreamID, r watch.Response) {
 		i := slices.IndexFunc(m.clients, func(c *client) bool { return c.stream == id })
 		if i < 0 || m.clients[i].credit == 0 {
 			m.failf("stream %d gets the response %v, although it is closed or has no credit", id, r)
@@ -231,7 +247,8 @@ func (m *member) flush() (n int) {
 		n++
 		m.send(m.clients[i], r)
 		m.receive(m.clients[i], r)
-	})
+	}
+	m.meter(func() { m.hub().Flush(send) })
 	return n
 }
 
@@ -288,7 +305,7 @@ func (m *member) settle(reads bool) {
 			}
 		}
 		if m.machine.Busy() {
-			m.machine.Work()
+			m.work()
 		}
 		active = m.flush() > 0 || m.machine.Busy()
 	}

@@ -30,12 +30,14 @@ func CheckInvariants(s *Store) error {
 
 // check checks the invariants in the comment of index.
 func (x *index) check() (err error) {
-	lastKey := ""
+	lastKey, lastLen := "", chunkSize
 	x.tree.Ascend(func(c treeItem) bool {
 		if (lastKey == "") != (c.low == "") || c.low != "" && c.low <= lastKey {
 			err = fmt.Errorf("a chunk begins at %q, after the key %q", c.low, lastKey)
+		} else if max(lastLen, len(c.keys)) < chunkSize/4 {
+			err = fmt.Errorf("neighboring chunks of %d and %d keys are not merged", lastLen, len(c.keys))
 		} else if err = c.check(); err == nil {
-			lastKey = c.keys[len(c.keys)-1]
+			lastKey, lastLen = c.keys[len(c.keys)-1], len(c.keys)
 		}
 		return err == nil
 	})

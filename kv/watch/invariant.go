@@ -10,18 +10,9 @@ import (
 // CheckInvariants recomputes the counters, sizes, lists and trees of h, and returns an error if one differs or exceeds
 // its limit. Call it between two steps. It visits all watchers and responses, so it is meant for tests and the fuzzer.
 func CheckInvariants(h *Hub) error {
-	var streams []*Stream
-	for _, id := range slices.Sorted(maps.Keys(h.streams)) {
-		streams = append(streams, h.streams[id])
-	}
-	for _, s := range h.working.all() {
-		if s.closed { // its watchers count until they have been removed
-			streams = append(streams, s)
-		}
-	}
 	var sums hubCounters
 	clientWeights := map[ClientID]int{}
-	for _, s := range streams {
+	for _, s := range h.allStreams() {
 		weight := sums.weight
 		if err := cmp.Or(s.checkWatchers(&sums), s.checkQueue(), s.checkLists(h)); err != nil {
 			return fmt.Errorf("stream %d: %w", s.id, err)
@@ -53,6 +44,19 @@ func CheckInvariants(h *Hub) error {
 			h.history.Revision(), h.revision, f.begun, f.finished)
 	}
 	return cmp.Or(f.index.check(h), c.waiting.check(h), c.index.check(h), checkFIFO(&h.ready), checkFIFO(&h.working))
+}
+
+// allStreams returns the open streams, and the closed ones that still have watchers.
+func (h *Hub) allStreams() (streams []*Stream) {
+	for _, id := range slices.Sorted(maps.Keys(h.streams)) {
+		streams = append(streams, h.streams[id])
+	}
+	for _, s := range h.working.all() {
+		if s.closed {
+			streams = append(streams, s)
+		}
+	}
+	return streams
 }
 
 // hubCounters holds the numbers that a hub keeps incrementally.
@@ -174,4 +178,39 @@ func (t *tree) check(h *Hub) (err error) {
 	}
 	visit(t.root)
 	return err
+}
+
+// CheckWork runs call, which must be one call of a method of h or of a stream, and returns an error if that did work
+// without paying for it, or deferred work that it could afford. If isWork is set, the method is Hub.Work, which must
+// stay within the budget instead. maxEvents is the greatest number of events in a revision.
+func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
+	hasWork := func() bool { return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy() }
+	var watchers []*watcher
+	var states []state
+	maxWeight, maxQueue := 1, 0
+	for _, s := range h.allStreams() {
+		maxQueue = max(maxQueue, s.queue.len())
+		for w := s.watchers.first(); w != nil; w = s.watchers.after(w) {
+			watchers, states, maxWeight = append(watchers, w), append(states, w.state), max(maxWeight, w.weight())
+		}
+	}
+	before, visits, hadWork := h.budget, h.fanOut.visits, hasWork()
+	call()
+	spent, least := h.budget.spent-before.spent, h.fanOut.visits-visits
+	for i, w := range watchers {
+		if w.state != states[i] {
+			least += int64(2 * w.weight())
+		}
+	}
+	// Work may exceed its budget by one eviction, and by one watcher and one revision for each of its four parts.
+	most := int64(2*h.config.Budget + maxQueue*(1+2*maxWeight) + 4*(2+3*maxWeight+maxEvents))
+	switch {
+	case spent < least:
+		return fmt.Errorf("a call is charged %d units for work of at least %d", spent, least)
+	case isWork && spent > most:
+		return fmt.Errorf("a step does %d units of work, with a budget of %d", spent, h.config.Budget)
+	case !isWork && !hadWork && hasWork() && h.budget.spent < before.limit:
+		return fmt.Errorf("a call defers work, although %d units of its budget are left", before.limit-h.budget.spent)
+	}
+	return nil
 }

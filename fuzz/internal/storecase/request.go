@@ -28,7 +28,7 @@ type requestGenerator struct {
 // someKeys has keys that are neighbors, prefixes of each other, at the ends of the key space, long, or hard to quote.
 var someKeys = []string{
 	"a", "b", "b/1", "b/2", "c", "a\x00", "b0", "\x00", "\xff", "a\xff", "\xff\xff", "b " + strings.Repeat("x", 600),
-	"-d", "#", "it's", `"\`, "é\n",
+	"-d", "#", "it's", `"\`, "é\n", "a b",
 }
 
 func newRequestGenerator(rng source) *requestGenerator {
