@@ -90,7 +90,8 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 		return slices.Contains([]feature{lostSyncs, diskDamage, wipes, clockFaults, paperRules}, f)
 	})
 	c := Case(&within, rng)
-	c.Config.BeyondModel, c.Config.CorruptCheckTime = true, rng.millis("corrupt check", 20, 1000)
+	// A comparison is abandoned when the next one is due, so the interval must leave time for the leader's response.
+	c.Config.BeyondModel, c.Config.CorruptCheckTime = true, rng.millis("corrupt check", 300, 1000)
 	s := extendSchedule(&c, rng)
 	from := s.randomTime(&c)
 	c.Replay(func(w *raftsim.World) {
