@@ -262,3 +262,12 @@ func TestBitmap(t *testing.T) {
 		}
 	})
 }
+
+// A span between two keys visits no chunk, which would count against the budget.
+func TestEmptySpanVisitsNoChunk(t *testing.T) {
+	x := ascending(chunkSize)
+	x.visitChunks(kv.Span{Key: testKey(1), End: testKey(2)}, func(_ *chunk, i, j int) bool {
+		t.Errorf("visited the keys from %d to %d", i, j)
+		return true
+	})
+}
