@@ -26,7 +26,7 @@ func (o Options) restrict(c *raftsim.Config) {
 // for membership changes in a cluster that mixes etcd's Raft with ours.
 func (o Options) tolerates(act action.Action) bool {
 	switch act.(type) {
-	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe:
+	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe, action.RevertDisk:
 		return false
 	case action.Reconfigure:
 		return len(o.Castaway) == 0
