@@ -196,6 +196,7 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
 	x.CrossCheck, x.Clones, x.Audit = s.Best.CrossCheck, s.Best.Clones, s.Best.Audit
+	x.Config.Core = s.Best.Config.Core // the text lacks it
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 
