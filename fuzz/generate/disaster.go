@@ -116,8 +116,11 @@ func (s *scheduleBuilder) corruptValues(w *raftsim.World) bool {
 	}
 	pairs := slices.Collect(w.Store(id).All())
 	s.at = w.Now() + 1
-	for range 1 + s.rng("corrupt values", 3) {
-		s.add(action.CorruptValue{Member: action.Target(id), Key: pairs[s.rng("key", len(pairs))].Key})
+	// The keys differ, because a second flip would repair a value. The member would then save the same snapshot twice,
+	// which the simulated disk does not do atomically.
+	pairs = pairs[s.rng("first key", len(pairs)):]
+	for _, pair := range pairs[:min(len(pairs), 1+s.rng("corrupt values", 3))] {
+		s.add(action.CorruptValue{Member: action.Target(id), Key: pair.Key})
 	}
 	return true
 }
