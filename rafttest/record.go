@@ -98,6 +98,9 @@ func (c *cluster) buildTrace() *trace.Run {
 		Faults:  c.recorder.faults,
 		Finding: c.recorder.finding,
 	}
+	if run.Finding == nil && c.recorder.stream != nil {
+		return run // a worker does not report its events, and formatting them is expensive
+	}
 	for _, t := range c.recorder.events {
 		t.fillFromCall()
 		run.Events = append(run.Events, t.Event)

@@ -118,8 +118,8 @@ func firstRaceFrame(calls string) (f stackFrame, ok bool) {
 	previous := ""
 	for line := range strings.Lines(calls) {
 		if strings.HasPrefix(line, "      ") {
-			if f, ok := parseFrame(previous, line); ok && f.isUserCode() {
-				return f, true
+			if f, ok := stacks.ParseFrame(previous, line); ok && stackFrame(f).isUserCode() {
+				return stackFrame(f), true
 			}
 		}
 		previous = line

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -81,4 +82,9 @@ func TestBusyLoop(t *testing.T) {
 	if !strings.Contains(strings.Join(found.Locations, "\n"), "in (*raft).busy") {
 		t.Errorf("the lines %q don't include the loop", found.Locations)
 	}
+}
+
+func parseFrame(call, location string) (stackFrame, bool) {
+	f, ok := stacks.ParseFrame(call, location)
+	return stackFrame(f), ok
 }

@@ -32,8 +32,3 @@ func parseStacks(text []byte) (all []goroutine) {
 	}
 	return all
 }
-
-func parseFrame(call, location string) (stackFrame, bool) {
-	f, ok := stacks.ParseFrame(call, location)
-	return stackFrame(f), ok
-}
