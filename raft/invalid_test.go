@@ -35,10 +35,18 @@ func TestBoundsOfConfig(t *testing.T) {
 		field          string
 		valid, invalid int64
 	}{
-		{"MaxEntries", 1, 0}, {"MaxMessageBytes", 1, 0}, {"MaxInflight", 1, 0}, {"MaxInflightBytes", 1, 0},
-		{"MaxUncommittedBytes", 1, 0}, {"MaxChunk", 1, 0}, {"KeepEntries", 0, -1}, {"MaxKeepEntries", 0, -1},
-		{"ClockDrift", 0, -1}, {"ClockDrift", 999_999, 1_000_000},
-		{"HeartbeatInterval", 1, 0}, {"HeartbeatInterval", 999_999_999, 1_000_000_000},
+		{"MaxEntries", 1, 0},
+		{"MaxMessageBytes", 1, 0},
+		{"MaxInflight", 1, 0},
+		{"MaxInflightBytes", 1, 0},
+		{"MaxUncommittedBytes", 1, 0},
+		{"MaxChunk", 1, 0},
+		{"KeepEntries", 0, -1},
+		{"MaxKeepEntries", 0, -1},
+		{"ClockDrift", 0, -1},
+		{"ClockDrift", 999_999, 1_000_000},
+		{"HeartbeatInterval", 1, 0},
+		{"HeartbeatInterval", 999_999_999, 1_000_000_000},
 	} {
 		for _, value := range []int64{x.valid, x.invalid} {
 			_, err := restore(func(c *raft.Config, _ *raft.Base) {

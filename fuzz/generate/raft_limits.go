@@ -87,8 +87,10 @@ func addOutage(rng Source, c *fuzz.Case) {
 		}
 	}
 	requests := []kv.Request{
-		kv.PutRequest{Key: "outage", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "outage"}},
-		kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseTimeToLiveRequest{ID: 1},
+		kv.PutRequest{Key: "outage", Value: "1"},
+		kv.RangeRequest{Span: kv.Span{Key: "outage"}},
+		kv.LeaseKeepAliveRequest{ID: 1},
+		kv.LeaseTimeToLiveRequest{ID: 1},
 	}
 	for i, request := range requests {
 		name := fmt.Sprint("patient", i)

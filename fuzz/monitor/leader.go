@@ -149,7 +149,8 @@ func (m *monitor) checkCommit(replied *follower) {
 	b, a := &m.before, &m.after
 	_, written := m.in.(raft.Written)
 	i := max(a.Commit+1, m.lead.firstIndex)
-	if a.MembersAt != b.MembersAt || !(written && a.Durable >= i || replied != nil && replied.match >= i) {
+	reached := written && a.Durable >= i || replied != nil && replied.match >= i
+	if a.MembersAt != b.MembersAt || !reached {
 		return
 	}
 	if isQuorum(&a.Members, func(id raft.ID) bool {

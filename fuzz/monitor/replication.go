@@ -162,7 +162,7 @@ func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Mes
 		f.inflight, f.inflightBytes = append(f.inflight, inflight{last, bytes}), f.inflightBytes+bytes
 	}
 	// An empty heartbeat later in the step allows another probe.
-	f.waiting, f.sentChunk = s.State == probing && !(beat && c.Options.EmptyHeartbeat), false
+	f.waiting, f.sentChunk = s.State == probing && (!beat || !c.Options.EmptyHeartbeat), false
 	return 1
 }
 

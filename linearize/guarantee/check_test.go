@@ -397,6 +397,11 @@ func TestWatchOfCompactedRevision(t *testing.T) {
 		{applied, []kv.Event{deletion}, linearize.Holds},
 		{applied, []kv.Event{put}, linearize.Violated},
 		{applied[:1], []kv.Event{deletion}, linearize.Violated},
+		{[]linearize.AppliedEntry{
+			applied[0],
+			{Index: 2, Revision: 3, Op: -1, Request: kv.PutRequest{Key: "other"}, Changed: true},
+			{Index: 3, Revision: 3, Op: -1, Request: kv.CompactRequest{Revision: 3}},
+		}, []kv.Event{deletion}, linearize.Violated},
 	} {
 		watch := Watch{Name: "w", Span: kv.Span{Key: "k"}, From: 2, Batches: []Batch{{Revision: 2, Events: test.events}}}
 		for _, p := range Check(&Record{Applied: test.applied, Watches: []Watch{watch}}) {

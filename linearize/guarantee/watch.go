@@ -202,8 +202,9 @@ func (w *watchChecker) checkEvent(b *Batch, n int) bool {
 		w.wanted = w.matchingEvents(w.next)
 		got := b.Events[n:min(n+max(1, len(w.wanted)), len(b.Events))]
 		isShort := len(got) < len(w.wanted) && !b.Fragment || got[len(got)-1].KV.ModRevision != r
-		if isShort && w.isCompacted(r-1) {
-			w.wanted = lastChanges(w.wanted)
+		// A later compaction can't have thinned r out for this watch: it would have canceled it.
+		if isShort && slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision == r }) {
+			w.wanted = slices.DeleteFunc(lastChanges(w.allEvents(r)), func(e kv.Event) bool { return !w.matches(&e) })
 		}
 	}
 	wanted := w.wanted
