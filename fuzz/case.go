@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -16,6 +17,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
+
+// FullChecks is false in the browser. The playground searches only for injected bugs, so the compiler can drop what
+// campaigns use only without one: the monitor, the audit, the check of clones, their cases, and the report's counts.
+const FullChecks = runtime.GOOS != "js"
 
 // Case is a test case: all inputs that determine a simulated run.
 type Case struct {
@@ -73,7 +78,9 @@ func Parse(text string) (Case, error) {
 func (c *Case) WithBugApplied() Case {
 	p := *c
 	p.Config = c.Clone().Config
-	p.Config.Monitor = monitor.New
+	if FullChecks {
+		p.Config.Monitor = monitor.New
+	}
 	if b, ok := bugs.Find(c.Bug); ok {
 		b.Apply(&p.Config)
 	}

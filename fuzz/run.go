@@ -158,12 +158,12 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
-	if c.Clones && o.Property == "" {
+	if FullChecks && c.Clones && o.Property == "" {
 		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
 			o.Property, o.Detail, o.Excuse, o.At = ClonesAreIndependent, detail, "", at
 		}
 	}
-	if c.Audit && o.Property == "" {
+	if FullChecks && c.Audit && o.Property == "" {
 		if violated := audit.Check(w); violated != nil {
 			o.Property, o.Detail = string(violated.Name), violated.Reason
 		}

@@ -93,8 +93,12 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.Audit = c.isStoreRun(c.Runs+1) || c.Bug == "" && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	counts := newCounter(a)
-	options := fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
+	var counts *counter
+	if fuzz.FullChecks {
+		counts = newCounter(a)
+		a = counts
+	}
+	options := fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
 	o, err := fuzz.RunWith(&x, options)
 	if err != nil {
 		return nil, err
@@ -112,7 +116,9 @@ func (c *Campaign) Step() (*Finding, error) {
 	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
-	c.recordStatistics(counts, &x, o.At)
+	if fuzz.FullChecks {
+		c.recordStatistics(counts, &x, o.At)
+	}
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}
@@ -156,10 +162,10 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	case isBurstRun(run):
 		return generate.Stress(c.Profile, rng), nil
 	}
-	if c.isDisasterRun(c.Runs + 1) {
+	if fuzz.FullChecks && c.isDisasterRun(c.Runs+1) {
 		return generate.Disaster(c.Profile, rng), nil
 	}
-	if c.isStoreRun(c.Runs + 1) {
+	if fuzz.FullChecks && c.isStoreRun(c.Runs+1) {
 		return storecase.New(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
