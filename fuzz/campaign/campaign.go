@@ -159,7 +159,7 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	switch run := c.Runs + 1; {
 	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil
-	case isBurstRun(run):
+	case fuzz.FullChecks && c.Bug == "" && isBurstRun(run):
 		return generate.Stress(c.Profile, rng), nil
 	}
 	if fuzz.FullChecks && c.isDisasterRun(c.Runs+1) {
