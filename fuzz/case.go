@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -17,10 +16,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
-
-// FullChecks is false in the browser. The playground searches only for injected bugs, so the compiler can drop what
-// campaigns use only without one: the monitor, the audit, the check of clones, their cases, and the report's counts.
-const FullChecks = runtime.GOOS != "js"
 
 // Case is a test case: all inputs that determine a simulated run.
 type Case struct {
