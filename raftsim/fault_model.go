@@ -1,7 +1,6 @@
 package raftsim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -85,7 +84,9 @@ func (w *World) allowBeyondModel(h *host, description string) bool {
 	if !w.config.BeyondModel {
 		return false
 	}
-	w.excuse, w.excusesCluster = cmp.Or(w.excuse, fmt.Sprintf("%s: %s", raft.Name(h.id), description)), true
+	if w.excuse == "" {
+		w.excuse = fmt.Sprintf("%s: %s", raft.Name(h.id), description)
+	}
 	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true
 }

@@ -85,8 +85,7 @@ func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 		return
 	}
 	if c.Offset+uint64(len(c.Data)) == c.Snapshot.Size {
-		snapshot := c.Snapshot // the replica reuses c in its next step
-		w.syncSnapshot(h, &snapshot, doSnapshotReceived)
+		w.syncSnapshot(h, &c.Snapshot, doSnapshotReceived)
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/fuzz/internal/storecase"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -65,9 +64,6 @@ type Campaign struct {
 	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
 	// the user; the caller updates Reported, and the campaign only persists it.
 	Violations, Reported map[string]int
-	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
-	Counts Counts
-	Growth []Sample
 
 	runCoverage fuzz.Coverage
 }
@@ -89,17 +85,9 @@ func (c *Campaign) Step() (*Finding, error) {
 	x, a := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
-	x.Clones = c.Bug == "" && c.Runs%clonesEvery == clonesEvery-1
-	x.Audit = c.isStoreRun(c.Runs+1) || c.Bug == "" && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	var counts *counter
-	if fuzz.FullChecks {
-		counts = newCounter(a)
-		a = counts
-	}
-	options := fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
-	o, err := fuzz.RunWith(&x, options)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop})
 	if err != nil {
 		return nil, err
 	}
@@ -112,12 +100,8 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	isSpecial := isBurstRun(c.Runs) || c.isDisasterRun(c.Runs) || c.isStoreRun(c.Runs)
-	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
+	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
-	}
-	if fuzz.FullChecks {
-		c.recordStatistics(counts, &x, o.At)
 	}
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
@@ -129,25 +113,9 @@ func (c *Campaign) Step() (*Finding, error) {
 	return &Finding{x, o, c.Runs}, err
 }
 
-// clonesEvery is the interval, in runs, at which clones are checked. It is prime, so that all kinds of runs are.
-const clonesEvery = 23
-
-// isBurstRun reports whether the given run, numbered from 1, is from generate.FaultFree or generate.Stress. Such runs
+// isBurstRun reports whether the given run, numbered from 1, is a fault-free burst of concurrent requests. Such runs
 // stay out of the corpus, where their many clients would slow down every mutation.
-func isBurstRun(run int) bool { return run%32 == 0 }
-
-// isDisasterRun reports whether the given run, numbered from 1, comes from generate.Disaster. Such runs stay out of the
-// corpus, where they would pass their excuses on.
-func (c *Campaign) isDisasterRun(run int) bool {
-	return run%16 == 8 && c.Bug == "" && c.Core == nil && c.Profile.HasDisasters()
-}
-
-// auditEvery is the interval, in runs, at which runs other than those for the store are audited.
-const auditEvery = 61
-
-// isStoreRun reports whether the given run, numbered from 1, comes from storecase.New. Such runs stay out of
-// the corpus, because coverage does not measure what they vary.
-func (c *Campaign) isStoreRun(run int) bool { return run%6 == 3 && c.Bug == "" && c.Core == nil }
+func isBurstRun(run int) bool { return run%64 == 0 }
 
 // nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
 // during that run (see generate.Adversary), or nil.
@@ -156,17 +124,8 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	rng := generate.NewSource(h.Sum())
-	switch run := c.Runs + 1; {
-	case run%64 == 0:
+	if isBurstRun(c.Runs + 1) {
 		return generate.FaultFree(c.Profile, rng), nil
-	case fuzz.FullChecks && c.Bug == "" && isBurstRun(run):
-		return generate.Stress(c.Profile, rng), nil
-	}
-	if fuzz.FullChecks && c.isDisasterRun(c.Runs+1) {
-		return generate.Disaster(c.Profile, rng), nil
-	}
-	if fuzz.FullChecks && c.isStoreRun(c.Runs+1) {
-		return storecase.New(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
@@ -223,10 +182,10 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 
 // Load runs x and adds it to the corpus if it passes and reaches new coverage.
 func (c *Campaign) Load(x fuzz.Case) error {
-	x.Bug, x.Audit = c.Bug, false
+	x.Bug = c.Bug
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})
+	o, err := fuzz.Run(&x, &c.runCoverage)
 	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
 		c.addToCorpus(x)
 	}

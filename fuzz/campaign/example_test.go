@@ -3,7 +3,6 @@ package campaign_test
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 )
@@ -17,9 +16,9 @@ func Example() {
 			panic(err)
 		}
 		if finding != nil {
-			fmt.Println("passes without the bug:", fuzz.PassesWithoutBug(&finding.Case))
+			fmt.Println(finding.Outcome.Property)
 			break
 		}
 	}
-	// Output: passes without the bug: true
+	// Output: CommittedIsDurable
 }

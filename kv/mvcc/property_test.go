@@ -114,11 +114,10 @@ func (w world) checkEvents(t *rapid.T) {
 // checkStore checks the store's invariants, and that a snapshot round trip preserves its history, size and hash.
 func checkStore(t rapid.TB, s *Store) {
 	t.Helper()
+	checkIndex(t, &s.index)
 	reclaimed := s.Clone()
 	reclaimed.Reclaim(math.MaxInt)
-	if err := errors.Join(CheckInvariants(s), CheckInvariants(reclaimed)); err != nil {
-		t.Fatalf("%v", err)
-	}
+	checkIndex(t, &reclaimed.index)
 	if !bytes.Equal(save(t, reclaimed), save(t, s)) {
 		t.Fatalf("Reclaim has changed the snapshot")
 	}

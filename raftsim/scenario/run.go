@@ -14,7 +14,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
-	"github.com/castaway-kv/castaway/replica"
 )
 
 // Options configure a run. The zero value selects the defaults.
@@ -25,8 +24,6 @@ type Options struct {
 	AfterStep func(*raftsim.World)
 	// Check configures the linearizability checker.
 	Check linearize.Options
-	// Monitor becomes raftsim.Config.Monitor.
-	Monitor replica.MonitorFunc
 }
 
 // Result holds the final state of a scenario's run, the checkers' verdicts and the outcome of each `expect`.
@@ -80,9 +77,7 @@ type Expectation struct {
 // Run runs a scenario and checks the client history. The run ends early if a cluster property is violated. A failed
 // expectation is not an error: see Result.OK.
 func Run(s *Scenario, options Options) (*Result, error) {
-	config := s.Config()
-	config.Monitor = options.Monitor
-	world, err := raftsim.New(config)
+	world, err := raftsim.New(s.Config())
 	if err != nil {
 		return nil, err
 	}

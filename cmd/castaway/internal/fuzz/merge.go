@@ -28,18 +28,10 @@ func newFuzzMergeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			text := formatTotal(total)
-			if into != "" {
-				report := filepath.Join(into, reportFile)
-				if err := (&campaignReport{total: total}).save(report, into); err != nil {
-					return err
-				}
-				text += "report: " + report + "\n"
-			}
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(total)
 			} else {
-				_, err = fmt.Fprint(cmd.OutOrStdout(), text)
+				_, err = fmt.Fprint(cmd.OutOrStdout(), formatTotal(total))
 			}
 			if err != nil {
 				return cli.Failure(err)
@@ -48,7 +40,7 @@ func newFuzzMergeCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
-	cmd.Flags().StringVar(&into, "into", "", "copy all corpora and findings to this `directory`, and write a report")
+	cmd.Flags().StringVar(&into, "into", "", "also copy all corpora and findings to this `directory`")
 	return cmd
 }
 

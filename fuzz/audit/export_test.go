@@ -1,3 +1,0 @@
-package audit
-
-var Replay = replay
