@@ -195,7 +195,7 @@ func (c *cluster) leadershipClaimed(node *Node, term int) {
 
 // replayStaleRequests periodically redelivers requests of past terms. A correct Raft ignores them.
 func (c *cluster) replayStaleRequests() {
-	sent := map[int]int{}
+	sent := map[int]int{} // each member gets only its three oldest requests, because this repeats until the run ends
 	c.redeliver(func(old *rpcCall) bool {
 		sent[old.to]++
 		return sent[old.to] <= 3 && old.request.Term < c.checker.Term(old.to)

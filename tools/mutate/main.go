@@ -153,10 +153,7 @@ func cached(name string, x *result, compute func(*result) error) error {
 func kill(r *runner, program string, m *mutant, x *result) (err error) {
 	if *limit > 0 {
 		if x.Fuzzer, x.CPU = r.fuzz(program, m.id, *seed, *limit); x.Fuzzer != "" {
-			return r.checkOriginal("the fuzzer", func() (string, error) {
-				failure, _ := r.fuzz(program, "", *seed, *limit)
-				return failure, nil
-			})
+			return r.checkOriginal(program, *seed, *limit)
 		}
 	}
 	if *tests {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -40,8 +41,8 @@ type runner struct {
 	mutants      []*mutant
 	// tests maps a top-level folder to a function that builds its tests once, and returns them.
 	tests map[string]func() ([]testProgram, error)
-	// checked has the names of the checks that have been started without a mutant.
-	checked sync.Map
+	// checked is set once checkOriginal has been called.
+	checked atomic.Bool
 }
 
 // newRunner writes the overlay for mutants into dir, which must be absolute.
@@ -177,15 +178,13 @@ func (r *runner) test(m *mutant) (failure string, err error) {
 	return failure, err
 }
 
-// checkOriginal returns an error if check, which runs what name says without any mutant, fails. Only the first call
-// with each name runs it; the others don't wait for that.
-func (r *runner) checkOriginal(name string, check func() (failure string, err error)) error {
-	if _, done := r.checked.LoadOrStore(name, true); done {
+// checkOriginal returns an error if the fuzzer fails without a mutant. Only the first call runs it.
+func (r *runner) checkOriginal(program string, seed uint64, limit time.Duration) error {
+	if r.checked.Swap(true) {
 		return nil
 	}
-	failure, err := check()
-	if failure != "" {
-		err = fmt.Errorf("%s fails without a mutant, so all results are void: %s; fix that first", name, failure)
+	if failure, _ := r.fuzz(program, "", seed, limit); failure != "" {
+		return fmt.Errorf("the fuzzer fails without a mutant, so all results are void: %s; fix that first", failure)
 	}
-	return err
+	return nil
 }

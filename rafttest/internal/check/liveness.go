@@ -68,6 +68,7 @@ func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Mes
 // to be committed, or the leader does not commit what it could.
 func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since time.Duration) bool {
 	first, r := m.rejection, &m.rejection.request
+	maxNoOps := len(c.members) // a rough allowance for no-ops, which need not be applied
 	switch leader := c.members[m.lastAppend.sender]; {
 	case m.lastAppend.at < since || !c.logIsKnown(m):
 		return false
@@ -78,10 +79,10 @@ func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since t
 		}
 		mistake.Explain(f, first.step("rejects entries that follow entry %d", r.Index),
 			m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
-	case m.lastApply.at < since && m.commit > c.logIndex(m.nextApply)+len(c.members): // no-ops need not be applied
+	case m.lastApply.at < since && m.commit > c.logIndex(m.nextApply)+maxNoOps:
 		NotApplied.Explain(f, m.lastAppend.step("knows that entries up to %d are committed, but has not applied them",
 			m.commit))
-	case leader.lastApply.at < since && c.maxCommittable(leader) > m.lastAppend.request.Commit+len(c.members):
+	case leader.lastApply.at < since && c.maxCommittable(leader) > m.lastAppend.request.Commit+maxNoOps:
 		NotCommitted.Explain(f, m.lastAppend.step("is told that only entries up to %d are committed; "+
 			"a majority has those up to %d", m.lastAppend.request.Commit, c.maxCommittable(leader)))
 	default:

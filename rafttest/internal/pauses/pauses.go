@@ -42,8 +42,8 @@ type Pause struct {
 // Choose returns the pause, usually of length 0, of a goroutine of member that is about to take a lock (faults.Pauses)
 // or to save (faults.SlowDisk), or has applied an entry (faults.SlowApply).
 func (s *Schedule) Choose(now time.Duration, member int, action faults.Action) Pause {
-	mayApply := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
-	if !slices.ContainsFunc(s.Faults, mayApply) {
+	mayPause := func(f faults.Fault) bool { return f.Action == action || f.Action == faults.SlowDisk }
+	if !slices.ContainsFunc(s.Faults, mayPause) {
 		return Pause{}
 	}
 	stack := locks.Callers() // this is expensive
