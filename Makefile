@@ -22,7 +22,8 @@ VET := bin/tools/vet
 BENCHSTAT := bin/tools/benchstat
 NEED := tools/scripts/need
 PAGE := web/dist/index.html
-WASM := web/engine/castaway.wasm web/engine/tasks.wasm web/engine/terminal.wasm web/engine/wasm_exec.js
+MODULES := $(patsubst %,web/engine/%.wasm,castaway search tasks terminal)
+WASM := $(MODULES) web/engine/wasm_exec.js
 # What is linted for js/wasm too. Two packages are only vetted, because the linter would analyze gRPC once more.
 JS_PACKAGES = $$(GOOS=js GOARCH=wasm go list -f '{{.Dir}}' ./wasm/... | grep -Ev '/(etcd|etcdhost)$$')
 BUG_PAGES := web/engine/bugs
@@ -166,9 +167,10 @@ $(PAGE): $(WASM) $(STORE_MODULES) $(BUG_PAGES) $(NODE_MODULES) $(PAGE_SOURCES)
 # The go command knows best whether anything changed; a file is replaced only
 # when its bytes differ, so that the playground is not rebuilt needlessly.
 web/engine/castaway.wasm: PACKAGE := ./wasm
+web/engine/search.wasm: PACKAGE := ./wasm/search
 web/engine/tasks.wasm: PACKAGE := ./wasm/tasks
 web/engine/terminal.wasm: PACKAGE := ./wasm/terminal
-web/engine/castaway.wasm web/engine/tasks.wasm web/engine/terminal.wasm: web/engine/%.wasm: bin/slim FORCE
+$(MODULES): web/engine/%.wasm: bin/slim FORCE
 	@mkdir -p $(@D)
 	@echo "build $@"
 	$(Q)tools/scripts/go-wasm build -ldflags="-s -w -X '$(ENGINE)=$(VERSION)'" -o bin/$*-whole.wasm $(PACKAGE)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/fuzz/monitor"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -30,6 +31,10 @@ type Case struct {
 	// CrossCheck, if set, double-checks the client history with the porcupine library. The run fails if porcupine
 	// contradicts our own linearizability checker.
 	CrossCheck bool
+	// Clones, if set, also checks ClonesAreIndependent, which takes several times as long as the run.
+	Clones bool
+	// Audit, if set, also checks the run with package audit, as `castaway run` does.
+	Audit bool
 }
 
 // Text formats the case as a scenario that Parse accepts. It returns an error if the case contains something
@@ -60,13 +65,15 @@ func Parse(text string) (Case, error) {
 	if err != nil {
 		return Case{}, err
 	}
-	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug()}, nil
+	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug(), Audit: true}, nil
 }
 
-// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any.
+// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the
+// monitor, which is active only without a bug.
 func (c *Case) WithBugApplied() Case {
 	p := *c
 	p.Config = c.Clone().Config
+	p.Config.Monitor = monitor.New
 	if b, ok := bugs.Find(c.Bug); ok {
 		b.Apply(&p.Config)
 	}

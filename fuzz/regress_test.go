@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Cases that once violated a property of this project's code pass.
+// Cases that once violated a property of this project's code pass, or violate only what a fault beyond the model excuses.
 func TestRegressions(t *testing.T) {
 	files, err := filepath.Glob("regress/*.scenario")
 	if err != nil || len(files) == 0 {
@@ -26,7 +26,7 @@ func TestRegressions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if o, err := Run(&c, nil); err != nil || o.Property != "" || o.Undecided {
+			if o, err := Run(&c, nil); err != nil || o.Property != "" && o.Excuse == "" || o.Undecided {
 				t.Errorf("%+v, %v", o, err)
 			}
 		})

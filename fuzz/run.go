@@ -1,11 +1,13 @@
 package fuzz
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"
@@ -26,6 +28,8 @@ const (
 	// NoPanic requires that the simulated code, the simulator and the checkers never panic, even after a fault
 	// outside the fault model.
 	NoPanic = "NoPanic"
+	// Progress requires that no simulated second takes more than Config.MaxSteps steps.
+	Progress = "Progress"
 )
 
 // Outcome is the result of simulating and checking a Case: the violated property, if any, and statistics.
@@ -52,9 +56,11 @@ type Outcome struct {
 	Agreement crosscheck.Agreement
 }
 
-// IsCastawayBug reports whether the run exposed a real bug rather than an injected one: it panicked, or our
-// linearizability checker and porcupine disagreed.
-func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
+// IsCastawayBug reports whether the run exposed a real bug rather than an injected one: it panicked, cloning
+// changed it, or our linearizability checker and porcupine disagreed.
+func (o *Outcome) IsCastawayBug() bool {
+	return o.Property == NoPanic || o.Property == CheckersAgree || o.Property == ClonesAreIndependent
+}
 
 // Run simulates c and checks Raft's invariants and the client history. It records the run's events in coverage, which
 // may be nil. A violation is reported in the Outcome; an error means that the configuration is invalid.
@@ -79,7 +85,13 @@ type Options struct {
 	Observer Observer
 	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
 	Stop func() bool
+	// MaxSteps replaces Config.MaxSteps if that is 0. If the run exceeds it, it is added to the case.
+	MaxSteps int
 }
+
+// MaxSteps is a value of Options.MaxSteps that no generated case needs, unless it is stuck in a loop or its messages
+// multiply.
+const MaxSteps = 250_000
 
 // ErrStopped is returned when Options.Stop aborts a run.
 var ErrStopped = errors.New("fuzz: the run was stopped")
@@ -102,7 +114,9 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 			}
 		}
 	}()
-	if w, err = raftsim.New(c.WithBugApplied().Config); err != nil {
+	config := c.WithBugApplied().Config
+	config.MaxSteps = cmp.Or(config.MaxSteps, options.MaxSteps)
+	if w, err = raftsim.New(config); err != nil {
 		return Outcome{}, err
 	}
 	if observer != nil {
@@ -144,6 +158,16 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
+	if c.Clones && o.Property == "" {
+		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
+			o.Property, o.Detail, o.Excuse, o.At = ClonesAreIndependent, detail, "", at
+		}
+	}
+	if c.Audit && o.Property == "" {
+		if violated := audit.Check(w); violated != nil {
+			o.Property, o.Detail = string(violated.Name), violated.Reason
+		}
+	}
 	if c.CrossCheck {
 		o.crossCheck(w, verdict)
 	}
@@ -151,11 +175,14 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 }
 
 // recordEnd copies the final time, hash and counters of w into o. If observer is not nil, it also updates the schedule
-// of c to include the observer's actions.
+// of c to include the observer's actions. If the run has exceeded a limit on its steps, c gets that limit.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
 	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)
+	}
+	if v := w.Violation(); v != nil && v.Property == Progress {
+		c.Config.MaxSteps = w.Config().MaxSteps
 	}
 }
 

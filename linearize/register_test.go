@@ -33,6 +33,7 @@ func registerModel(initial int) Model[int, cellInput, int] {
 func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m, written := initial, cellModel(false), 0
+	resolution := int64(1 + 15*choose(2)) // a coarse clock makes times equal
 	for i := range 1 + choose(7) {
 		moment := int64(10 * i)
 		in := cellInput{f: choose(3)}
@@ -49,8 +50,8 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 		}
 		e := Event[cellInput, int]{
 			Client:  i,
-			Call:    moment - int64(choose(25)),
-			Return:  moment + int64(choose(25)),
+			Call:    (moment - int64(choose(25))) / resolution,
+			Return:  (moment + int64(choose(25))) / resolution,
 			Input:   in,
 			Outcome: Completed,
 		}

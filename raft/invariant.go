@@ -8,7 +8,7 @@ import (
 // Violation describes a violated invariant of one Raft node. Its cause is a real bug, or one injected through Rules.
 type Violation struct {
 	// Number and Name identify the violated invariant. Comments in this package cite it by number, as in "invariant
-	// 4".
+	// 4". It is 0 for a check outside this package.
 	Number int
 	Name   string
 	// Detail explains how the invariant is violated.
@@ -16,6 +16,9 @@ type Violation struct {
 }
 
 func (v *Violation) Error() string {
+	if v.Number == 0 {
+		return v.Detail
+	}
 	return fmt.Sprintf("raft: invariant %d, %s: %s", v.Number, v.Name, v.Detail)
 }
 

@@ -12,6 +12,8 @@ type progress struct {
 	state progressState
 	// paused is set while a probe or a snapshot chunk is in flight. The next heartbeat clears it, to allow a retry.
 	paused bool
+	// rejectedAt is when a rejection last ended pipelining while the follower lacked more than maxCheapBacklog entries.
+	rejectedAt time.Duration
 	// inflight lists the unacknowledged AppendEntries messages that carry entries, oldest first.
 	inflight []inflightAppend
 	// inflightBytes is the total payload of the unacknowledged AppendEntries messages (invariant 13).

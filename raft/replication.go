@@ -313,6 +313,10 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	case m.Match > n.log.last().Index:
 		n.ignore(Malformed)
 		return
+	case m.Success && p.state == probing && m.Sent < p.rejectedAt:
+		// Only a reply to a probe resumes pipelining. If messages are reordered, successes and rejections from the
+		// abandoned pipeline alternate. If each such pair sent a whole window again, the messages would multiply.
+		p.match, p.next = max(p.match, m.Match), max(p.next, m.Match+1)
 	case m.Success:
 		p.advanceMatch(m.Match, n.log.first())
 	default:
@@ -364,12 +368,18 @@ func (n *Node) afterReply(p *progress) {
 	}
 }
 
+// maxCheapBacklog is the most entries that a leader sends again without waiting for the reply to a probe.
+const maxCheapBacklog = 16
+
 // backtrack lowers p.next after the rejection m, unless m is stale (§5.3).
 func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 	if p.state == snapshotting || m.Prev <= p.match || m.Prev >= p.next ||
 		p.state == probing && m.Prev != p.next-1 {
 		n.ignore(Stale)
 		return
+	}
+	if p.state == replicating && n.log.last().Index-p.match > maxCheapBacklog {
+		p.rejectedAt = n.now
 	}
 	next := m.Prev
 	switch {

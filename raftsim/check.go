@@ -15,6 +15,9 @@ func (w *World) reportViolation(v *trace.Violation) {
 	if v == nil || w.violation != nil {
 		return
 	}
+	if !w.excusesCluster {
+		w.excuse = ""
+	}
 	v.Time, v.Step, v.Excuse = w.now, w.steps, w.excuse
 	w.violation = v
 	e := trace.Event{Kind: trace.PropertyViolated, Err: v}

@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -55,6 +56,10 @@ type Config struct {
 	Bug string
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
+	// RaftLimits sets the other limits of the Raft core.
+	RaftLimits RaftLimits
+	// Monitor, if set, checks each step of each member; see package fuzz/monitor. It does not change the run.
+	Monitor replica.MonitorFunc
 	// Core replaces the members' Raft implementation; nil means package raft. Scenario files can't express it, and a
 	// World with another implementation can't be cloned.
 	Core   replica.RestoreFunc
@@ -68,6 +73,8 @@ type Config struct {
 	Quota int64
 	// StepBudget is the most work that a member does in one step; see machine.Config.Budget. 0 means the default.
 	StepBudget int
+	// MaxSteps, if positive, limits the steps within one simulated second. A run that needs more violates Progress.
+	MaxSteps int
 	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
@@ -105,6 +112,24 @@ func StandardRules() Rules {
 		Watch:   watch.StandardRules(),
 		Client:  ClientRules{mayRetry, mustRead},
 		Host:    HostRules{trustsDisk},
+	}
+}
+
+// RaftLimits holds the fields of raft.Config with the same names. 0 means the default.
+type RaftLimits struct {
+	MaxMessageBytes, MaxInflight, MaxInflightBytes, MaxUncommittedBytes, MaxKeepEntries int
+	// Priorities is the number of different priorities as leader. That of member i is i modulo Priorities.
+	Priorities int
+}
+
+// applyTo sets the limits in c.
+func (l RaftLimits) applyTo(c *raft.Config) {
+	c.MaxMessageBytes, c.MaxInflight = cmp.Or(l.MaxMessageBytes, c.MaxMessageBytes), cmp.Or(l.MaxInflight, 64)
+	c.MaxInflightBytes = cmp.Or(l.MaxInflightBytes, c.MaxInflightBytes)
+	c.MaxUncommittedBytes = cmp.Or(l.MaxUncommittedBytes, c.MaxUncommittedBytes)
+	c.MaxKeepEntries = cmp.Or(l.MaxKeepEntries, c.MaxKeepEntries)
+	if l.Priorities > 1 {
+		c.Priority = func(id raft.ID) int { return int(id) % l.Priorities }
 	}
 }
 

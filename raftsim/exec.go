@@ -175,8 +175,8 @@ type trigger struct {
 	action.When
 	// matches counts the trace events that have matched the conditional action's pattern so far.
 	matches int
-	// disarmed is set once the conditional action has fired or was canceled.
-	disarmed bool
+	// disarmed is set once the action has fired or was canceled. A canceled action never runs, even if it has fired.
+	disarmed, canceled bool
 }
 
 // fireTriggers counts e against each waiting conditional action (action.When) whose pattern it matches, and schedules

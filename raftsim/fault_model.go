@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -84,9 +85,7 @@ func (w *World) allowBeyondModel(h *host, description string) bool {
 	if !w.config.BeyondModel {
 		return false
 	}
-	if w.excuse == "" {
-		w.excuse = fmt.Sprintf("%s: %s", raft.Name(h.id), description)
-	}
+	w.excuse, w.excusesCluster = cmp.Or(w.excuse, fmt.Sprintf("%s: %s", raft.Name(h.id), description)), true
 	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/internal/clock"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
+	"github.com/castaway-kv/castaway/raftsim/internal/usercode"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -122,7 +123,8 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	core.ElectionTimeout = w.rng.ElectionTimeout(c.Timing.Election)
 	core.MinElectionTimeout = time.Duration(c.Timing.Election.Min)
 	core.HeartbeatInterval = time.Duration(c.Timing.Heartbeat)
-	core.MaxEntries, core.MaxInflight = c.Batch, 64
+	core.MaxEntries = c.Batch
+	c.RaftLimits.applyTo(&core)
 	core.KeepEntries, core.MaxChunk, core.ClockDrift = c.Snapshots.Keep, c.Snapshots.Chunk, c.Clocks.Drift
 	state := machine.DefaultConfig(uint64(h.id))
 	state.Quota, state.Budget = c.Quota, c.StepBudget
@@ -131,11 +133,11 @@ func (w *World) replicaConfig(h *host) replica.Config {
 		state.Watch.TotalBuffer = 2 * state.Watch.Buffer
 	}
 	state.Lease.MinTTL = cmp.Or(max(0, c.Timing.MinTTL), lease.MinTTL(time.Duration(c.Timing.Election.Max)))
-	state.Lease.Rules, state.Watch.Rules, state.User = c.Rules.Lease, c.Rules.Watch, wrapUserMachine(c.Machine)
+	state.Lease.Rules, state.Watch.Rules, state.User = c.Rules.Lease, c.Rules.Watch, usercode.Wrap(c.Machine)
 	return replica.Config{
 		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
-		CorruptCheckTime: time.Duration(c.CorruptCheckTime), DeferReads: true,
+		CorruptCheckTime: time.Duration(c.CorruptCheckTime), DeferReads: true, Monitor: c.Monitor,
 	}
 }
 
@@ -338,6 +340,7 @@ func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
 		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: term, Index: index, Request: r})
 		if r.Alarm == kv.Corrupt { // no lease can be revoked now, and the keep-alive of an expired one waits for that
 			w.responses = responseCheck{disabled: true}
+			w.reportViolation(w.safety.CorruptionReported(raft.ID(r.Member), opOfTicket(a.Ticket) >= 0))
 		}
 	}
 }

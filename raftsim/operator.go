@@ -111,12 +111,12 @@ func (w *World) stepOperator() {
 	}
 	o.requests++
 	o.ticket, o.retryAt = operatorTicket|o.requests, w.now+operatorTimeout
-	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
+	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: o.changes[0].Change()})
 }
 
 // isChangeBlocked reports whether the first queued membership change must wait for an earlier one to complete.
 func (w *World) isChangeBlocked() bool {
-	_, err := toChange(w.operator.changes[0]).Target(w.safety.Config())
+	_, err := w.operator.changes[0].Change().Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)
 }
 
@@ -200,26 +200,6 @@ func plural(n int, singularForm, pluralForm string) string {
 	return pluralForm
 }
 
-// toChange converts a, whose targets must be member IDs, to the membership change request for the leader.
-func toChange(a action.Reconfigure) replica.Change {
-	return replica.Change{
-		Add:        toIDs(a.Add),
-		AddVoter:   toIDs(a.AddVoter),
-		AddLearner: toIDs(a.AddLearner),
-		Promote:    toIDs(a.Promote),
-		Remove:     toIDs(a.Remove),
-	}
-}
-
-// toIDs converts action targets to member IDs. list must not contain action.Leader.
-func toIDs(list []action.Target) []raft.ID {
-	var out []raft.ID
-	for _, t := range list {
-		out = append(out, raft.ID(t))
-	}
-	return out
-}
-
 // isChangeComplete reports whether the committed configuration reflects membership change a, whoever requested it.
 func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	members := w.safety.Config()
@@ -258,7 +238,7 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 	}
 	// The leader may have refused because of a configuration that is not committed yet. The
 	// change is impossible only if it contradicts the committed one.
-	_, impossible := toChange(o.changes[0]).Target(w.safety.Config())
+	_, impossible := o.changes[0].Change().Target(w.safety.Config())
 	if impossible != nil && !errors.Is(impossible, replica.ErrChangePending) {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseRefused, Err: impossible})
 		w.finishChange()

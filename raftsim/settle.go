@@ -36,7 +36,7 @@ func (w *World) endFaults() {
 		w.clients[i].responseFault = pendingResponseFault{}
 	}
 	for i := range w.triggers {
-		w.triggers[i].disarmed = true
+		w.triggers[i].disarmed, w.triggers[i].canceled = true, true
 	}
 }
 
@@ -172,7 +172,7 @@ func (w *World) whyNotSettled() string {
 		if text := w.describeLag(w.host(id), last); text != "" {
 			return text
 		}
-		if w.host(id).replica.Machine().Hash() != w.host(leader).replica.Machine().Hash() {
+		if m, want := w.Replica(id).Machine(), w.Replica(leader).Machine(); !w.safety.IsSettled(m, want) {
 			w.checkUserState(id, leader)
 			return fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leader))
 		}
@@ -191,8 +191,5 @@ func (w *World) describeLag(h *host, leaderLast raft.Position) string {
 		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",
 			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), leaderLast)
 	}
-	if n.State().Lost != (raft.Position{}) {
-		return raft.Name(h.id) + " has not recovered its lost entries"
-	}
-	return ""
+	return w.safety.WhyNotRecovered(h.id, n)
 }

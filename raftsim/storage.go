@@ -85,7 +85,8 @@ func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 		return
 	}
 	if c.Offset+uint64(len(c.Data)) == c.Snapshot.Size {
-		w.syncSnapshot(h, &c.Snapshot, doSnapshotReceived)
+		snapshot := c.Snapshot // the replica reuses c in its next step
+		w.syncSnapshot(h, &snapshot, doSnapshotReceived)
 	}
 }
 

@@ -8,63 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
+	"github.com/castaway-kv/castaway/raftsim/internal/usercode"
 	"github.com/castaway-kv/castaway/replica"
 )
-
-// userPanic wraps a panic value from the user's state machine (Config.Machine), as opposed to a simulator bug.
-type userPanic struct{ value any }
-
-// userMachine wraps the user's state machine, so that its panics can be distinguished from our own.
-type userMachine struct{ machine.StateMachine }
-
-// wrapUserMachine wraps m so that its panics become userPanic values. It returns nil if m is nil.
-func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
-	if m == nil {
-		return nil
-	}
-	return userMachine{m}
-}
-
-// markUserPanic, deferred around a call into the user's state machine, rethrows any panic as a userPanic.
-func markUserPanic() {
-	if x := recover(); x != nil {
-		panic(userPanic{x})
-	}
-}
-
-// Apply implements machine.StateMachine.
-func (u userMachine) Apply(command string) string {
-	defer markUserPanic()
-	return u.StateMachine.Apply(command)
-}
-
-// Query implements machine.StateMachine.
-func (u userMachine) Query(query string) string {
-	defer markUserPanic()
-	return u.StateMachine.Query(query)
-}
-
-// Clone implements machine.StateMachine.
-func (u userMachine) Clone() machine.StateMachine {
-	defer markUserPanic()
-	return userMachine{u.StateMachine.Clone()}
-}
-
-// Save implements machine.StateMachine.
-func (u userMachine) Save() string {
-	defer markUserPanic()
-	return u.StateMachine.Save()
-}
-
-// Restore implements machine.StateMachine.
-func (u userMachine) Restore(state string) (machine.StateMachine, error) {
-	defer markUserPanic()
-	m, err := u.StateMachine.Restore(state)
-	if err != nil {
-		return nil, err
-	}
-	return userMachine{m}, nil
-}
 
 // recoverUserPanic turns a panic of the user's state machine into a violation, which ends the run. It must be deferred.
 func (w *World) recoverUserPanic() {
@@ -72,7 +18,7 @@ func (w *World) recoverUserPanic() {
 	if x == nil {
 		return
 	}
-	wrapped, ok := x.(userPanic)
+	wrapped, ok := x.(usercode.Panic)
 	if !ok {
 		panic(x)
 	}
@@ -82,7 +28,7 @@ func (w *World) recoverUserPanic() {
 		members = []raft.ID{w.lastStepped}
 		text = fmt.Sprintf("the state machine of %s panics", raft.Name(w.lastStepped))
 	}
-	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.value)
+	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.Value)
 }
 
 // describeResultMismatch describes how the result of user command a on member h differs from the result on the first

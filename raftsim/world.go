@@ -27,6 +27,9 @@ type World struct {
 	steps       int64
 	actionsDone int
 	queue       queue
+	// stepsThisSecond counts the steps in the latest whole second of virtual time that had any.
+	second          unit.Time
+	stepsThisSecond int
 	// actionTimer expires when the next action of Config.Schedule is due.
 	actionTimer timer
 
@@ -60,6 +63,8 @@ type World struct {
 	lastStepped raft.ID
 	// excuse describes the first injected fault that Raft is not designed to survive, or is "" if there was none.
 	excuse string
+	// excusesCluster is set if a fault excuses violations of the cluster's properties too, not only of the history's.
+	excusesCluster bool
 
 	// ownsSchedule is set if no clone of this World shares config.Schedule, so that it can be modified in place.
 	ownsSchedule bool
@@ -93,7 +98,8 @@ func New(c Config) (*World, error) {
 		actionTimer:   stoppedTimer,
 		clientIndexes: indexClients(c.Clients),
 	}
-	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
+	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
+		c.RaftLimits.MaxUncommittedBytes > 0 || c.RaftLimits.Priorities > 1 // the leader may drop forwarded proposals
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})
@@ -131,7 +137,7 @@ func (w *World) Violation() *trace.Violation { return w.violation }
 func (w *World) IgnoreViolation() { w.violation = nil }
 
 // Excuse describes the first injected fault that Raft is not designed to survive, such as silent corruption of a
-// store, or returns "". Violations after such a fault do not indicate a bug.
+// store, or returns "". It also returns "" after a violation that the fault can't explain, which indicates a bug.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the trace events that the last Step emitted. The slice is valid until the next Step.
@@ -166,12 +172,17 @@ func (w *World) Step() {
 		return
 	}
 	at, x := w.queue.pop()
-	w.now = at
+	if w.now = at; at/unit.Second != w.second {
+		w.second, w.stepsThisSecond = at/unit.Second, 0
+	}
 	w.steps++
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()
 	}
 	w.handleEvent(x)
+	if w.stepsThisSecond++; w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
+		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
+	}
 	w.checkResponses()
 	w.skipEarlyTimers()
 	if w.derive != nil {
@@ -192,7 +203,9 @@ func (w *World) handleEvent(x scheduledEvent) {
 	case doAction:
 		w.runNextAction()
 	case doTrigger:
-		w.runAction(w.triggers[x.number].Action)
+		if t := &w.triggers[x.number]; !t.canceled {
+			w.runAction(t.Action)
+		}
 	case doStart:
 		w.startMember(w.host(x.member))
 	case doMemberTimer:

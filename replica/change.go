@@ -106,6 +106,13 @@ func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 	r.setAppliedMembers(members)
 	if !members.Joint() {
 		r.replyToProposer(e, nil, nil)
+		return &members
+	}
+	for i := range r.pending { // any later leader completes the change, so it must not be reported as failed
+		p := &r.pending[i]
+		if e.Request == (raft.RequestID{Member: r.id, Incarnation: r.incarnation, Sequence: p.sequence}) {
+			p.maybeApplied = true
+		}
 	}
 	return &members
 }

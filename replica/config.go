@@ -14,6 +14,8 @@ type Config struct {
 	Raft raft.Config
 	// Core constructs the Raft implementation that the member runs. Nil means raft.Restore.
 	Core RestoreFunc
+	// Monitor, if set, adds checks to those of raft.Config.CheckInvariants. It is ignored if Core is set.
+	Monitor MonitorFunc
 	// Members is the initial configuration of the cluster, without members that were added later.
 	Members raft.Configuration
 	// FirstStart means that this member has never been started before. Any other member must not start

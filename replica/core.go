@@ -44,20 +44,24 @@ func (r *Replica) restoreRaft(base raft.Base, tail []raft.Record) (err error) {
 	}
 	r.raftNode, err = raft.Restore(r.config.Raft, base, tail, r.incarnation)
 	r.node = r.raftNode
+	if err == nil && r.config.Monitor != nil && r.config.Raft.CheckInvariants {
+		r.monitor = r.config.Monitor(r.config, r.raftNode)
+		r.node = r.monitor
+	}
 	return err
 }
 
 // callRaft calls the Raft node's Step. It calls a raft.Node directly, not through the Core interface, so that
 // raftInput does not escape to the heap.
 func (r *Replica) callRaft(now time.Duration, raftInput raft.Input) *raft.Output {
-	if r.raftNode != nil {
+	if r.raftNode != nil && r.monitor == nil {
 		return r.raftNode.Step(now, raftInput)
 	}
 	return r.callCustomRaft(now, raftInput)
 }
 
-// callCustomRaft calls Step on a user-supplied Raft implementation (Config.Core). It passes a copy of raftInput, so
-// that the original does not escape to the heap.
+// callCustomRaft calls Step on a user-supplied Raft implementation (Config.Core) or a monitor. It passes a copy of
+// raftInput, so that the original does not escape to the heap.
 func (r *Replica) callCustomRaft(now time.Duration, raftInput raft.Input) *raft.Output {
 	switch raftInput := raftInput.(type) {
 	case raft.Wake:

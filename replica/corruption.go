@@ -74,6 +74,10 @@ func (r *Replica) serveHashQuery(query string) (hash string, ok bool) {
 		return "", false
 	}
 	revision, _ := binary.Uvarint([]byte(query[1:]))
+	if kv.Revision(revision) > r.Store().Revision() {
+		// This member has applied all that the follower had, so the same entries have made more changes there.
+		return "ahead", true // equals no hash
+	}
 	return r.hashAt(kv.Revision(revision)), true
 }
 

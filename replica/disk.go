@@ -61,6 +61,9 @@ func (r *Replica) requestSync() {
 	if d := &r.disk; d.syncing == 0 && d.writer.Number() > d.durable {
 		d.syncing = d.writer.Number()
 		r.out.Sync = true
+		if r.config.Raft.CheckInvariants && r.raftNode != nil {
+			d.writer.CheckState(new(r.raftNode.State()), d.durable)
+		}
 	}
 }
 

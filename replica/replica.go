@@ -18,7 +18,9 @@ type Replica struct {
 	node Core
 	// raftNode is the node field as a concrete type, for calls that don't allocate. It is nil for a custom Raft.
 	raftNode *raft.Node
-	machine  *machine.Machine
+	// monitor is the node field if that is a Monitor, and otherwise nil.
+	monitor Monitor
+	machine *machine.Machine
 	// applied is the position of the last applied entry.
 	applied raft.Position
 	// unapplied holds the committed entries after applied that exceeded the budget of their step. Clones share the
@@ -107,6 +109,9 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		panic("replica: unknown type of input, or nil") // formatting it would move every input to the heap
 	}
 	r.finishStep(now)
+	if r.monitor != nil {
+		r.monitor.Stepped(r, now, observable(in), &r.out)
+	}
 	return &r.out
 }
 
@@ -220,7 +225,7 @@ func (r *Replica) Clone() *Replica {
 	}
 	c := *r
 	c.raftNode = r.raftNode.Clone()
-	c.node = c.raftNode
+	c.node, c.monitor = c.raftNode, nil
 	c.machine = r.machine.Clone()
 	c.disk.waiting = slices.Clone(r.disk.waiting)
 	c.unapplied = slices.Clip(r.unapplied)

@@ -46,7 +46,8 @@ type proposal struct {
 	ticket   uint64
 	// term is the term in which the request was proposed or forwarded. No leader appends it in another term.
 	term raft.Term
-	// maybeApplied is set if an installed snapshot may include the proposal, which then can't be reported as failed.
+	// maybeApplied is set if an installed snapshot may include the proposal, or if it is a membership change whose
+	// joint configuration is committed. It then can't be reported as failed.
 	maybeApplied bool
 }
 

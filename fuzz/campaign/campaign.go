@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/internal/storecase"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -64,6 +65,9 @@ type Campaign struct {
 	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
 	// the user; the caller updates Reported, and the campaign only persists it.
 	Violations, Reported map[string]int
+	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
+	Counts Counts
+	Growth []Sample
 
 	runCoverage fuzz.Coverage
 }
@@ -85,9 +89,13 @@ func (c *Campaign) Step() (*Finding, error) {
 	x, a := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
+	x.Clones = c.Bug == "" && c.Runs%clonesEvery == clonesEvery-1
+	x.Audit = c.isStoreRun(c.Runs+1) || c.Bug == "" && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop})
+	counts := newCounter(a)
+	options := fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
+	o, err := fuzz.RunWith(&x, options)
 	if err != nil {
 		return nil, err
 	}
@@ -100,9 +108,11 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
+	isSpecial := isBurstRun(c.Runs) || c.isDisasterRun(c.Runs) || c.isStoreRun(c.Runs)
+	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
+	c.recordStatistics(counts, &x, o.At)
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}
@@ -113,9 +123,25 @@ func (c *Campaign) Step() (*Finding, error) {
 	return &Finding{x, o, c.Runs}, err
 }
 
-// isBurstRun reports whether the given run, numbered from 1, is a fault-free burst of concurrent requests. Such runs
+// clonesEvery is the interval, in runs, at which clones are checked. It is prime, so that all kinds of runs are.
+const clonesEvery = 23
+
+// isBurstRun reports whether the given run, numbered from 1, is from generate.FaultFree or generate.Stress. Such runs
 // stay out of the corpus, where their many clients would slow down every mutation.
-func isBurstRun(run int) bool { return run%64 == 0 }
+func isBurstRun(run int) bool { return run%32 == 0 }
+
+// isDisasterRun reports whether the given run, numbered from 1, comes from generate.Disaster. Such runs stay out of the
+// corpus, where they would pass their excuses on.
+func (c *Campaign) isDisasterRun(run int) bool {
+	return run%16 == 8 && c.Bug == "" && c.Core == nil && c.Profile.HasDisasters()
+}
+
+// auditEvery is the interval, in runs, at which runs other than those for the store are audited.
+const auditEvery = 61
+
+// isStoreRun reports whether the given run, numbered from 1, comes from storecase.New. Such runs stay out of
+// the corpus, because coverage does not measure what they vary.
+func (c *Campaign) isStoreRun(run int) bool { return run%6 == 3 && c.Bug == "" && c.Core == nil }
 
 // nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
 // during that run (see generate.Adversary), or nil.
@@ -124,8 +150,15 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	rng := generate.NewSource(h.Sum())
-	if isBurstRun(c.Runs + 1) {
+	switch run := c.Runs + 1; {
+	case run%64 == 0:
 		return generate.FaultFree(c.Profile, rng), nil
+	case c.Bug == "" && isBurstRun(run):
+		return generate.Stress(c.Profile, rng), nil
+	case c.isDisasterRun(run):
+		return generate.Disaster(c.Profile, rng), nil
+	case c.isStoreRun(run):
+		return storecase.New(c.Profile, rng), nil
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
@@ -182,10 +215,10 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 
 // Load runs x and adds it to the corpus if it passes and reaches new coverage.
 func (c *Campaign) Load(x fuzz.Case) error {
-	x.Bug = c.Bug
+	x.Bug, x.Audit = c.Bug, false
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
-	o, err := fuzz.Run(&x, &c.runCoverage)
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})
 	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
 		c.addToCorpus(x)
 	}

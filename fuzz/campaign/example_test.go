@@ -3,6 +3,7 @@ package campaign_test
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 )
@@ -16,9 +17,9 @@ func Example() {
 			panic(err)
 		}
 		if finding != nil {
-			fmt.Println(finding.Outcome.Property)
+			fmt.Println("passes without the bug:", fuzz.PassesWithoutBug(&finding.Case))
 			break
 		}
 	}
-	// Output: CommittedIsDurable
+	// Output: passes without the bug: true
 }

@@ -30,6 +30,9 @@ type State struct {
 	Corpus []SavedEntry `json:"corpus"`
 	// Coverage is the union of all runs' coverage, as encoded by fuzz.Coverage.EncodeBitmap.
 	Coverage string `json:"coverage"`
+	// Counts and Growth are those of Campaign.
+	Counts Counts   `json:"counts,omitempty"`
+	Growth []Sample `json:"growth,omitempty"`
 }
 
 // SavedEntry is the serialized form of a CorpusEntry. The case itself is stored separately, under its digest.
@@ -55,6 +58,8 @@ func (c *Campaign) Save() State {
 		Features:    c.Coverage.Size(),
 		Coverage:    c.Coverage.EncodeBitmap(),
 		CrossChecks: c.CrossChecks,
+		Counts:      maps.Clone(c.Counts),
+		Growth:      slices.Clone(c.Growth),
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
@@ -69,10 +74,13 @@ func (s *State) Matches(c *Campaign) bool {
 		s.Shard == c.Shard.I && s.Shards == c.Shard.N
 }
 
-// Validate returns an error if s has an invalid run count, shard number, digest or coverage encoding.
+// Validate returns an error if s has an invalid run count, shard number, sample, digest or coverage encoding.
 func (s *State) Validate() error {
 	if s.Runs < 0 || s.Shard < 0 || s.Shard >= s.Shards {
 		return fmt.Errorf("fuzz: %d runs of shard %d of %d", s.Runs, s.Shard, s.Shards)
+	}
+	if slices.ContainsFunc(s.Growth, func(x Sample) bool { return x.Runs < 1 || x.Runs > s.Runs }) {
+		return fmt.Errorf("fuzz: a sample of the coverage is not from one of the %d runs", s.Runs)
 	}
 	for _, run := range s.Corpus {
 		if err := new(fuzz.Coverage).DecodeSparse(run.Coverage); err != nil {
@@ -112,6 +120,7 @@ func (c *Campaign) Restore(s *State, readCase func(digest string) (*fuzz.Case, e
 	c.CrossChecks = s.CrossChecks
 	c.Runs, c.Simulated, c.Undecided = s.Runs, s.Simulated, s.Undecided
 	c.Violations, c.Reported = maps.Clone(s.Violations), maps.Clone(s.Reported)
+	c.Counts, c.Growth = maps.Clone(s.Counts), slices.Clone(s.Growth)
 	return nil
 }
 
@@ -125,6 +134,9 @@ type Total struct {
 	Violations map[string]int `json:"broken"`
 	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
 	CrossChecks CrossChecks `json:"cross_checks"`
+	// Counts is the sum of the shards' counts, and Shards holds the states that were added.
+	Counts Counts   `json:"-"`
+	Shards []*State `json:"-"`
 
 	coverage fuzz.Coverage
 }
@@ -143,7 +155,11 @@ func (t *Total) Add(s *State) error {
 	t.coverage.Add(&seen)
 	t.Features = t.coverage.Size()
 	if t.Violations == nil {
-		t.Violations = map[string]int{}
+		t.Violations, t.Counts = map[string]int{}, Counts{}
+	}
+	t.Shards = append(t.Shards, s)
+	for _, key := range slices.Sorted(maps.Keys(s.Counts)) {
+		t.Counts.add(key, s.Counts[key])
 	}
 	for _, property := range slices.Sorted(maps.Keys(s.Violations)) {
 		t.Violations[property] += s.Violations[property]

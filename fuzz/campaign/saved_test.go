@@ -98,6 +98,7 @@ func TestDamagedState(t *testing.T) {
 		func(s *State) { s.Coverage = s.Coverage[4:] },
 		func(s *State) { s.Shards = 0 },
 		func(s *State) { s.Runs = -1 },
+		func(s *State) { s.Growth = []Sample{{}} },
 		func(s *State) { s.Corpus = []SavedEntry{{Digest: "../../etc/passwd"}} },
 		func(s *State) { s.Corpus = []SavedEntry{{Digest: "0123456789abcdef", Coverage: "////////////"}} },
 		func(s *State) { s.Corpus = []SavedEntry{{Digest: "0123456789abcdef", Coverage: "?"}} },

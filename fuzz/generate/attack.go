@@ -46,6 +46,8 @@ var attacks = []attack{
 	{locks, lockClients, pausedLockHolders},
 	{diskDamage, nil, diskFaults},
 	{failedSyncs, noPreVote, lostWrites},
+	{diskDamage, smallSnapshots, crashPoints},
+	{diskDamage, frequentSnapshots, crashPoints},
 }
 
 // attackSequences returns the fault sequences for one run: up to two hand-written patterns (attacks) that p allows,

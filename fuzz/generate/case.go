@@ -28,6 +28,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
+	randomizeRaftLimits(&c)
 	length := rng.millis("length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
 	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
@@ -98,6 +99,12 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))
 	}
 	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.millis("sync", 0, 20)
+	if s[slowDisks] {
+		c.Disk.Write.Max = c.Disk.Write.Min + rng.millis("write", 0, 2)
+	}
+	if rng("corrupt check", 4) == 3 {
+		c.CorruptCheckTime = rng.millis("corrupt check time", 20, 1000)
+	}
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
 			Every: 1 + rng("snapshots", 2<<rng("seldom", 6)),

@@ -7,12 +7,12 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // actionTypes returns the names of the types that implement action.Action, read from its source.
@@ -50,8 +50,7 @@ func TestEveryFault(t *testing.T) {
 		members int
 	}
 	generated := map[string]example{
-		"SetWallClock": {action.SetWallClock{Member: 1, By: unit.Second}, 1}, // not generated, because it has no effect on the cluster
-		"CorruptValue": {action.CorruptValue{Member: 1, Key: "a"}, 1},        // no replication survives it
+		"CorruptValue": {action.CorruptValue{Member: 1, Key: "a"}, 1}, // only Disaster generates it
 	}
 	for seed := range uint64(2000) {
 		c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
@@ -71,14 +70,17 @@ func TestEveryFault(t *testing.T) {
 		if !strings.Contains(string(exec), "case action."+name+":") {
 			t.Errorf("action.%s is never executed: add a case to World.exec in raftsim/exec.go", name)
 		}
+		if !slices.ContainsFunc(action.Types(), func(a action.Action) bool { return fmt.Sprintf("%T", a) == "action."+name }) {
+			t.Errorf("action.%s is missing from action.Types in raftsim/action/action.go", name)
+		}
 		switch name {
 		case "Invoke", "StartWatch", "StopWatch", "RequestProgress": // client requests are not faults
 			continue
-		case "ForceNewCluster", "SaveSnapshot", "RestoreSnapshot": // later violations would be excused
+		case "ForceNewCluster", "SaveSnapshot", "RestoreSnapshot": // operations, which only Disaster generates
 			continue
 		case "EndFaults": // Settle does the same, and more
 			continue
-		case "When", "Each", "MultiPartition": // combinators, which the fuzzer does not need
+		case "When", "Each", "MultiPartition": // combinators, which need no menu
 			continue
 		}
 		a, ok := generated[name]

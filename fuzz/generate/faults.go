@@ -92,6 +92,9 @@ var faults = []faultGenerator{
 	}},
 	{crashes, restartAction},
 	{crashes, restartAction},
+	{crashes, randomOutage},
+	{crashes, randomConditionalCrash},
+	{crashes, func(*scheduleBuilder) action.Action { return action.EndFaults{} }},
 	{kills, func(s *scheduleBuilder) action.Action { return action.Kill{Member: s.randomTarget()} }},
 	{kills, restartAction},
 	{pauses, func(s *scheduleBuilder) action.Action { return action.Pause{Member: s.randomTarget()} }},
@@ -144,7 +147,9 @@ func healAction(*scheduleBuilder) action.Action { return action.Heal{} }
 
 // randomPartialPartition returns an action that blocks only some links: a bridge or ring topology, or a single link.
 func randomPartialPartition(s *scheduleBuilder) action.Action {
-	switch s.rng("partial", 4) {
+	switch s.rng("partial", 5) {
+	case 4:
+		return randomMultiPartition(s)
 	case 0:
 		return action.Bridge{Member: s.randomTarget()}
 	case 1:
@@ -152,6 +157,62 @@ func randomPartialPartition(s *scheduleBuilder) action.Action {
 	}
 	a, b, oneWay := s.randomEndpoints()
 	return action.Partition{A: a, B: b, OneWay: oneWay}
+}
+
+// randomMultiPartition returns an action that splits the initial members into three groups, if there are that many.
+func randomMultiPartition(s *scheduleBuilder) action.Action {
+	const groups = 3
+	if s.config.Members < groups {
+		return action.Ring{}
+	}
+	parts, first := make([][]action.Target, groups), s.rng("first", s.config.Members)
+	for i := range s.config.Members {
+		group := i
+		if i >= groups {
+			group = s.rng("group", groups)
+		}
+		parts[group] = append(parts[group], action.Target(1+(first+i)%s.config.Members))
+	}
+	return action.MultiPartition{Parts: parts}
+}
+
+// initialMembers returns the members that the cluster starts with.
+func (s *scheduleBuilder) initialMembers() (list []action.Target) {
+	for i := range s.config.Members {
+		list = append(list, action.Target(1+i))
+	}
+	return list
+}
+
+// randomMembers returns some of the initial members: at least one, and often all.
+func (s *scheduleBuilder) randomMembers() []action.Target {
+	all := s.initialMembers()
+	return all[s.rng("some", 2)*s.rng("first", len(all)):]
+}
+
+// randomOutage returns an action that cuts the power of several members at the same moment.
+func randomOutage(s *scheduleBuilder) action.Action {
+	members := s.randomMembers()
+	return onEach(members, action.Crash{Member: members[0], Torn: s.rng.coinFlip("torn")})
+}
+
+// onEach returns an action that repeats a, an action on the first of the members, for all of them.
+func onEach(members []action.Target, a action.Action) action.Action {
+	if len(members) == 1 {
+		return a
+	}
+	return action.Each{Action: a, Members: members}
+}
+
+// randomConditionalCrash returns an action that crashes a member right after one of its next events of a random kind.
+func randomConditionalCrash(s *scheduleBuilder) action.Action {
+	events := []string{"disk-written", "disk-synced", "snapshot-saved", "snapshot-installed", "member-started"}
+	member := 1 + s.rng("member", s.config.Members)
+	return action.When{
+		Pattern: action.Pattern{Event: events[s.rng("event", len(events))], Member: raft.ID(member)},
+		Times:   s.rng("times", 4),
+		Action:  action.Crash{Member: action.Target(member), Torn: s.rng.coinFlip("torn")},
+	}
 }
 
 // randomLinkFault returns an action that makes a link slow and lossy or, with probability 1/3, resets all links.
@@ -196,6 +257,9 @@ func randomDiskDamage(s *scheduleBuilder) action.Action {
 
 // randomClockFault returns an action that makes a random member's clock jump or change its rate.
 func randomClockFault(s *scheduleBuilder) action.Action {
+	if s.rng("wall", 8) == 7 {
+		return action.SetWallClock{Member: s.randomTarget(), By: s.rng.millis("by", -5000, 5000)}
+	}
 	if s.rng.coinFlip("jump") {
 		return action.ClockJump{Member: s.randomTarget(), By: s.rng.millis("by", -500, 500)}
 	}

@@ -194,7 +194,8 @@ func readAt(x memberSelector) injection {
 func writeAt(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		a.writeCount++
-		a.invoke(id, at, kv.PutRequest{Key: "k0", Value: fmt.Sprint("by hand ", a.writeCount)})
+		// The value contains the bytes with which each record of the WAL begins.
+		a.invoke(id, at, kv.PutRequest{Key: "k0", Value: fmt.Sprint("cast", a.writeCount)})
 	})
 }
 

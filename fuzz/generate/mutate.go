@@ -14,9 +14,11 @@ func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
 	for range 1 + rng("changes", 4) {
 		mutations[rng("mutation", len(mutations))](&x, donor, rng)
+		// Keep Settle last, where no mutation picks it. A case without it would run for the whole settleLimit, and so
+		// reach new coverage, enter the corpus and pass its length on.
+		fuzz.SortByTime(x.Config.Schedule)
+		truncateAfterSettle(&x)
 	}
-	fuzz.SortByTime(x.Config.Schedule)
-	truncateAfterSettle(&x)
 	return x
 }
 
@@ -57,7 +59,8 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, _ *fuzz.Case, rng Source) { // add a fault
 		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
 		a := faults[rng("fault", len(faults))].generate(&s)
-		c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: rng.millis("at", 1, 5000), Action: a})
+		at := rng.millis("at", 1, max(1, int((c.Length-settleLimit)/ms)))
+		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: at, Action: a})
 	},
 	func(c, other *fuzz.Case, rng Source) { // copy the other case's schedule
 		c.Config.Schedule = slices.Clone(other.Config.Schedule)

@@ -128,6 +128,7 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
 		func(c *raftsim.Config) { c.Timing = defaults.Timing },
 		func(c *raftsim.Config) { c.Batch = defaults.Batch },
+		func(c *raftsim.Config) { c.RaftLimits = defaults.RaftLimits },
 		func(c *raftsim.Config) { c.Options.EmptyHeartbeat = false },
 		func(c *raftsim.Config) { c.BeyondModel = false },
 		func(c *raftsim.Config) { c.Members = 3 },
@@ -172,7 +173,8 @@ func (s *Shrinker) removeConfigWords() {
 func (s *Shrinker) removeWordsInLine(i int) bool {
 	lines := strings.Split(s.Best.String(), "\n")
 	words := strings.Fields(lines[i])
-	if len(words) == 0 || slices.Contains([]string{"bug", "client", "at", "run", "pin", "seed"}, words[0]) {
+	kept := []string{"bug", "client", "at", "run", "pin", "seed", "max-steps"}
+	if len(words) == 0 || slices.Contains(kept, words[0]) {
 		return false
 	}
 	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {
@@ -193,6 +195,8 @@ func (s *Shrinker) removeWordsInLine(i int) bool {
 // far, it replaces s.Best and tryText returns true.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
+	x.CrossCheck, x.Clones, x.Audit = s.Best.CrossCheck, s.Best.Clones, s.Best.Audit
+	x.Config.Core = s.Best.Config.Core // the text lacks it
 	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 

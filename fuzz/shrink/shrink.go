@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -36,6 +37,8 @@ type Shrinker struct {
 	tried map[string]bool
 	// extraSeeds is the number of other seeds to try when a simplification makes the failure disappear.
 	extraSeeds int
+	// maxSteps ends a candidate that never would, although the original case does.
+	maxSteps int
 }
 
 // MaxEvents bounds the total number of events that one Shrinker simulates, to less than a minute of CPU time.
@@ -46,12 +49,15 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	_, err := c.Text()
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
+	best.Clones = o.Property == fuzz.ClonesAreIndependent
+	best.Audit = o.Property == string(audit.StoreIsConsistent)
 	return &Shrinker{
 		Best:          best,
 		Outcome:       o,
 		property:      o.Property,
 		excused:       o.Excuse != "",
 		hasCustomCode: err != nil,
+		maxSteps:      max(fuzz.MaxSteps, int(min(o.Events, MaxEvents))),
 		tried:         map[string]bool{},
 	}
 }
@@ -139,8 +145,11 @@ func (s *Shrinker) trySameSeed(editFn func(*fuzz.Case)) bool {
 	}
 	s.tried[digest] = true
 	s.Runs++
-	o, err := fuzz.Run(&c, nil)
+	o, err := fuzz.RunWith(&c, fuzz.Options{MaxSteps: s.maxSteps})
 	s.Events += o.Events
+	if c.Clones {
+		s.Events += 4 * o.Events // CheckClones repeats the run
+	}
 	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property ||
 		(o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false

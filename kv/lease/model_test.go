@@ -200,7 +200,9 @@ func (p lessorAndModel) step(t *rapid.T, now time.Duration) {
 
 func (p lessorAndModel) check(t *rapid.T, now time.Duration) {
 	l, m := p.lessor, p.model
-	l.checkInvariants(t)
+	if err := CheckInvariants(l); err != nil {
+		t.Fatal(err)
+	}
 	if !slices.Equal(l.List(), m.list()) {
 		t.Fatalf("list: %v, want %v", l.List(), m.list())
 	}
@@ -222,33 +224,6 @@ func (p lessorAndModel) check(t *rapid.T, now time.Duration) {
 		}
 		if l.Granted(id) != (m.leases[id] != nil) {
 			t.Fatalf("exists(%v): %v", id, l.Granted(id))
-		}
-	}
-}
-
-// checkInvariants checks the numbered invariants of Lessor.
-func (l *Lessor) checkInvariants(t *rapid.T) {
-	if l.leaseOf.Len() != l.attached.Len() {
-		t.Fatalf("invariant 1: %d keys have leases, %d are attached", l.leaseOf.Len(), l.attached.Len())
-	}
-	for key, id := range l.leaseOf.All() {
-		if _, ok := l.attached.Get(attachment{id, key}); !ok {
-			t.Fatalf("invariant 1: %q has lease %v, but is not attached to it", key, id)
-		}
-		if !l.Granted(id) {
-			t.Fatalf("invariant 2: %q has lease %v, which does not exist", key, id)
-		}
-	}
-	want := 0
-	if l.primary {
-		want = l.leases.Len()
-	}
-	if l.timers.Len() != want || l.queue.Len() != want {
-		t.Fatalf("invariant 3: primary %v, %d leases, %d timers, %d queued", l.primary, l.leases.Len(), l.timers.Len(), l.queue.Len())
-	}
-	for id, x := range l.timers.All() {
-		if _, ok := l.queue.Get(queueItem{x.fireAt, id}); !ok || !l.Granted(id) {
-			t.Fatalf("invariant 3: lease %v has a timer but no place in the queue, or does not exist", id)
 		}
 	}
 }

@@ -16,7 +16,7 @@ const degree = 32
 // index maps each key to its newest version. It is a copy-on-write B-tree of chunks, each a run of sorted keys.
 //
 // Invariants: a chunk contains 1 to chunkSize sorted keys, from its own lower bound (treeItem.low) up to that of the
-// next chunk, exclusive. The first chunk's lower bound is "".
+// next chunk, exclusive. The first chunk's lower bound is "". Of two neighbors, one is at least a quarter full.
 type index struct {
 	tree *btree.BTreeG[treeItem]
 	// owner is the copy-on-write token of the chunks that this index may modify in place. It is nil right after a

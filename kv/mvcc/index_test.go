@@ -10,34 +10,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// checkIndex checks the invariants of the index, in the type's comment.
 func checkIndex(t rapid.TB, x *index) {
 	t.Helper()
-	var last treeItem
-	first := true
-	x.tree.Ascend(func(c treeItem) bool {
-		switch {
-		case first != (c.low == ""):
-			t.Fatalf("the low %q, is it the first: %v", c.low, first)
-		case len(c.keys) == 0 || len(c.keys) > chunkSize || len(c.heads) != len(c.keys):
-			t.Fatalf("a chunk of %d keys and %d heads", len(c.keys), len(c.heads))
-		case !slices.IsSorted(c.keys) || len(slices.Compact(slices.Clone(c.keys))) != len(c.keys):
-			t.Fatalf("keys out of order: %q", c.keys)
-		case c.keys[0] < c.low || !first && last.keys[len(last.keys)-1] >= c.low:
-			t.Fatalf("the low %q of %q after %q", c.low, c.keys, last.low)
-		case c.live != liveBitmap(c.heads):
-			t.Fatalf("live %b, want %b", c.live, liveBitmap(c.heads))
-		case slices.ContainsFunc(c.keys[len(c.keys):cap(c.keys)], func(s string) bool { return s != "" }):
-			t.Fatalf("keys held behind the end")
-		}
-		for i, v := range c.heads {
-			if v.key != c.keys[i] {
-				t.Fatalf("a version of %q at %q", v.key, c.keys[i])
-			}
-		}
-		last, first = c, false
-		return true
-	})
+	if err := x.check(); err != nil {
+		t.Fatalf("%v", err)
+	}
 }
 
 func testKey(i int) string { return fmt.Sprintf("%05d", i) }
@@ -283,5 +260,14 @@ func TestBitmap(t *testing.T) {
 		if m.count(i, j) != in || m.countAll() != all {
 			t.Fatalf("%d from %d to %d, want %d; %d in all, want %d", m.count(i, j), i, j, in, m.countAll(), all)
 		}
+	})
+}
+
+// A span between two keys visits no chunk, which would count against the budget.
+func TestEmptySpanVisitsNoChunk(t *testing.T) {
+	x := ascending(chunkSize)
+	x.visitChunks(kv.Span{Key: testKey(1), End: testKey(2)}, func(_ *chunk, i, j int) bool {
+		t.Errorf("visited the keys from %d to %d", i, j)
+		return true
 	})
 }

@@ -114,10 +114,11 @@ func (w world) checkEvents(t *rapid.T) {
 // checkStore checks the store's invariants, and that a snapshot round trip preserves its history, size and hash.
 func checkStore(t rapid.TB, s *Store) {
 	t.Helper()
-	checkIndex(t, &s.index)
 	reclaimed := s.Clone()
 	reclaimed.Reclaim(math.MaxInt)
-	checkIndex(t, &reclaimed.index)
+	if err := errors.Join(CheckInvariants(s), CheckInvariants(reclaimed)); err != nil {
+		t.Fatalf("%v", err)
+	}
 	if !bytes.Equal(save(t, reclaimed), save(t, s)) {
 		t.Fatalf("Reclaim has changed the snapshot")
 	}

@@ -446,3 +446,15 @@ func TestReserveForSmallClients(t *testing.T) {
 		t.Errorf("the hub records %v, and its clone %v", h.clientWeights, clone.clientWeights)
 	}
 }
+
+// A stream that has overflowed takes no new events until its watchers have caught up, even if it gets a new watcher.
+func TestNewWatcherDoesNotEndOverflow(t *testing.T) {
+	m, s := newScanningMember(t)
+	s.full = true
+	if s.Create(CreateRequest{Span: kv.Span{Key: "other"}}); !s.full {
+		t.Error("new events may take the room of the watcher that is catching up")
+	}
+	if m.settle(); s.full {
+		t.Error("the stream takes no new events after catching up")
+	}
+}

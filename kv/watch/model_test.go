@@ -342,65 +342,9 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// checkInvariants checks the trees, the lists, the accounting and the limits of a hub between two steps.
 func checkInvariants(t failer, h *Hub) {
-	streams := slices.Collect(maps.Values(h.streams))
-	for _, s := range h.working.all() {
-		if s.closed {
-			streams = append(streams, s)
-		}
-	}
-	var states [scanning + 1]int
-	var evictable, unacknowledged, buffering, weight, inScan int
-	for _, s := range streams {
-		var own [scanning + 1]int
-		for w := s.watchers.first(); w != nil; w = s.watchers.after(w) {
-			own[w.state]++
-			states[w.state]++
-			weight += w.weight()
-			if x := w.tree(); x != nil {
-				if found, _ := x.search(func(y *watcher) bool { return x.compare(y, w) >= 0 }); found != w {
-					t.Fatalf("invariant 1: watcher %d is not in the tree of state %d", w.id, w.state)
-				}
-			}
-		}
-		if own[lagging] != s.lagging.len() || own[upToDate] != s.numUpToDate || own[waiting]+own[scanning] != s.numInScan {
-			t.Fatalf("stream %d has the states %v, but records %+v", s.id, own, s)
-		}
-		checkQueue(t, s)
-		evictable, unacknowledged = evictable+s.evictable, unacknowledged+s.unacknowledged
-		buffering, inScan = buffering+min(1, s.evictable), inScan+min(1, s.numInScan)
-	}
-	got := []int{
-		h.fanOut.index.len(), h.scan.waiting.len(), h.scan.index.len(), h.scan.numStreams, h.weight,
-		h.evictable, h.unacknowledged, h.buffering.Len(),
-	}
-	want := []int{states[upToDate], states[waiting], states[scanning], inScan, weight, evictable, unacknowledged, buffering}
-	if !slices.Equal(got, want) {
-		t.Fatalf("the hub records %v, want %v", got, want)
-	}
-}
-
-// checkQueue checks the accounting and the limit of a stream's queue.
-func checkQueue(t failer, s *Stream) {
-	var size, evictable, controls, events, withEvents int
-	for _, q := range s.queue.all() {
-		size += overhead + eventsSize(q.response.Events)
-		if q.evictable() {
-			evictable += q.size
-		}
-		if q.isControl() {
-			controls++
-		}
-		if q.watcher != nil {
-			events, withEvents = events+q.size, withEvents+1
-		}
-	}
-	if size != s.size || evictable != s.evictable || controls != s.numControl {
-		t.Fatalf("the queue has %d bytes, %d evictable, and %d controls, but the stream records %+v", size, evictable, controls, s)
-	}
-	if events > s.hub.config.Buffer && withEvents > 1 {
-		t.Fatalf("%d responses have %d bytes of events", withEvents, events)
+	if err := CheckInvariants(h); err != nil {
+		t.Fatalf("%v", err)
 	}
 }
 

@@ -87,7 +87,7 @@ func Check(r *Record) []linearize.Property {
 	return []linearize.Property{
 		log.checkAppliedLog(),
 		checkSerializableReads(r, log), checkExplicitRevisions(r, log), checkWatches(r, log),
-		checkCompaction(r), checkDurability(r, log), checkHonesty(r),
+		checkCompaction(r), checkDurability(r, log), checkHonesty(r, log),
 	}
 }
 

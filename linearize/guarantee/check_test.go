@@ -378,3 +378,36 @@ func TestWatchEndedByCompaction(t *testing.T) {
 		}
 	}
 }
+
+// A watch may miss the first of two changes of a key in one revision only if that revision was compacted.
+func TestWatchOfCompactedRevision(t *testing.T) {
+	txn := kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "k"}, kv.DeleteRangeRequest{Span: kv.Prefix("")}}}
+	applied := []linearize.AppliedEntry{
+		{Index: 1, Revision: 2, Op: -1, Request: txn, Changed: true},
+		{Index: 2, Revision: 2, Op: -1, Request: kv.CompactRequest{Revision: 2}},
+	}
+	put := kv.Event{KV: kv.KeyValue{Key: "k", CreateRevision: 2, ModRevision: 2, Version: 1}}
+	deletion := kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: "k", ModRevision: 2}}
+	for _, test := range []struct {
+		applied []linearize.AppliedEntry
+		events  []kv.Event
+		want    linearize.PropertyResult
+	}{
+		{applied, []kv.Event{put, deletion}, linearize.Holds},
+		{applied, []kv.Event{deletion}, linearize.Holds},
+		{applied, []kv.Event{put}, linearize.Violated},
+		{applied[:1], []kv.Event{deletion}, linearize.Violated},
+		{[]linearize.AppliedEntry{
+			applied[0],
+			{Index: 2, Revision: 3, Op: -1, Request: kv.PutRequest{Key: "other"}, Changed: true},
+			{Index: 3, Revision: 3, Op: -1, Request: kv.CompactRequest{Revision: 3}},
+		}, []kv.Event{deletion}, linearize.Violated},
+	} {
+		watch := Watch{Name: "w", Span: kv.Span{Key: "k"}, From: 2, Batches: []Batch{{Revision: 2, Events: test.events}}}
+		for _, p := range Check(&Record{Applied: test.applied, Watches: []Watch{watch}}) {
+			if p.Name == WatchIsComplete && p.Result != test.want {
+				t.Errorf("%v after %d entries: %v", test.events, len(test.applied), p)
+			}
+		}
+	}
+}

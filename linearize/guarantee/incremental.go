@@ -123,7 +123,7 @@ const maxCompactions = 1 << 14
 // NewIncremental returns a checker for a run that starts with an empty store. Set Log before using it.
 func NewIncremental() *Incremental {
 	return &Incremental{
-		store:             spec.New(spec.Options{KeepPast: true, Journal: true}),
+		store:             spec.New(spec.Options{KeepPast: true, Journal: true, ExplicitExpiries: true}),
 		baseRevision:      1,
 		grants:            leaseGrants{},
 		archive:           newArchive(),
@@ -177,17 +177,21 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	if changed {
 		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
 	}
-	inc.attributeEntry(a, err == nil, changed || err == nil && spec.IsLeaseRequest(a.Request))
+	inc.attributeEntry(a, err == nil, changed || err == nil && spec.IsRevisionless(a.Request))
 	inc.dropOldEntries()
 }
 
 // attributeEntry links entry to the client operation that caused it. hadEffect says whether entry, which the store
-// has just applied, changed keys or leases. An effect without a pending or timed-out operation is a suspected
-// violation, unless it is a lease expiry.
+// has just applied, changed keys or leases, or compacted. An effect without a pending or timed-out operation is a
+// suspected violation, unless it is a lease expiry or an automatic compaction.
 func (inc *Incremental) attributeEntry(entry *linearize.AppliedEntry, succeeded, hadEffect bool) {
 	if entry.Op < 0 {
-		if _, ends := entry.Request.(kv.LeaseRevokeRequest); hadEffect && !ends {
-			inc.suspectf("no client requested log entry %d", entry.Index)
+		switch entry.Request.(type) {
+		case kv.LeaseRevokeRequest, kv.CompactRequest:
+		default:
+			if hadEffect {
+				inc.suspectf("no client requested log entry %d", entry.Index)
+			}
 		}
 		return
 	}

@@ -22,8 +22,8 @@ type leaseGrant struct {
 // observe reports whether the granted TTL in a response, if it has one, fits the lease as it is after the given log
 // entry. If so, later responses must have the same TTL.
 func (grants leaseGrants) observe(entry int, response kv.Response) bool {
-	id, ttl := grantedTTL(response)
-	if ttl <= 0 {
+	id, ttl, ok := grantedTTL(response)
+	if !ok {
 		return true
 	}
 	list := grants[id]
@@ -49,15 +49,15 @@ func (grants leaseGrants) dropOldest(id kv.LeaseID) {
 	}
 }
 
-// grantedTTL returns the TTL with which a lease was granted according to a response, or 0 if that does not say.
-func grantedTTL(response kv.Response) (kv.LeaseID, kv.TTL) {
+// grantedTTL returns the TTL with which a lease was granted according to a response, or false if that does not say.
+func grantedTTL(response kv.Response) (kv.LeaseID, kv.TTL, bool) {
 	switch r := response.(type) {
 	case kv.LeaseGrantResponse:
-		return r.ID, r.TTL
+		return r.ID, r.TTL, true
 	case kv.LeaseKeepAliveResponse:
-		return r.ID, r.TTL
+		return r.ID, r.TTL, r.TTL > 0
 	case kv.LeaseTimeToLiveResponse:
-		return r.ID, r.Granted
+		return r.ID, r.Granted, r.Exists()
 	}
-	return 0, 0
+	return 0, 0, false
 }

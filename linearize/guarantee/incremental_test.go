@@ -206,3 +206,50 @@ func TestIncrementalChecksTTL(t *testing.T) {
 		}
 	}
 }
+
+// Once a read has shown the effect of a lease request in flight, no later read may miss it.
+func TestIncrementalOrdersLeaseReads(t *testing.T) {
+	header := kvtest.Header(1)
+	for _, read := range []struct {
+		request      kv.Request
+		gone, exists kv.Response
+	}{
+		{kv.LeaseKeepAliveRequest{ID: 7}, kv.LeaseKeepAliveResponse{Header: header, ID: 7}, kv.LeaseKeepAliveResponse{Header: header, ID: 7, TTL: 5}},
+		{kv.LeaseListRequest{}, kv.LeaseListResponse{Header: header}, kv.LeaseListResponse{Header: header, Leases: []kv.LeaseID{7}}},
+	} {
+		for _, revokes := range []bool{false, true} {
+			r, before, after := newCounterRun(), read.gone, read.exists
+			if done := r.write(kv.LeaseGrantRequest{ID: 7, TTL: 5}, false); revokes {
+				done(1, kv.LeaseGrantResponse{Header: header, ID: 7, TTL: 5})
+				r.write(kv.LeaseRevokeRequest{ID: 7}, false)
+				before, after = after, before
+			}
+			for i, response := range []kv.Response{before, before, after, after, before} {
+				if r.call(read.request)(1, response); (r.SuspectedViolation() != "") != (i == 4) {
+					t.Errorf("%v, revoked %v, read %d: the suspicion is %q", read.request, revokes, i, r.SuspectedViolation())
+				}
+			}
+		}
+	}
+}
+
+// A watch that stays open while its next event leaves the window must still get exactly that event.
+func TestIncrementalKeepsOpenWatches(t *testing.T) {
+	for _, at := range []kv.Revision{1, minRecentEntries + 1, 2 * minRecentEntries, 3 * minRecentEntries} {
+		for skipped := range kv.Revision(2) {
+			r := newCounterRun()
+			r.Watch(1, Watch{Span: kv.Span{Key: "w"}, From: 2})
+			r.runTo(at)
+			r.write(kvtest.Put("w", ""), true)(1, kvtest.PutOK(at+1))
+			r.runTo(5 * minRecentEntries)
+			if skipped == 0 {
+				pair := kv.KeyValue{Key: "w", CreateRevision: at + 1, ModRevision: at + 1, Version: 1}
+				r.Receive(1, &Batch{Events: []kv.Event{{KV: pair}}})
+			}
+			r.Receive(1, &Batch{Revision: r.store.Revision(), Progress: true})
+			if (r.SuspectedViolation() != "") != (skipped > 0) {
+				t.Errorf("event after revision %d, %d skipped: the suspicion is %q", at, skipped, r.SuspectedViolation())
+			}
+		}
+	}
+}

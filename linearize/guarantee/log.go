@@ -23,7 +23,9 @@ type replayedLog struct {
 	events [][]kv.Event
 	// compactions lists the compactions that succeeded.
 	compactions []appliedCompaction
-	mismatch    *result // the first entry that disagrees with the specification, or nil
+	// effective lists the indices in replayedLog.applied of the entries that changed keys or leases, or compacted.
+	effective []int
+	mismatch  *result // the first entry that disagrees with the specification, or nil
 	// indexed is set once the log's revisions, events and compactions are recorded, so that later replays skip that
 	// work.
 	indexed bool
@@ -72,6 +74,9 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, prevRevision kv.Revisio
 	if changed {
 		log.entryOfRevision = append(log.entryOfRevision, k)
 		log.events = append(log.events, s.EventsSince(0))
+	}
+	if a.Changed || err == nil && spec.IsRevisionless(a.Request) && !isUnlogged(a.Request) {
+		log.effective = append(log.effective, k)
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		log.compactions = append(log.compactions, appliedCompaction{k, c.Revision})

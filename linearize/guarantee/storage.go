@@ -1,8 +1,6 @@
 package guarantee
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -80,7 +78,8 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 }
 
 // checkHonesty checks that every request that the cluster reported as definitely failed left the store unchanged.
-func checkHonesty(r *Record) linearize.Property {
+// That includes its leases and its compacted revision.
+func checkHonesty(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: Honesty}
 	refused := 0
 	for i := range r.History {
@@ -95,13 +94,12 @@ func checkHonesty(r *Record) linearize.Property {
 	if r.Applied == nil {
 		return p.finish("the applied log")
 	}
-	at := slices.IndexFunc(r.Applied, func(a linearize.AppliedEntry) bool {
-		return a.Changed && a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused
-	})
-	if at >= 0 {
-		a := &r.Applied[at]
-		p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
-			r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
+	for _, k := range log.effective {
+		if a := &r.Applied[k]; a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused {
+			p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
+				r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
+			break
+		}
 	}
 	return p.finish("")
 }

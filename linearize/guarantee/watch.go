@@ -122,7 +122,7 @@ func (w *watchChecker) checkStart() bool {
 // checkBatch checks the watch's next response b. It returns false after a violation, or if b cancels the watch.
 func (w *watchChecker) checkBatch(b *Batch) bool {
 	for n := range b.Events {
-		if !w.checkEvent(&b.Events[n]) {
+		if !w.checkEvent(b, n) {
 			return false
 		}
 	}
@@ -179,12 +179,33 @@ func (w *watchChecker) skipUnmatched(last kv.Revision) {
 	}
 }
 
-// checkEvent reports whether e is the next event that the watch should receive, and records a violation if not.
-func (w *watchChecker) checkEvent(e *kv.Event) bool {
+// lastChanges returns the last of each key's events. A compaction keeps only those of its own revision.
+func lastChanges(events []kv.Event) (kept []kv.Event) {
+	last := map[string]int{}
+	for i := range events {
+		last[events[i].KV.Key] = i
+	}
+	for i := range events {
+		if last[events[i].KV.Key] == i {
+			kept = append(kept, events[i])
+		}
+	}
+	return kept
+}
+
+// checkEvent reports whether event n of b is the next that the watch should receive, and records a violation if not.
+func (w *watchChecker) checkEvent(b *Batch, n int) bool {
 	w.skipUnmatched(w.lastRevision())
+	e := &b.Events[n]
 	r := e.KV.ModRevision
 	if w.offset == 0 {
 		w.wanted = w.matchingEvents(w.next)
+		got := b.Events[n:min(n+max(1, len(w.wanted)), len(b.Events))]
+		isShort := len(got) < len(w.wanted) && !b.Fragment || got[len(got)-1].KV.ModRevision != r
+		// A later compaction can't have thinned r out for this watch: it would have canceled it.
+		if isShort && slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision == r }) {
+			w.wanted = slices.DeleteFunc(lastChanges(w.allEvents(r)), func(e kv.Event) bool { return !w.matches(&e) })
+		}
 	}
 	wanted := w.wanted
 	switch {

@@ -82,8 +82,7 @@ func (c *checker) search() {
 		v.Rationale += fmt.Sprintf("; a search chose the operations that created %s", c.formatGaps())
 	}
 	total := c.budget.Limit
-	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant &&
-		len(c.order)+len(c.unknownWrites) <= maxFallbackOps
+	canFallBack := c.canFallBack()
 	if canFallBack {
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
@@ -120,6 +119,13 @@ func (c *checker) formatGaps() string {
 // maxFallbackOps is the longest history that is passed to the generic linearize.CheckModel when checking in revision
 // order is inconclusive. The generic search needs quadratic memory.
 const maxFallbackOps = 4000
+
+// canFallBack reports whether runFallback can check the history. Its model lacks lease expiries and the times of
+// timed-out grants.
+func (c *checker) canFallBack() bool {
+	return len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant &&
+		len(c.order)+len(c.unknownWrites) <= maxFallbackOps
+}
 
 // runFallback checks the history with linearize.CheckModel, after raising the step budget to maxSteps. It updates the
 // verdict unless that check is undecided too.

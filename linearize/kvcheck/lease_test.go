@@ -66,6 +66,7 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 			want = linearize.Linearizable
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+		verifyFallback(t, h, want)
 		v := Check(h, linearize.Options{})
 		if v.Result != want && v.Result != linearize.Undecided || !corrupt && v.Result != linearize.Linearizable {
 			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
@@ -112,6 +113,31 @@ func TestGrantTooLate(t *testing.T) {
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
+	}
+}
+
+// A response reveals the TTL of a timed-out grant, which then can't change while the lease has keys.
+func TestTTLOfUnknownGrant(t *testing.T) {
+	observers := []func(at int64, r kv.Revision, ttl kv.TTL) linearize.Operation{
+		func(at int64, r kv.Revision, ttl kv.TTL) linearize.Operation {
+			return kvtest.Completed(2, at, at+1, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(r), ID: 1, TTL: ttl})
+		},
+		func(at int64, r kv.Revision, ttl kv.TTL) linearize.Operation {
+			return kvtest.Completed(2, at, at+1, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(r), ID: 1, Granted: ttl})
+		},
+	}
+	for i := range 4 {
+		for change, want := range []linearize.Result{linearize.Linearizable, linearize.Violation} {
+			h := linearize.History{
+				kvtest.Unknown(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+				observers[i/2](2, 1, 5),
+				kvtest.Completed(2, 4, 5, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
+				observers[i%2](6, 2, kv.TTL(5+change)),
+			}
+			if v := Check(h, linearize.Options{}); v.Result != want {
+				t.Errorf("%v\n%s", v, kvtest.Format(h))
+			}
+		}
 	}
 }
 

@@ -60,6 +60,24 @@ func TestStreamMatchesCheck(t *testing.T) {
 	})
 }
 
+// A stale read is found even if the write that it misses has been checked and dropped.
+func TestStreamRemembersCheckedWrites(t *testing.T) {
+	const last = 12
+	var h linearize.History
+	for r := range kv.Revision(last - 1) {
+		h = append(h, kvtest.Completed(1, 2*int64(r), 2*int64(r)+1, kvtest.Put("x", ""), kvtest.PutOK(r+2)))
+	}
+	for threshold := 1; threshold <= last; threshold++ {
+		for r := kv.Revision(1); r <= last; r++ {
+			read := kvtest.Completed(2, 2*last, 2*last+1, kvtest.Get("y"), kvtest.NotFound(r))
+			v, err := checkAsStream(append(h, read), threshold)
+			if want := map[bool]linearize.Result{true: linearize.Violation, false: linearize.Linearizable}[r < last]; err != nil || v.Result != want {
+				t.Errorf("threshold %d, read at revision %d: %v, %v", threshold, r, v, err)
+			}
+		}
+	}
+}
+
 func TestStreamRefuses(t *testing.T) {
 	for _, test := range []struct {
 		name    string

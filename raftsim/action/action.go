@@ -22,6 +22,56 @@ type Action interface {
 	retarget(rename func(Target) Target) Action
 }
 
+// Types returns the zero value of each type of action.
+func Types() []Action {
+	return []Action{
+		Bridge{},
+		ClockJump{},
+		ClockRate{},
+		CopyDisk{},
+		CorruptValue{},
+		Crash{},
+		Disconnect{},
+		Each{},
+		EndFaults{},
+		FailSync{},
+		FillDisk{},
+		Flap{},
+		FlipBit{},
+		ForceNewCluster{},
+		Heal{},
+		Invoke{},
+		Kill{},
+		LoseSync{},
+		MessageFault{},
+		MultiPartition{},
+		Partition{},
+		Pause{},
+		PauseClient{},
+		Reconfigure{},
+		RepairDisk{},
+		RequestFault{},
+		RequestProgress{},
+		Restart{},
+		RestoreSnapshot{},
+		Resume{},
+		RevertDisk{},
+		Ring{},
+		SaveSnapshot{},
+		SetLink{},
+		SetWallClock{},
+		Settle{},
+		SlowDisk{},
+		StartWatch{},
+		StopWatch{},
+		Timeout{},
+		Transfer{},
+		UnreadableSector{},
+		When{},
+		Wipe{},
+	}
+}
+
 // Scope describes the members, clients and events that the actions of a run may refer to.
 // raftsim.Config.Scope returns the scope of a configuration.
 type Scope interface {

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // Reconfigure is a membership change of the running cluster; see replica.Change. A simulated operator retries the
@@ -28,6 +30,25 @@ type Reconfigure struct {
 
 // NewMembers returns all members that the change adds, as voters or as learners.
 func (a Reconfigure) NewMembers() []Target { return slices.Concat(a.Add, a.AddVoter, a.AddLearner) }
+
+// Change returns the request for the leader. a must name its members by ID, not as Leader.
+func (a Reconfigure) Change() replica.Change {
+	return replica.Change{
+		Add:        toIDs(a.Add),
+		AddVoter:   toIDs(a.AddVoter),
+		AddLearner: toIDs(a.AddLearner),
+		Promote:    toIDs(a.Promote),
+		Remove:     toIDs(a.Remove),
+	}
+}
+
+// toIDs converts targets to member IDs. list must not contain Leader.
+func toIDs(list []Target) (ids []raft.ID) {
+	for _, t := range list {
+		ids = append(ids, raft.ID(t))
+	}
+	return ids
+}
 
 func (a Reconfigure) String() string {
 	var words []string

@@ -201,10 +201,27 @@ type Latency struct {
 
 func (l *Link) String() string {
 	text := fmt.Sprintf("latency %v drop %v duplicate %v reorder %v", l.Latency, l.Drop, l.Duplicate, l.Reorder)
-	if l.Bandwidth > 0 {
-		return text + " bandwidth " + unit.FormatSize(l.Bandwidth)
+	return text + " bandwidth " + FormatBandwidth(l.Bandwidth)
+}
+
+// ParseBandwidth parses a size such as 1MiB as bytes per second. It returns 0 for `unlimited`.
+func ParseBandwidth(text string) (int64, error) {
+	if text == Unlimited {
+		return 0, nil
 	}
-	return text + " bandwidth " + Unlimited
+	n, err := unit.ParseSize(text)
+	if err == nil && n == 0 {
+		err = fmt.Errorf("expected more than 0, or %s", Unlimited)
+	}
+	return n, err
+}
+
+// FormatBandwidth is the inverse of ParseBandwidth.
+func FormatBandwidth(n int64) string {
+	if n == 0 {
+		return Unlimited
+	}
+	return unit.FormatSize(n)
 }
 
 // Unlimited is the keyword in scenario files for a link's bandwidth or a disk's size that has no limit.

@@ -7,13 +7,39 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Two clients that hold a lock with the same token violate LockOwnership. (For LeaseIsKept, see
-// the bugs in examples/bugs.)
+// If any keep-alive has promised more time than the lease then got, LeaseIsKept is violated.
+func TestLeaseIsKeptViolation(t *testing.T) {
+	const keepAlives = 3
+	c := raftsim.DefaultConfig(1)
+	c.Clients = []raftsim.Client{{Name: "you", Timeout: unit.Second, Manual: true}}
+	request := kv.Request(kv.LeaseGrantRequest{ID: 7, TTL: 2})
+	for i := range unit.Time(1 + keepAlives) {
+		c.Schedule = append(c.Schedule, action.Scheduled{At: (1 + i) * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: request}})
+		request = kv.LeaseKeepAliveRequest{ID: 7}
+	}
+	for i := 1; i <= keepAlives; i++ {
+		for extra, want := range []linearize.PropertyResult{linearize.Holds, linearize.Violated} {
+			w := simtestutil.NewWorld(t, c)
+			w.RunUntil(10 * unit.Second)
+			op := w.Op(i)
+			response := op.Response.(kv.LeaseKeepAliveResponse)
+			response.TTL += kv.TTL(keepAlives - i + extra) // up to the last one's deadline, or a second beyond it
+			op.Response = response
+			w.Record().SetOp(i, op)
+			if p := Invariants(w)[1]; p.Name != LeaseIsKept || p.Result != want {
+				t.Errorf("keep-alive %d with a TTL of %d: %v", i, response.TTL, p)
+			}
+		}
+	}
+}
+
+// Two clients that hold a lock with the same token violate LockOwnership.
 func TestLockOwnershipViolation(t *testing.T) {
 	for _, test := range []struct {
 		second kv.Revision

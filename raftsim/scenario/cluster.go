@@ -33,6 +33,9 @@ var (
 	stepBudgetSetting = &countSetting{
 		"step-budget", "how many keys", 1 << 30, func(c *raftsim.Config) *int { return &c.StepBudget },
 	}
+	maxStepsSetting = &countSetting{
+		"max-steps", "how many steps", 1 << 30, func(c *raftsim.Config) *int { return &c.MaxSteps },
+	}
 )
 
 func (s *countSetting) parse(r *parser) (statement, error) {
@@ -207,17 +210,27 @@ var diskSettings = []setting[raftsim.Config]{
 var snapshotsSettings = []setting[raftsim.Config]{
 	intSetting("every", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Every }),
 	intSetting("keep", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Keep }),
-	newSetting("chunk", "a size such as 64KiB", parseChunkSize, func(n int) string { return unit.FormatSize(int64(n)) },
-		func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
+	sizeSetting("chunk", func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
 }
 
-// parseChunkSize parses the size of a snapshot chunk, such as 64KiB, and returns it in bytes.
-func parseChunkSize(text string) (int, error) {
-	n, err := unit.ParseSize(text)
-	if err == nil && (n < 1 || n > 1<<30) {
-		err = fmt.Errorf("%s is not a size from 1B to 1GiB", syntax.Quote(text))
-	}
-	return int(n), err
+var raftLimitsSettings = []setting[raftsim.Config]{
+	sizeSetting("message", func(c *raftsim.Config) *int { return &c.RaftLimits.MaxMessageBytes }),
+	intSetting("inflight", 1, maxNumber, func(c *raftsim.Config) *int { return &c.RaftLimits.MaxInflight }),
+	sizeSetting("inflight-bytes", func(c *raftsim.Config) *int { return &c.RaftLimits.MaxInflightBytes }),
+	sizeSetting("uncommitted", func(c *raftsim.Config) *int { return &c.RaftLimits.MaxUncommittedBytes }),
+	intSetting("max-keep", 1, maxNumber, func(c *raftsim.Config) *int { return &c.RaftLimits.MaxKeepEntries }),
+	intSetting("priorities", 1, maxNumber, func(c *raftsim.Config) *int { return &c.RaftLimits.Priorities }),
+}
+
+// sizeSetting returns a setting that stores a size such as 64KiB in field, in bytes.
+func sizeSetting(name string, field func(*raftsim.Config) *int) setting[raftsim.Config] {
+	return newSetting(name, "a size such as 64KiB", func(text string) (int, error) {
+		n, err := unit.ParseSize(text)
+		if err == nil && (n < 1 || n > 1<<30) {
+			err = fmt.Errorf("%s is not a size from 1B to 1GiB", syntax.Quote(text))
+		}
+		return int(n), err
+	}, func(n int) string { return unit.FormatSize(int64(n)) }, field)
 }
 
 // clusterSettingsParser returns the parser of a statement that consists of a keyword and cluster settings.
@@ -288,8 +301,8 @@ var linkSettings = []setting[action.Link]{
 	probabilitySetting("drop", func(l *action.Link) *unit.PerMillion { return &l.Drop }),
 	probabilitySetting("duplicate", func(l *action.Link) *unit.PerMillion { return &l.Duplicate }),
 	probabilitySetting("reorder", func(l *action.Link) *unit.PerMillion { return &l.Reorder }),
-	newSetting("bandwidth", "bytes per second such as 1MiB, or "+action.Unlimited, parseBandwidth, formatBandwidth,
-		func(l *action.Link) *int64 { return &l.Bandwidth }),
+	newSetting("bandwidth", "bytes per second such as 1MiB, or "+action.Unlimited,
+		action.ParseBandwidth, action.FormatBandwidth, func(l *action.Link) *int64 { return &l.Bandwidth }),
 }
 
 // latencyShapes lists the latency distributions. The first one is the default.
@@ -313,25 +326,6 @@ func parseLatency(r *parser) (string, func(*action.Link), error) {
 		return "", nil, fmt.Errorf("expected a latency of at least %v", action.MinLatency)
 	}
 	return latency.String(), func(l *action.Link) { l.Latency = latency }, nil
-}
-
-// parseBandwidth parses a size such as 1MiB as bytes per second. It returns 0 for `unlimited`.
-func parseBandwidth(text string) (int64, error) {
-	if text == action.Unlimited {
-		return 0, nil
-	}
-	n, err := unit.ParseSize(text)
-	if err == nil && n == 0 {
-		err = fmt.Errorf("expected more than 0, or %s", action.Unlimited)
-	}
-	return n, err
-}
-
-func formatBandwidth(n int64) string {
-	if n == 0 {
-		return action.Unlimited
-	}
-	return unit.FormatSize(n)
 }
 
 // networkStatement is the line `network SETTINGS`, which sets the default latency, loss and bandwidth of links.

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // Options configure a run. The zero value selects the defaults.
@@ -24,6 +25,8 @@ type Options struct {
 	AfterStep func(*raftsim.World)
 	// Check configures the linearizability checker.
 	Check linearize.Options
+	// Monitor becomes raftsim.Config.Monitor.
+	Monitor replica.MonitorFunc
 }
 
 // Result holds the final state of a scenario's run, the checkers' verdicts and the outcome of each `expect`.
@@ -77,7 +80,9 @@ type Expectation struct {
 // Run runs a scenario and checks the client history. The run ends early if a cluster property is violated. A failed
 // expectation is not an error: see Result.OK.
 func Run(s *Scenario, options Options) (*Result, error) {
-	world, err := raftsim.New(s.Config())
+	config := s.Config()
+	config.Monitor = options.Monitor
+	world, err := raftsim.New(config)
 	if err != nil {
 		return nil, err
 	}

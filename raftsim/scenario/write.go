@@ -94,6 +94,7 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	if c.Batch != defaults.Batch {
 		w.writeLine(countStatement{batchSetting, c.Batch}.canonicalText())
 	}
+	w.writeSettings("raft-limits", formatChanged(raftLimitsSettings, defaults, c))
 	w.writeSettings("timing", formatChanged(timingSettings, defaults, c))
 	w.writeSettings("clocks", formatChanged(clocksSettings, defaults, c))
 	w.writeSettings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))
@@ -107,6 +108,9 @@ func (w *printer) writeClusterSettings(c *raftsim.Config) {
 	}
 	if c.CorruptCheckTime != 0 {
 		w.writeLine(corruptCheckStatement(c.CorruptCheckTime).canonicalText())
+	}
+	if c.MaxSteps > 0 {
+		w.writeLine(countStatement{maxStepsSetting, c.MaxSteps}.canonicalText())
 	}
 	if c.BeyondModel {
 		w.writeLine("beyond-model")

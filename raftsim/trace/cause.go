@@ -171,3 +171,12 @@ var causeTemplates = [...]string{
 
 // Describe returns the cause as a clause, such as "S2 is down". name is the member that it is about.
 func (c Cause) Describe(name string) string { return strings.ReplaceAll(causeTemplates[c], "%", name) }
+
+// Causes returns all causes, starting with NoCause.
+func Causes() []Cause {
+	list := make([]Cause, len(causeTemplates))
+	for i := range list {
+		list[i] = Cause(i)
+	}
+	return list
+}

@@ -54,9 +54,7 @@ function singleFile() {
     ...looks.map(([page, style]) => `<style data-page="${page}" media="not all">${style}</style>`),
     `<script type="text/plain" id="engine-worker">${worker}</script>`,
     `<script type="text/plain" id="engine-wasm">${wasm("castaway-")}</script>`,
-    `<script type="text/plain" id="tasks-wasm">${wasm("tasks-")}</script>`,
-    `<script type="text/plain" id="terminal-wasm">${wasm("terminal-")}</script>`,
-    `<script type="text/plain" id="node-wasm">${wasm("node-")}</script>`,
+    ...["search", "tasks", "terminal", "node"].map((name) => `<script type="text/plain" id="${name}-wasm">${wasm(`${name}-`)}</script>`),
     `<script type="module">${script}</script>`,
   ];
   return head.replace("</body>", () => `${parts.join("\n")}\n</body>`);

@@ -26,7 +26,7 @@ type output struct {
 
 // outputs lists the generated files. A type may refer to a type of another package in this list.
 var outputs = []output{
-	{"wasm/internal/protocol", "types", []string{"Command", "Frame"}},
+	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
 	{"web/lessons/view", "lesson", []string{"Lesson", "Playback"}},
 	{"wasm/bugpage", "bug-page", []string{"Page"}},
 	{"web/figure", "figure", []string{"Store", "Lanes", "Revisions"}},

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { Engine } from "../src/engine/client";
-import type { Command, Frame, SearchState } from "../src/engine/types";
+import type { SearchEngine } from "../src/engine/search";
+import type { SearchCommand, SearchState } from "../src/engine/types";
 import { BugSearch } from "../src/lab/verdict/bug-search";
-import { frame } from "./fixture";
 
 const initialState: SearchState = {
   bug: "b",
@@ -15,12 +14,12 @@ const initialState: SearchState = {
 };
 
 /** Returns a fake engine whose search succeeds after the given number of commands. */
-function searchEngine(slices: number, commands: Command[] = []): Engine {
+function searchEngine(slices: number, commands: SearchCommand[] = []): SearchEngine {
   let runs = 0;
   return {
-    call(command: Command): Promise<Frame> {
+    call(command: SearchCommand): Promise<SearchState> {
       commands.push(command);
-      runs += command.events ?? 0;
+      runs += command.runs;
       const done = commands.length >= slices;
       const search = {
         ...initialState,
@@ -28,7 +27,7 @@ function searchEngine(slices: number, commands: Command[] = []): Engine {
         done,
         ...(done && { property: "ElectionSafety", scenario: "castaway 1\n" }),
       };
-      return Promise.resolve({ ...frame, search });
+      return Promise.resolve(search);
     },
     stop() {},
   };
@@ -37,9 +36,9 @@ function searchEngine(slices: number, commands: Command[] = []): Engine {
 describe("search", () => {
   it("sends batches until a failing run is found", async () => {
     const search = new BugSearch();
-    const commands: Command[] = [];
+    const commands: SearchCommand[] = [];
     await search.start("b", () => searchEngine(3, commands));
-    expect(commands.map((c) => [c.kind, c.text])).toEqual(Array(3).fill(["searchBug", "b"]));
+    expect(commands.map((c) => c.bug)).toEqual(["b", "b", "b"]);
     expect(search.state.value?.scenario).toBe("castaway 1\n");
     expect(search.running.value).toBe(false);
     expect(search.problem.value).toBe("");
@@ -51,7 +50,7 @@ describe("search", () => {
     const stop = () => {
       stopped = true;
     };
-    const never: Engine = { call: () => new Promise(() => {}), stop };
+    const never: SearchEngine = { call: () => new Promise(() => {}), stop };
     void search.start("b", () => never);
     search.stop();
     expect(stopped).toBe(true);
@@ -61,8 +60,8 @@ describe("search", () => {
 
   it("reports engine errors", async () => {
     const search = new BugSearch();
-    const problem = { line: 0, column: 0, text: "there is no bug b" };
-    await search.start("b", () => ({ call: () => Promise.resolve({ ...frame, problem }), stop() {} }));
+    const failure = { ...initialState, problem: "there is no bug b" };
+    await search.start("b", () => ({ call: () => Promise.resolve(failure), stop() {} }));
     expect(search.problem.value).toBe("there is no bug b");
     await search.start("b", () => ({ call: () => Promise.reject(new Error("out of memory")), stop() {} }));
     expect(search.problem.value).toBe("out of memory");

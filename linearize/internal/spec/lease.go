@@ -164,7 +164,7 @@ func (s *Store) observeGone(id kv.LeaseID) bool {
 	if l == nil || l.state == leaseAbsent {
 		return true
 	}
-	if len(l.keys) > 0 {
+	if len(l.keys) > 0 || s.explicitExpiries {
 		return false
 	}
 	s.setLease(l, leaseAbsent, 0)

@@ -51,7 +51,9 @@ type Store struct {
 	// digesting is set if the store maintains a hash of its contents. If valuesOnly is set, revisions and versions
 	// are ignored, both in that hash and when responses are compared.
 	digesting, valuesOnly bool
-	digest                Digest
+	// explicitExpiries is set if a lease ends only by a revocation or by Expire.
+	explicitExpiries bool
+	digest           Digest
 	// out is the response to the last request. Its slices are reused.
 	out responseBuffer
 }
@@ -92,6 +94,8 @@ type Options struct {
 	Digest bool
 	// ValuesOnly excludes revisions and versions from digests and from comparisons of responses.
 	ValuesOnly bool
+	// ExplicitExpiries says that the caller applies every expiry, so that no lease can end unobserved.
+	ExplicitExpiries bool
 }
 
 // New returns an empty store at revision 1.
@@ -99,6 +103,7 @@ func New(opts Options) *Store {
 	return &Store{
 		revision: 1, compacted: -1, keys: map[string]*KeyState{}, leases: map[kv.LeaseID]*lease{},
 		keepPast: opts.KeepPast, journaling: opts.Journal, digesting: opts.Digest, valuesOnly: opts.ValuesOnly,
+		explicitExpiries: opts.ExplicitExpiries,
 	}
 }
 

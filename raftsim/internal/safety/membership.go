@@ -1,10 +1,12 @@
 package safety
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // Config returns the newest committed membership configuration.
@@ -63,4 +65,16 @@ func isMajority(list, voters []raft.ID) bool {
 		}
 	}
 	return n > len(voters)/2
+}
+
+// WhyNotRecovered describes what is still wrong with member id, whose node n has applied the whole committed log, or
+// returns "".
+func (c *Checker) WhyNotRecovered(id raft.ID, n replica.Core) string {
+	switch {
+	case n.State().Lost != (raft.Position{}):
+		return raft.Name(id) + " has not recovered its lost entries"
+	case !n.Members().Equal(c.Config()):
+		return fmt.Sprintf("%s uses the configuration %v, but its log has %v", raft.Name(id), n.Members(), c.Config())
+	}
+	return ""
 }

@@ -2,9 +2,12 @@ package safety
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -82,4 +85,25 @@ func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violati
 			"%s installs a snapshot up to index %d, which is not committed", raft.Name(id), index)
 	}
 	return nil
+}
+
+// CorruptionReported checks that member id has a reason for the alarm CORRUPT, unless a client has raised it.
+func (c *Checker) CorruptionReported(id raft.ID, byClient bool) *trace.Violation {
+	if byClient || c.storesMayDiffer {
+		return nil
+	}
+	return newViolation("StateMachineSafety", id,
+		"%s has raised the alarm CORRUPT, but no store was corrupted", raft.Name(id))
+}
+
+// IsSettled reports whether a member's state machine m is what it should be, given that of the leader at the same
+// index. They must be equal, unless a store was corrupted. Then it suffices that the alarm CORRUPT is raised, or that
+// a comparison of their hashes can't show the difference.
+func (c *Checker) IsSettled(m, leader *machine.Machine) bool {
+	if !c.storesMayDiffer {
+		return m.Hash() == leader.Hash()
+	}
+	hash, err := leader.Store().HashAt(m.Store().Revision())
+	return errors.Is(err, kv.ErrCompacted) || err == nil && hash == m.Store().Hash() ||
+		slices.ContainsFunc(leader.Alarms(), func(a kv.MemberAlarm) bool { return a.Alarm == kv.Corrupt })
 }

@@ -14,8 +14,9 @@ func (o Options) Core() *fuzz.Core {
 
 // restrict changes the Raft and snapshot options in c to a combination that etcd's Raft supports.
 func (o Options) restrict(c *raftsim.Config) {
-	c.Options.NoOp = true
+	c.Options.NoOp, c.CorruptCheckTime = true, 0
 	c.Snapshots.Chunk = 1 << 30
+	c.RaftLimits, c.CorruptCheckTime = raftsim.RaftLimits{}, 0
 	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
 	c.Options.Stickiness = c.Options.CheckQuorum
@@ -25,7 +26,7 @@ func (o Options) restrict(c *raftsim.Config) {
 // for membership changes in a cluster that mixes etcd's Raft with ours.
 func (o Options) tolerates(act action.Action) bool {
 	switch act.(type) {
-	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe:
+	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe, action.RevertDisk:
 		return false
 	case action.Reconfigure:
 		return len(o.Castaway) == 0

@@ -9,7 +9,7 @@ type Command struct {
 	//   - CmdAct: an action, such as "crash S2".
 	//   - CmdOpenLesson: a scenario with goals. CmdMove: one of the moves that the lesson offers.
 	//   - CmdComplete: a partly typed etcdctl command.
-	//   - CmdInjectBug, CmdSearchBug: the name of a bug.
+	//   - CmdInjectBug: the name of a bug.
 	//   - CmdRestore: a serialized session, from Frame.Saved.
 	//   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
 	Text string `json:"text,omitempty"`
@@ -17,7 +17,6 @@ type Command struct {
 	Time int64 `json:"time,omitempty"`
 	// Events is the command's count argument, whose meaning depends on Kind:
 	//   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
-	//   - CmdSearchBug: the maximum number of fuzzer runs.
 	//   - CmdRestore: how many events precede the saved playback position.
 	Events int `json:"events,omitempty"`
 	// Heads holds, for each timeline branch of a saved session, the simulated time up to which CmdRestore replays it.
@@ -114,9 +113,6 @@ const (
 	CmdGrade CommandKind = "grade"
 	// CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads.
 	CmdExport CommandKind = "export"
-	// CmdSearchBug injects the bug named by Command.Text, and fuzzes for a run that exposes it. Each command tries at
-	// most Command.Events runs; repeating it with the same name continues the search. No scenario needs to be open.
-	CmdSearchBug CommandKind = "searchBug"
 )
 
 // ViewOptions holds the UI's display settings, which determine the optional data that each Frame includes.

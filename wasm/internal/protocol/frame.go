@@ -79,8 +79,6 @@ type Frame struct {
 	Grade *Grade `json:"grade,omitempty"`
 	// History holds the clients' operations as JSON lines. It is set in response to CmdExport.
 	History string `json:"history,omitempty"`
-	// Search is the fuzzer's progress in exposing an injected bug (CmdSearchBug).
-	Search *SearchState `json:"search,omitempty"`
 	// Tracks is the content of the timeline panel. It is absent if it has not changed since the previous frame, or if
 	// TracksPatch contains the changes.
 	Tracks      *Tracks      `json:"tracks,omitempty"`
@@ -710,9 +708,19 @@ type Completion struct {
 	Hint string `json:"hint"`
 }
 
-// SearchState is the progress of the fuzzer's search for a run that exposes a bug.
-type SearchState struct {
+// SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
+// command with the same bug continues the search.
+type SearchCommand struct {
 	Bug string `json:"bug"`
+	// Runs is the maximum number of simulations that this command runs.
+	Runs int `json:"runs"`
+}
+
+// SearchState is the response to a SearchCommand: the progress of the search.
+type SearchState struct {
+	// Problem says why the command failed. If it is set, no other field is.
+	Problem string `json:"problem,omitempty"`
+	Bug     string `json:"bug"`
 	// Runs is the number of simulations that the fuzzer has run so far.
 	Runs int `json:"runs"`
 	// Simulated is the total simulated time of the fuzzer's runs, in nanoseconds.

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	recorded "github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/search"
 )
 
 // fullView selects all optional parts of a frame.
@@ -423,26 +424,17 @@ func TestConsoleExplainsFailure(t *testing.T) {
 
 // A search finds a bug, and its scenario violates the same property.
 func TestSearch(t *testing.T) {
-	s := New()
-	if f := s.Do(protocol.Command{Kind: protocol.CmdSearchBug, Text: "no-such-bug", Events: 1}); f.Problem == nil || f.Search != nil {
-		t.Errorf("no such bug: %+v", f.Search)
-	}
-	if f := s.Do(protocol.Command{Kind: protocol.CmdSearchBug, Text: "hidden-224f23", Events: 1}); f.Problem == nil || f.Search != nil {
-		t.Errorf("the alias of a challenge: %+v", f.Search)
-	}
 	const bug = "heartbeat-truncates"
-	var h *protocol.SearchState
-	for range 400 {
-		h = mustDo(t, s, protocol.Command{Kind: protocol.CmdSearchBug, Text: bug, Events: 50}).Search
-		if h.Done {
-			break
-		}
+	var fuzzer search.Engine
+	var h protocol.SearchState
+	for i := 0; i < 400 && !h.Done; i++ {
+		h = fuzzer.Do(protocol.SearchCommand{Bug: bug, Runs: 50})
 	}
-	if h == nil || !h.Done || h.Property == "" || h.Runs == 0 || h.ShrinkAttempts == 0 || h.Bug != bug {
+	if !h.Done || h.Property == "" || h.Runs == 0 || h.ShrinkAttempts == 0 || h.Bug != bug {
 		t.Fatalf("%+v", h)
 	}
 	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.ShrinkAttempts, h.Lines, h.Scenario)
-	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdOpen, Text: h.Scenario})
+	s, f := mustOpen(t, h.Scenario)
 	if f.Bug != bug {
 		t.Errorf("%q is injected", f.Bug)
 	}

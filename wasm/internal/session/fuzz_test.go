@@ -15,7 +15,7 @@ const maxFrameBytes = 3 << 20
 
 var commandKinds = []protocol.CommandKind{
 	protocol.CmdOpen, protocol.CmdOpenLink, protocol.CmdEdit, protocol.CmdInjectBug, protocol.CmdAdvance, protocol.CmdSeek, protocol.CmdStep, protocol.CmdFind, protocol.CmdAct, protocol.CmdUndo, protocol.CmdRedo, protocol.CmdSwitchBranch, protocol.CmdDropBranch, protocol.CmdCompare, protocol.CmdShowViolation, protocol.CmdSetView,
-	protocol.CmdComplete, protocol.CmdCheckText, protocol.CmdShare, protocol.CmdExport, protocol.CmdSearchBug, protocol.CmdRestore, "", "egg",
+	protocol.CmdComplete, protocol.CmdCheckText, protocol.CmdShare, protocol.CmdExport, protocol.CmdRestore, "", "egg",
 }
 
 var hostileTexts = []string{
@@ -47,9 +47,6 @@ func decodeCommand(b []byte) (c protocol.Command, rest []byte) {
 	}
 	if x[4]&1 == 1 {
 		c.View = &protocol.ViewOptions{Member: int(int8(x[5])) % 12, Revision: int64(int8(x[6])), Inspect: int(x[7]) % 11, Window: int64(x[8]) << 25}
-	}
-	if c.Kind == protocol.CmdSearchBug {
-		c.Events = 1
 	}
 	return c, b[n:]
 }

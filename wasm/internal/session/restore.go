@@ -68,7 +68,7 @@ func (s *Session) restore(c *protocol.Command) error {
 		return fmt.Errorf("the saved run can't be replayed: %w", r.err)
 	}
 	s.close()
-	r.session.options, r.session.search = s.options, s.search
+	r.session.options = s.options
 	*s = *r.session
 	return nil
 }

@@ -43,7 +43,6 @@ type Session struct {
 	// linkVerifier checks that a run opened from a share link reproduces the sender's event hashes. It is nil if no
 	// such check is in progress.
 	linkVerifier *linkVerifier
-	search       *bugSearch
 	// restoreJob is set while a saved session is being replayed.
 	restoreJob *restoreJob
 	// live is non-nil while the session replays the run of an external `castaway cluster` process.
@@ -67,7 +66,6 @@ type commandResult struct {
 	notice, link, history, txnPreview string
 	completions                       []protocol.Completion
 	grade                             *protocol.Grade
-	hasSearch                         bool
 }
 
 // New returns a session without an open scenario.
@@ -103,9 +101,6 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	f.Start, f.End = int64(s.result.start), int64(s.result.end)
 	f.Notice, f.Link, f.History, f.Completions = s.result.notice, s.result.link, s.result.history, s.result.completions
 	f.TxnPreview, f.Grade = s.result.txnPreview, s.result.grade
-	if s.result.hasSearch {
-		f.Search = s.search.state()
-	}
 	f.Restoring = s.restoreJob != nil
 	f.Problem = toProblem(err)
 	return f
@@ -175,8 +170,6 @@ func (s *Session) dispatch(c protocol.Command) error {
 	case protocol.CmdCheckText:
 		_, err := scenario.Parse(c.Text)
 		return err
-	case protocol.CmdSearchBug:
-		return s.continueSearch(c)
 	default:
 		if s.timeline == nil {
 			return errors.New("nothing is open: open a scenario first")
@@ -293,7 +286,7 @@ func (s *Session) open(text string) error {
 	return s.startRun(parsed)
 }
 
-// startRun replaces the current run by a new one. The view options and a bug search in progress are kept.
+// startRun replaces the current run by a new one. The view options are kept.
 func (s *Session) startRun(parsed *scenario.Scenario) error {
 	world, err := raftsim.New(parsed.Config())
 	if err != nil {
@@ -310,7 +303,6 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 		builder:  view.NewBuilder(t, scenarioOf, maxEvents),
 		compared: timeline.NoBranch,
 		options:  s.options,
-		search:   s.search,
 		result:   commandResult{start: playbackStart(parsed), end: parsed.Length()},
 	}
 	s.seek(0)

@@ -12,7 +12,7 @@ export interface Command {
    *   - CmdAct: an action, such as "crash S2".
    *   - CmdOpenLesson: a scenario with goals. CmdMove: one of the moves that the lesson offers.
    *   - CmdComplete: a partly typed etcdctl command.
-   *   - CmdInjectBug, CmdSearchBug: the name of a bug.
+   *   - CmdInjectBug: the name of a bug.
    *   - CmdRestore: a serialized session, from Frame.Saved.
    *   - CmdFollow, CmdExtend: a scenario with an external cluster's requests and faults.
    */
@@ -22,7 +22,6 @@ export interface Command {
   /**
    * Events is the command's count argument, whose meaning depends on Kind:
    *   - CmdStep, CmdFind: how many events to move by; negative moves backwards.
-   *   - CmdSearchBug: the maximum number of fuzzer runs.
    *   - CmdRestore: how many events precede the saved playback position.
    */
   events?: number;
@@ -147,8 +146,6 @@ export interface Frame {
   grade?: Grade;
   /** History holds the clients' operations as JSON lines. It is set in response to CmdExport. */
   history?: string;
-  /** Search is the fuzzer's progress in exposing an injected bug (CmdSearchBug). */
-  search?: SearchState;
   /**
    * Tracks is the content of the timeline panel. It is absent if it has not changed since the previous frame, or if
    * TracksPatch contains the changes.
@@ -176,6 +173,38 @@ export interface Frame {
    * (Problem) and, if a run was open, a share link to that run (Link).
    */
   panicked?: boolean;
+}
+
+/**
+ * SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
+ * command with the same bug continues the search.
+ */
+export interface SearchCommand {
+  bug: string;
+  /** Runs is the maximum number of simulations that this command runs. */
+  runs: number;
+}
+
+/** SearchState is the response to a SearchCommand: the progress of the search. */
+export interface SearchState {
+  /** Problem says why the command failed. If it is set, no other field is. */
+  problem?: string;
+  bug: string;
+  /** Runs is the number of simulations that the fuzzer has run so far. */
+  runs: number;
+  /** Simulated is the total simulated time of the fuzzer's runs, in nanoseconds. */
+  simulated: number;
+  /** Features is the number of distinct coverage features that the fuzzer's runs have reached. */
+  features: number;
+  /** Property names the violated property once the fuzzer has found a failing run. Until then it is "". */
+  property?: string;
+  /** ShrinkAttempts counts the attempts to minimize the failing scenario that the fuzzer found. */
+  shrinkAttempts: number;
+  /** Lines is the number of lines in the smallest failing scenario so far. */
+  lines: number;
+  /** Scenario is the text of the minimized failing scenario. It is "" until Done is set. */
+  scenario?: string;
+  done: boolean;
 }
 
 /** CommandKind selects what a Command does, such as opening a scenario or seeking. */
@@ -266,12 +295,7 @@ export type CommandKind =
    */
   | "grade"
   /** CmdExport returns the clients' operations so far in Frame.History, as JSON lines that `castaway check` reads. */
-  | "export"
-  /**
-   * CmdSearchBug injects the bug named by Command.Text, and fuzzes for a run that exposes it. Each command tries at
-   * most Command.Events runs; repeating it with the same name continues the search. No scenario needs to be open.
-   */
-  | "searchBug";
+  | "export";
 
 /** MarkKind is a kind of event, such as an election or a fault, to which CmdFind can move the playhead. */
 export type MarkKind =
@@ -620,26 +644,6 @@ export interface Grade {
   earned: boolean[];
   /** Reason says why the run would not get full marks, or is "" if it would. */
   reason: string;
-}
-
-/** SearchState is the progress of the fuzzer's search for a run that exposes a bug. */
-export interface SearchState {
-  bug: string;
-  /** Runs is the number of simulations that the fuzzer has run so far. */
-  runs: number;
-  /** Simulated is the total simulated time of the fuzzer's runs, in nanoseconds. */
-  simulated: number;
-  /** Features is the number of distinct coverage features that the fuzzer's runs have reached. */
-  features: number;
-  /** Property names the violated property once the fuzzer has found a failing run. Until then it is "". */
-  property?: string;
-  /** ShrinkAttempts counts the attempts to minimize the failing scenario that the fuzzer found. */
-  shrinkAttempts: number;
-  /** Lines is the number of lines in the smallest failing scenario so far. */
-  lines: number;
-  /** Scenario is the text of the minimized failing scenario. It is "" until Done is set. */
-  scenario?: string;
-  done: boolean;
 }
 
 /** Tracks holds the rows of the timeline panel: members' roles, faults and client operations over the whole run. */

@@ -20,6 +20,7 @@ import (
 // campaignDir is where a campaign is saved:
 //
 //	shard-I-of-N.json   state of each shard
+//	campaign.html       the report of all shards
 //	corpus/             runs that reached new coverage
 //	found/              runs that violated a property: whole, shrunk, and as a report
 //
@@ -36,6 +37,10 @@ type campaignDir struct {
 const (
 	corpusDir = "corpus"
 	foundDir  = "found"
+	// In foundDir, the name of a run before shrinking has wholeSuffix after the property. The name of an undecided
+	// run has undecidedLabel instead of a property.
+	wholeSuffix    = "-whole"
+	undecidedLabel = "undecided"
 )
 
 // openDirectory opens the campaign directory at path, creating it if necessary. Warnings are written to stderr.

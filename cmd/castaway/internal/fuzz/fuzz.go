@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -22,6 +23,7 @@ import (
 // fuzzFlags holds the flags of castaway fuzz.
 type fuzzFlags struct {
 	profile, bug, out, shard  string
+	report                    string
 	duration, saveEvery       time.Duration
 	runs, jobs, maxShrinkRuns int
 	crossCheck                int
@@ -48,6 +50,8 @@ A run that violates a property is shrunk to a short scenario.
 With --bug, inject a known bug and stop when it is found. With --out, save the state
 of the search, so that repeating the command resumes it. With the same number of
 jobs, a resumed search generates exactly the same runs as an uninterrupted one.
+At the end, campaign.html in that directory shows the findings, the growth of the
+coverage, how often each fault and event occurred, and what was never reached.
 
 Exit status: 0 if no property was violated, or the injected bug was found; 1 if a
 property was violated, the bug was not found, or the results can't be written; 2 for
@@ -64,6 +68,7 @@ invalid input.`,
 	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
 	f.StringVar(&flags.out, "out", "", "save the corpus, findings and state in this `directory`")
+	f.StringVar(&flags.report, "report", "", "write an HTML report to this `file` (default: "+reportFile+" in --out)")
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
 	f.StringVar(&flags.shard, "shard", "0/1", "run shard `i/n` of the campaign, counting from 0")
 	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
@@ -204,8 +209,12 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 			}
 		}
 	}
-	if err := s.printSummary(&total); err != nil {
+	report, reportErr := s.saveCampaignReport(&total)
+	if err := s.printSummary(&total, report); err != nil {
 		return cli.Failure(fmt.Errorf("can't write the summary: %w", err))
+	}
+	if reportErr != nil {
+		return reportErr
 	}
 	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug {
 		return cli.ErrCheckFailed
@@ -213,11 +222,32 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 	return nil
 }
 
+// saveCampaignReport writes the HTML report if the flags name a place for it, and returns the name of the written file.
+func (s *search) saveCampaignReport(total *campaign.Total) (string, error) {
+	name := s.flags.report
+	if name == "" && s.dir != nil {
+		name = filepath.Join(s.dir.path, reportFile)
+	}
+	if name == "" {
+		return "", nil
+	}
+	r := campaignReport{total: total}
+	for _, f := range s.reported {
+		r.findings = append(r.findings, listedFinding{label: f.Property, shrunk: f.Scenario})
+	}
+	if err := r.save(name, s.flags.out); err != nil {
+		return "", err
+	}
+	return name, nil
+}
+
 // jsonSummary is the output of castaway fuzz --json.
 type jsonSummary struct {
 	*campaign.Total
 	// Invocation holds the results of this process alone, excluding earlier runs of a resumed campaign.
 	Invocation invocationSummary `json:"this_call"`
+	// Report is the path of the HTML report, if one was written.
+	Report string `json:"report,omitempty"`
 }
 
 // invocationSummary is the part of the JSON summary that covers only this process, not earlier runs of a resumed
@@ -232,8 +262,8 @@ type invocationSummary struct {
 }
 
 // printSummary prints, as text or JSON, the cumulative statistics of all fuzzing shards (total), followed by the
-// statistics of this process alone.
-func (s *search) printSummary(total *campaign.Total) error {
+// statistics of this process alone, and the path of the report unless it is "".
+func (s *search) printSummary(total *campaign.Total, report string) error {
 	seconds := time.Since(s.started).Seconds()
 	this := invocationSummary{
 		Runs:       s.runs,
@@ -244,13 +274,16 @@ func (s *search) printSummary(total *campaign.Total) error {
 		Found:      append([]reportedFinding{}, s.reported...),
 	}
 	if s.flags.json {
-		return json.NewEncoder(s.out).Encode(jsonSummary{total, this})
+		return json.NewEncoder(s.out).Encode(jsonSummary{total, this, report})
 	}
 	text := formatTotal(total) + fmt.Sprintf("this invocation: "+
 		"%d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
 	if s.flags.bug != "" && s.found == 0 {
 		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
+	}
+	if report != "" {
+		text += "report: " + report + "\n"
 	}
 	_, err := io.WriteString(s.out, text)
 	return err

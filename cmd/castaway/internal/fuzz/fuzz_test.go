@@ -71,7 +71,7 @@ func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	if o, err := fuzz.Run(&x, nil); err != nil || o.Property != "CommittedIsDurable" {
+	if o, err := fuzz.Run(&x, nil); err != nil || o.Property == "" || !fuzz.PassesWithoutBug(&x) {
 		t.Errorf("the saved case violates %q, %v:\n%s", o.Property, err, text)
 	}
 }

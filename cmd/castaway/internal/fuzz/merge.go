@@ -28,10 +28,18 @@ func newFuzzMergeCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			text := formatTotal(total)
+			if into != "" {
+				report := filepath.Join(into, reportFile)
+				if err := (&campaignReport{total: total}).save(report, into); err != nil {
+					return err
+				}
+				text += "report: " + report + "\n"
+			}
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(total)
 			} else {
-				_, err = fmt.Fprint(cmd.OutOrStdout(), formatTotal(total))
+				_, err = fmt.Fprint(cmd.OutOrStdout(), text)
 			}
 			if err != nil {
 				return cli.Failure(err)
@@ -40,7 +48,7 @@ func newFuzzMergeCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
-	cmd.Flags().StringVar(&into, "into", "", "also copy all corpora and findings to this `directory`")
+	cmd.Flags().StringVar(&into, "into", "", "copy all corpora and findings to this `directory`, and write a report")
 	return cmd
 }
 

@@ -188,7 +188,7 @@ func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
 // if minimizing is interrupted.
 func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error {
 	if s.dir != nil {
-		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+"-whole"); err != nil {
+		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+wholeSuffix); err != nil {
 			return s.printUnsaved(f, f.Case.String(), err)
 		}
 	}
@@ -224,7 +224,7 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 	}
 	next := "use --out to save such runs"
 	if s.dir != nil {
-		name, err := s.dir.saveFinding(&f.Case, "undecided")
+		name, err := s.dir.saveFinding(&f.Case, undecidedLabel)
 		if err != nil {
 			return cli.Failure(err)
 		}
@@ -255,6 +255,9 @@ func (s *search) printFinding(f *campaign.Finding, shrunk *reportedFinding, shri
 	}
 	if shrunk.Property == fuzz.CheckersAgree {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
+	}
+	if shrunk.Property == fuzz.ClonesAreIndependent {
+		text += "This is a bug in Castaway. castaway run --clones with this scenario repeats it.\n"
 	}
 	if shrunk.File != "" {
 		text = fmt.Sprintf("%s%s\n\n", text, shrunk.File)

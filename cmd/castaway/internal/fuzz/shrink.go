@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/monitor"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -104,7 +105,7 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 	if err != nil {
 		return c, fuzz.Outcome{}, cli.FileError(file, err)
 	}
-	c.CrossCheck = true
+	c.CrossCheck, c.Clones = true, true
 	o, err := fuzz.Run(&c, nil)
 	if err != nil {
 		return c, o, cli.FileError(file, err)
@@ -141,7 +142,7 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		return nil, err
 	}
 	recorder := report.New()
-	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe})
+	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe, Monitor: monitor.New})
 	if err != nil {
 		return nil, err
 	}
@@ -151,6 +152,9 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		Engine:        cli.Version(),
 		Violation:     &report.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
 		RerunCommands: []string{"castaway run " + title + ".scenario"},
+	}
+	if c.Clones {
+		about.RerunCommands = []string{"castaway run --clones " + title + ".scenario"}
 	}
 	err = recorder.HTML(&file, about, s, result)
 	return file.Bytes(), err

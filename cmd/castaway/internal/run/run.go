@@ -10,6 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/audit"
+	"github.com/castaway-kv/castaway/fuzz/monitor"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -35,7 +39,7 @@ func Commands() []*cobra.Command {
 
 func newRunCommand() *cobra.Command {
 	var seed, reportPath string
-	var asJSON bool
+	var asJSON, clones bool
 	cmd := &cobra.Command{
 		Use:   "run FILE",
 		Short: "Run a scenario and check its history",
@@ -66,12 +70,13 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 			if asJSON {
 				r = newJSONPrinter(out)
 			}
-			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath})
+			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath, clones: clones})
 		},
 	}
 	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
 	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
+	cmd.Flags().BoolVar(&clones, "clones", false, "also check that cloning the simulation does not change the run")
 	return cmd
 }
 
@@ -81,6 +86,7 @@ type runOutput struct {
 	out        *cli.Output
 	name       string // display name of the scenario, usually its file name
 	reportPath string // output file for the HTML report, or "" for none
+	clones     bool   // whether to check fuzz.ClonesAreIndependent
 	// observers are called after every step of the simulator.
 	observers []func(*raftsim.World)
 }
@@ -93,7 +99,7 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
-	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
+	options := scenario.Options{Observe: r.event, Monitor: monitor.New, AfterStep: func(w *raftsim.World) {
 		for _, observe := range r.observers {
 			observe(w)
 		}
@@ -102,12 +108,22 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if err != nil {
 		return err
 	}
+	if result.OverallResult() != linearize.Violation { // the audit's finding could only be a consequence
+		if violated := audit.Check(result.World); violated != nil {
+			result.Guarantees = append(result.Guarantees, *violated)
+		}
+	}
 	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
 	}
 	if r.reportPath != "" {
 		if err := r.writeReport(recorder, marker.Marks, s, result); err != nil {
 			return cli.Failure(err)
+		}
+	}
+	if r.clones {
+		if detail, at := fuzz.CheckClones(s.Config(), s.Length()); detail != "" {
+			return cli.Failure(fmt.Errorf("%s is violated at %v: %s", fuzz.ClonesAreIndependent, at, detail))
 		}
 	}
 	if !result.OK() {

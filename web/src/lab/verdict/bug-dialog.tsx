@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Steps } from "../../bugs/steps";
 import type { Narrative } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
+import { newSearchEngine } from "../../engine/search";
 import type { Frame, SearchState } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { pageUrl } from "../../shared/site";
@@ -148,7 +149,7 @@ function BugDetail({ bug, frame, player }: BugDetailProps) {
           type="button"
           class="primary"
           disabled={bugSearch.running.value}
-          onClick={() => void bugSearch.start(bug.name, player.newEngine)}
+          onClick={() => void bugSearch.start(bug.name, newSearchEngine)}
         >
           Search for a failing run
         </button>

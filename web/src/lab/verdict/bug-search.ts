@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import type { Engine } from "../../engine/client";
+import type { SearchEngine } from "../../engine/search";
 import type { SearchState } from "../../engine/types";
 
 /** The target duration of one batch of fuzzer runs. The progress display updates after each batch. */
@@ -18,10 +18,10 @@ export class BugSearch {
   /** The error that stopped the fuzzer, or "" if there is none. */
   readonly problem = signal("");
 
-  #engine: Engine | null = null;
+  #engine: SearchEngine | null = null;
 
   /** Fuzzes with `bug` injected until a failing run is found and minimized, or until stop is called. */
-  async start(bug: string, newEngine: () => Engine): Promise<void> {
+  async start(bug: string, newEngine: () => SearchEngine): Promise<void> {
     this.stop();
     const engine = newEngine();
     this.#engine = engine;
@@ -47,16 +47,16 @@ export class BugSearch {
   }
 
   /** Fuzzes in batches of about targetBatchMs, until the search finishes, fails or is stopped. */
-  async #search(engine: Engine, bug: string): Promise<void> {
+  async #search(engine: SearchEngine, bug: string): Promise<void> {
     let runs = 4;
     while (engine === this.#engine) {
       const before = this.state.value;
       const startedAt = performance.now();
-      const { search, problem } = await engine.call({ kind: "searchBug", text: bug, events: runs });
+      const search = await engine.call({ bug, runs });
       const elapsedMs = performance.now() - startedAt;
       if (engine !== this.#engine) return;
-      if (problem || !search) {
-        this.problem.value = problem?.text ?? "the engine can't search";
+      if (search.problem) {
+        this.problem.value = search.problem;
         return;
       }
       this.state.value = search;

@@ -102,8 +102,8 @@ export class Player {
   /** After a simulator panic, a URL fragment ("#…") that encodes the run for a bug report. Otherwise "". */
   readonly panicLink = signal("");
 
-  /** Creates a separate simulator instance, for background work such as fuzzing. */
-  readonly newEngine: () => Engine;
+  /** Creates a simulator, to replace one that has stopped. */
+  readonly #newEngine: () => Engine;
   readonly #pacer = new Pacer();
   readonly #fastestStep = new AdaptiveStep();
   #engine: Engine;
@@ -122,7 +122,7 @@ export class Player {
   #pauseAt = Number.POSITIVE_INFINITY;
 
   constructor(newEngine: () => Engine) {
-    this.newEngine = newEngine;
+    this.#newEngine = newEngine;
     this.#engine = newEngine();
     this.playing.subscribe((playing) => {
       const frame = this.frame.peek();
@@ -498,7 +498,7 @@ export class Player {
   /** Terminates the simulator, starts a new one, and clears the fatal error. */
   #replaceEngine(): void {
     this.#engine.stop();
-    this.#engine = this.newEngine();
+    this.#engine = this.#newEngine();
     this.fatalError.value = "";
     this.panicLink.value = "";
   }

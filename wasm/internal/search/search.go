@@ -1,4 +1,6 @@
-package session
+// Package search runs the fuzzer for the playground: it looks for a run that exposes an injected bug, and shrinks it.
+// The work is done in slices, so that the page can show the progress.
+package search
 
 import (
 	"fmt"
@@ -12,8 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxSearchRuns is the maximum number of fuzzing or shrinking runs that one CmdSearchBug executes.
-const maxSearchRuns = 50
+// maxRuns is the maximum number of fuzzing or shrinking runs that one command executes.
+const maxRuns = 50
+
+// Engine holds the search in progress. The zero value is ready to use.
+type Engine struct{ search *bugSearch }
 
 // bugSearch fuzzes a cluster with an injected bug until a run violates a property, and then shrinks that run. It is
 // deterministic.
@@ -28,28 +33,27 @@ type bugSearch struct {
 	done     bool
 }
 
-// continueSearch executes up to c.Events more fuzzing or shrinking runs to expose the bug named by c.Text. It starts
-// over if the name has changed.
-func (s *Session) continueSearch(c protocol.Command) error {
-	if s.search == nil || s.search.campaign.Bug != c.Text {
-		fresh, err := newBugSearch(c.Text)
+// Do executes up to c.Runs more fuzzing or shrinking runs to expose c.Bug, and returns the progress. It starts over
+// if the bug has changed.
+func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
+	if e.search == nil || e.search.bug.Name != c.Bug {
+		fresh, err := newBugSearch(c.Bug)
 		if err != nil {
-			return err
+			return protocol.SearchState{Problem: err.Error()}
 		}
-		if s.search != nil {
-			s.search.cancel()
+		if e.search != nil {
+			e.search.cancel()
 		}
-		s.search = fresh
+		e.search = fresh
 	}
-	s.result.hasSearch = true
-	runs := max(1, min(c.Events, maxSearchRuns))
-	for ; runs > 0 && s.search.shrinker == nil; runs-- {
-		if err := s.search.fuzzOnce(); err != nil {
-			return err
+	runs := max(1, min(c.Runs, maxRuns))
+	for ; runs > 0 && e.search.shrinker == nil; runs-- {
+		if err := e.search.fuzzOnce(); err != nil {
+			return protocol.SearchState{Problem: err.Error()}
 		}
 	}
-	s.search.shrink(runs)
-	return nil
+	e.search.shrink(runs)
+	return e.search.state()
 }
 
 // newBugSearch prepares to fuzz a cluster into which the named bug is injected. It fails if the name is unknown.
@@ -60,7 +64,7 @@ func newBugSearch(bug string) (*bugSearch, error) {
 	}
 	profile, ok := generate.FindProfile("everything")
 	if !ok {
-		panic("session: fuzz has no profile named everything")
+		panic("search: fuzz has no profile named everything")
 	}
 	return &bugSearch{
 		bug:      b,
@@ -110,9 +114,9 @@ func (s *bugSearch) cancel() {
 }
 
 // state returns the progress of the search, for display.
-func (s *bugSearch) state() *protocol.SearchState {
+func (s *bugSearch) state() protocol.SearchState {
 	c := &s.campaign
-	state := &protocol.SearchState{
+	state := protocol.SearchState{
 		Bug:       c.Bug,
 		Runs:      c.Runs,
 		Simulated: int64(c.Simulated),

@@ -1,0 +1,227 @@
+package audit
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+)
+
+// bytesPerKey is how many compared bytes count as one key of a budget.
+const bytesPerKey = 256
+
+// checkGrowth checks the machine's estimate of what r adds to its size.
+func (x *machineReplay) checkGrowth(r kv.Request) {
+	want := costOf(r, func(put kv.PutRequest) int64 { return putCost + int64(len(put.Key)+len(put.Value)) })
+	if _, ok := r.(kv.LeaseGrantRequest); ok {
+		want = leaseCost
+	}
+	equal(x.auditor, "that it can grow the store", kv.Grows(r), want > 0)
+	want += costOf(r, func(put kv.PutRequest) int64 {
+		if !put.IgnoreValue || len(x.read(kv.Span{Key: put.Key})) == 0 {
+			return 0
+		}
+		return int64(len(x.read(kv.Span{Key: put.Key})[0].Value))
+	})
+	wantCopies := costOf(r, func(put kv.PutRequest) int64 {
+		if put.IgnoreValue {
+			return 1
+		}
+		return 0
+	})
+	bytes, copies := x.machine.Growth(r)
+	equal(x.auditor, "its growth in bytes and copies", [...]int64{bytes, copies}, [...]int64{want, wantCopies})
+	if kv.Validate(r) == nil && x.oneIn(8) {
+		x.checkWriteCost(r)
+	}
+}
+
+// checkWriteCost compares the store's estimate of the work of r with one from the list of all versions.
+func (x *machineReplay) checkWriteCost(r kv.Request) {
+	s := x.machine.Store().Clone()
+	s.Reclaim(math.MaxInt)
+	var keys []string
+	for c := range s.Versions() {
+		keys = append(keys, c.Key)
+	}
+	slices.Sort(keys)
+	keys = slices.Compact(keys)
+	var want mvcc.WriteCost
+	scan := func(span kv.Span, weight int) {
+		n := 0
+		if span.End != "" {
+			want.Ranges++
+			n = len(slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !span.Contains(key) }))
+		}
+		want.Keys += int64(max(n, 1) * weight)
+	}
+	for op := range operations(r) {
+		switch op := op.(type) {
+		case kv.PutRequest:
+			want.Puts++
+		case kv.RangeRequest:
+			if op.End != "" || op.Revision > 0 {
+				want.Clones++
+			}
+		case kv.DeleteRangeRequest:
+			scan(op.Span, 1)
+		case kv.TxnRequest:
+			for _, c := range op.Compare {
+				scan(c.Span(), 1+len(c.Value)/bytesPerKey)
+			}
+		}
+	}
+	equal(x.auditor, "its cost", s.WriteCost(r, int(want.Keys)+x.choose(2)), want)
+	if want.Keys > 0 {
+		if maxKeys := x.choose(int(want.Keys)); s.WriteCost(r, maxKeys).Keys <= int64(maxKeys) {
+			x.failf("it visits %d keys, but its cost does not exceed the limit of %d", want.Keys, maxKeys)
+		}
+	}
+}
+
+// workBounds bounds the work of a request if nothing is deferred, in the units of mvcc.Budget.
+type workBounds struct {
+	// least is what the request must visit besides the keys that it returns or changes.
+	least int
+	// most is not known if it is 0.
+	most int
+}
+
+// boundWork returns the bounds on the work of r, which is about to be applied.
+func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
+	// Every version and lease takes at least 64 bytes, so this also covers comparing all keys and values.
+	everything := 1 + 3*int(x.machine.Size())/leaseCost
+	switch r := r.(type) {
+	case kv.TxnRequest:
+		for _, c := range r.Compare {
+			b.least += max(1, len(x.read(c.Span()))) * (1 + len(c.Value)/bytesPerKey)
+		}
+	case kv.LeaseListRequest, kv.LeaseTimeToLiveRequest:
+		b.most = everything
+	case kv.RangeRequest:
+		isSorted := r.Order == kv.SortDescend || r.Target != kv.SortByKey
+		if isSorted && r.Order == kv.SortNone && r.Limit > 0 {
+			return b // it is always deferred
+		}
+		if !x.machine.Store().Reclaiming() { // otherwise it may step over versions that no longer count
+			b.most = everything
+		}
+		if isSorted && !r.CountOnly && r.Revision <= 0 && r.End != "" {
+			pairs, bytes := x.read(r.Span), 0
+			for _, pair := range pairs {
+				if bytes += len(pair.Key); r.Target == kv.SortByValue {
+					bytes += len(pair.Value)
+				}
+			}
+			if b.least = bytes / bytesPerKey; r.Limit > 0 {
+				b.least += int(max(0, int64(len(pairs))-r.Limit))
+			}
+		}
+	}
+	return b
+}
+
+// checkWork checks that a request was charged for its work, and that a read was deferred if and only if it is long.
+func (x *machineReplay) checkWork(b workBounds, response kv.Response, changed bool, spent, numDeferred int) {
+	budget, least := int(x.machine.Budget()), b.least
+	if changed {
+		least += len(x.machine.Store().LatestEvents())
+	}
+	switch r := response.(type) {
+	case kv.LeaseListResponse:
+		least += len(r.Leases)
+	case kv.LeaseTimeToLiveResponse:
+		least += len(r.Keys)
+	case kv.RangeResponse, kv.TxnResponse:
+		eachRange(r, func(r kv.RangeResponse) { least += len(r.KVs) })
+	}
+	switch {
+	case numDeferred > 0 && b.most > 0 && b.most <= budget:
+		x.failf("it is deferred, although it visits at most %d keys", b.most)
+	case numDeferred == 0 && spent < min(least, budget):
+		x.failf("it is charged %d, although it visits at least %d keys", spent, least)
+	case numDeferred == 0 && b.most > 0 && max(spent, least) > budget:
+		x.failf("it is not deferred, although it visits %d keys", max(spent, least))
+	}
+}
+
+// eachRange calls visit for each range in r.
+func eachRange(r kv.Response, visit func(kv.RangeResponse)) {
+	switch r := r.(type) {
+	case kv.RangeResponse:
+		visit(r)
+	case kv.TxnResponse:
+		for _, inner := range r.Responses {
+			eachRange(inner, visit)
+		}
+	}
+}
+
+// responseSize returns the bytes of r that count against mvcc.Finisher.MaxBytes.
+func responseSize(r kv.Response) (bytes int64) {
+	var pairs []kv.KeyValue
+	switch r := r.(type) {
+	case kv.RangeResponse:
+		pairs = r.KVs
+	case kv.DeleteRangeResponse:
+		pairs = r.PrevKVs
+	case kv.TxnResponse:
+		for _, inner := range r.Responses {
+			bytes += responseSize(inner)
+		}
+	}
+	for _, pair := range pairs {
+		bytes += int64(len(pair.Key) + len(pair.Value) + mvcc.VersionOverhead)
+	}
+	return bytes
+}
+
+// errRefused is the error of a caller that refuses to read or write.
+var errRefused = errors.New("refused")
+
+// checkFinisher checks the limits of mvcc.Finisher on a response.
+func (x *machineReplay) checkFinisher(unfinished, response kv.Response, numDeferred int) {
+	size := responseSize(response)
+	finished, err := mvcc.Finisher{MaxBytes: size}.Finish(unfinished)
+	x.noError("a limit of the response's size", err)
+	equal(x.auditor, "the response with a limit", finished, response)
+	if size > 0 {
+		_, err = mvcc.Finisher{MaxBytes: size - 1}.Finish(unfinished)
+		x.wantError("a limit below the response's size", err, kv.ErrResponseTooLarge)
+	}
+	if numDeferred > 0 {
+		_, err = mvcc.Finisher{Run: func(func()) error { return errRefused }}.Finish(unfinished)
+		x.wantError("refusing a deferred read", err, errRefused)
+	}
+}
+
+// checkReclaiming compacts a clone of the idle store s, and checks that freeing the memory takes one unit of budget
+// for each change since the last compaction.
+func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
+	changes := 0
+	for c := range s.Versions() {
+		if c.ModRevision >= s.Compacted() {
+			changes++
+		}
+	}
+	if changes < 2 || s.Compacted() == s.Revision() {
+		return
+	}
+	s = s.Clone()
+	budget := mvcc.Budget(changes - x.choose(2))
+	isShort := int(budget) < changes
+	_, err := s.ExecuteValid(kv.CompactRequest{Revision: s.Revision()}, nil, &budget)
+	x.noError("a compaction", err)
+	if s.Reclaim(changes - 1); s.Reclaiming() != isShort {
+		x.failf("compacting %d changes is not limited by the budget, or deferred although it fits", changes)
+	}
+	if x.oneIn(2) {
+		s.Reclaim(1)
+	} else { // writes pay for it, so that it catches up with them
+		_, err = s.Apply(kv.PutRequest{Key: "k"})
+		x.noError("a put", err)
+	}
+	equal(x.auditor, "that the store is reclaiming after enough work", s.Reclaiming(), false)
+}

@@ -1,0 +1,210 @@
+package campaign
+
+import (
+	"cmp"
+	"maps"
+	"math/bits"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Topic is a class of things that a campaign counts.
+type Topic string
+
+// The topics. Their values are part of the format of campaign directories.
+const (
+	// Actions are the faults, repairs and commands that were executed.
+	Actions Topic = "action"
+	// Events are the kinds of trace events.
+	Events Topic = "event"
+	// Causes are the reasons why a message was dropped, an action skipped, or a request or watch ended.
+	Causes Topic = "cause"
+	// Messages are the kinds of Raft messages that were delivered.
+	Messages Topic = "message"
+	// Refusals are the errors that clients received.
+	Refusals Topic = "refusal"
+)
+
+// key returns the key of the named member of t in Counts.
+func (t Topic) key(name string) string { return string(t) + "/" + name }
+
+// Count says in how many runs something occurred, and how often in all of them.
+type Count struct {
+	Runs  int   `json:"runs"`
+	Times int64 `json:"times"`
+}
+
+// Counts holds a Count for everything that has occurred, by "topic/name".
+type Counts map[string]Count
+
+// maxCounts bounds the size of Counts, because the text of an error may contain numbers.
+const maxCounts = 1000
+
+// add increases the count of key by n.
+func (c Counts) add(key string, n Count) {
+	if old, ok := c[key]; n.Times > 0 && (ok || len(c) < maxCounts || !strings.HasPrefix(key, Refusals.key(""))) {
+		c[key] = Count{old.Runs + n.Runs, old.Times + n.Times}
+	}
+}
+
+// Row is a Count with a label for people.
+type Row struct {
+	Label string
+	Count
+}
+
+// Rows returns the counts of a topic, those of the most runs first. It includes what is possible but never occurred,
+// except for Refusals, of which there is no list.
+func (c Counts) Rows(t Topic) (rows []Row) {
+	labels := t.labels()
+	for _, key := range slices.Sorted(maps.Keys(c)) {
+		if name, ok := strings.CutPrefix(key, t.key("")); ok && labels[name] == "" {
+			labels[name] = name
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		rows = append(rows, Row{labels[name], c[t.key(name)]})
+	}
+	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Runs, a.Runs) })
+	return rows
+}
+
+// labels maps the name of each known member of t to its label.
+func (t Topic) labels() map[string]string {
+	labels := map[string]string{}
+	switch t {
+	case Actions:
+		for _, a := range action.Types() {
+			labels[actionName(a)] = formatTypeName(actionName(a))
+		}
+	case Events:
+		for _, k := range trace.Kinds() {
+			labels[k.String()] = k.String()
+		}
+	case Causes:
+		for _, cause := range trace.Causes()[1:] {
+			labels[cause.Name()] = cause.Describe("the member")
+		}
+	case Messages:
+		for _, k := range raft.MessageKinds() {
+			labels[k.String()] = k.String()
+		}
+	case Refusals:
+	}
+	return labels
+}
+
+func actionName(a action.Action) string { return reflect.TypeOf(a).Name() }
+
+// formatTypeName turns a name such as FlipBit into "flip bit".
+func formatTypeName(name string) string {
+	var b strings.Builder
+	for i, r := range name {
+		if i > 0 && unicode.IsUpper(r) {
+			b.WriteByte(' ')
+		}
+		b.WriteRune(unicode.ToLower(r))
+	}
+	return b.String()
+}
+
+// counter counts the events of one run, and passes them on to another observer, if there is one. Frequent events only
+// increment an element of an array.
+type counter struct {
+	next                       fuzz.Observer
+	kinds, causes, messages    [256]int64
+	done, notSkipped, refusals map[string]int64
+}
+
+func newCounter(next fuzz.Observer) *counter {
+	return &counter{
+		next: next, done: map[string]int64{}, notSkipped: map[string]int64{}, refusals: map[string]int64{},
+	}
+}
+
+// Attach implements fuzz.Observer.
+func (c *counter) Attach(w *raftsim.World) {
+	if c.next != nil {
+		c.next.Attach(w)
+	}
+}
+
+// Observe implements fuzz.Observer.
+func (c *counter) Observe(e *trace.Event) {
+	c.kinds[e.Kind]++
+	c.causes[e.Cause]++
+	switch e.Kind {
+	case trace.MessageDelivered:
+		c.messages[raft.KindOf(e.Message)]++
+	case trace.ActionDone:
+		c.done[actionName(e.Action)]++
+	case trace.ActionSkipped:
+		c.notSkipped[actionName(e.Action)]--
+	case trace.OpRefused:
+		c.refusals[e.Err.Error()]++
+	default:
+	}
+	if c.next != nil {
+		c.next.Observe(e)
+	}
+}
+
+// addTo adds the finished run to total. The run has executed schedule up to the time end.
+func (c *counter) addTo(total Counts, schedule []action.Scheduled, end unit.Time) {
+	// Some actions, such as a crash, appear in the trace only by their effects, or if they are skipped.
+	for _, s := range schedule {
+		if s.At <= end {
+			c.notSkipped[actionName(s.Action)]++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.notSkipped)) {
+		c.done[name] = max(c.done[name], c.notSkipped[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.done)) {
+		total.add(Actions.key(name), Count{1, c.done[name]})
+	}
+	for _, text := range slices.Sorted(maps.Keys(c.refusals)) {
+		total.add(Refusals.key(text), Count{1, c.refusals[text]})
+	}
+	for i := range len(c.kinds) {
+		if n := c.kinds[i]; n > 0 {
+			total.add(Events.key(trace.Kind(i).String()), Count{1, n})
+		}
+		if n := c.causes[i]; n > 0 && trace.Cause(i) != trace.NoCause {
+			total.add(Causes.key(trace.Cause(i).Name()), Count{1, n})
+		}
+		if n := c.messages[i]; n > 0 {
+			total.add(Messages.key(raft.MessageKind(i).String()), Count{1, n})
+		}
+	}
+}
+
+// Sample is the size of a shard's coverage after a number of runs.
+type Sample struct {
+	Runs     int `json:"after"`
+	Features int `json:"features"`
+}
+
+// isSampled reports whether the coverage is noted after this number of runs. That happens eight times while the number
+// doubles, so a billion runs leave fewer than 250 samples.
+func isSampled(runs int) bool { return bits.Len(uint(runs))-bits.TrailingZeros(uint(runs)) <= 4 }
+
+// recordStatistics adds the run of x that has just ended at the given time to c.Counts and c.Growth.
+func (c *Campaign) recordStatistics(run *counter, x *fuzz.Case, end unit.Time) {
+	if c.Counts == nil {
+		c.Counts = Counts{}
+	}
+	run.addTo(c.Counts, x.Config.Schedule, end)
+	if isSampled(c.Runs) {
+		c.Growth = append(c.Growth, Sample{c.Runs, c.Coverage.Size()})
+	}
+}

@@ -1,0 +1,140 @@
+package fuzz
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// ClonesAreIndependent is the property that a clone and its original continue identically, and that nothing which
+// happens to one of them affects the other.
+const ClonesAreIndependent = "ClonesAreIndependent"
+
+const (
+	// meanCloneInterval is the average number of steps between two clones. It is short, because much of a member's
+	// state exists only for a few steps, such as the votes of an election.
+	meanCloneInterval = 40
+	// maxHeadStart limits the steps that a disturbed world takes before the one that it was split from continues.
+	maxHeadStart = 60
+)
+
+// CheckClones checks ClonesAreIndependent on a run of config, up to the time end. It returns a description of the
+// violation and its time, or "".
+//
+// It runs config twice, step by step, and compares the hashes. One of the two runs is cloned again and again. Each
+// time, either the clone or the original continues the run. The other one gets additional requests and faults, and
+// runs both before and alongside it, so that any memory that they wrongly share is overwritten.
+func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.Time) {
+	config.Monitor = nil // a clone has none
+	x := Case{Config: config}
+	reference, err := raftsim.New(x.Clone().Config)
+	if err != nil || config.Core != nil {
+		return "", 0
+	}
+	w, _ := raftsim.New(x.Clone().Config)
+	d := disturber{rng: mix.Hash(config.Seed)}
+	var other *raftsim.World
+	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
+		if d.choose(meanCloneInterval) == 0 {
+			if other = w.Clone(); d.choose(2) == 0 {
+				w, other = other, w
+			}
+			d.disturb(other)
+			for range d.choose(maxHeadStart) {
+				stepDisturbed(other)
+			}
+		}
+		reference.Step()
+		if p := tryStep(w); p != nil {
+			return fmt.Sprintf("step %d panics only if the run is cloned: %v", reference.Steps(), p), next
+		}
+		if w.Hash() != reference.Hash() || w.Now() != reference.Now() {
+			return fmt.Sprintf("step %d has other events if the run is cloned", reference.Steps()), next
+		}
+		if other != nil {
+			stepDisturbed(other)
+		}
+	}
+	return "", 0
+}
+
+// tryStep runs one step of w, and returns the value of its panic, if any.
+func tryStep(w *raftsim.World) (panicValue any) {
+	defer func() { panicValue = recover() }()
+	w.Step()
+	return nil
+}
+
+// stepDisturbed runs one step of a disturbed world, whose failures are ignored: its actions are in no scenario, so that
+// they could not be reproduced.
+func stepDisturbed(w *raftsim.World) { _ = tryStep(w) }
+
+// disturber makes a world take another course than the one that it was split from.
+type disturber struct{ rng mix.Hash }
+
+// choose returns a random number in [0, n).
+func (d *disturber) choose(n int) int {
+	d.rng.Word(uint64(n))
+	return int(d.rng.Sum() % uint64(n))
+}
+
+// disturb schedules some random requests and faults in w, and drops or hastens some of its messages.
+func (d *disturber) disturb(w *raftsim.World) {
+	schedule := func(a action.Action) {
+		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
+	}
+	for _, m := range w.InFlight() {
+		if m.Message != nil && d.choose(4) == 0 {
+			fault := []action.DeliveryFault{action.Drop, action.Deliver}[d.choose(2)]
+			schedule(action.MessageFault{Fault: fault, Message: m.Name})
+		}
+	}
+	members := w.MemberIDs()
+	for i := range 1 + d.choose(4) {
+		client := fmt.Sprint("disturber", i)
+		if w.AddClient(raftsim.Client{Name: client, Manual: true, Timeout: unit.Second}) == nil {
+			schedule(d.randomAction(w, client, members[d.choose(len(members))]))
+		}
+	}
+}
+
+// randomAction returns a request of client to the given member, or a fault of that member.
+func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) action.Action {
+	member := action.Target(id)
+	switch d.choose(12) {
+	case 0:
+		return action.Timeout{Member: member}
+	case 1:
+		return action.Reconfigure{Remove: []action.Target{member}}
+	case 2:
+		return action.ClockJump{Member: member, By: 10 * unit.Second} // leases expire, and all timers fire
+	case 3:
+		return action.StartWatch{Client: client, Member: member, Watch: action.Watch{Span: kv.Prefix(""), Start: 1}}
+	case 4:
+		all := w.Config().Clients
+		return action.Disconnect{Client: all[d.choose(len(all))].Name}
+	default:
+		return action.Invoke{Client: client, Member: member, Request: d.randomRequest(w)}
+	}
+}
+
+// randomRequest returns a request that changes much of the store or, more often, one that was recently sent in w.
+func (d *disturber) randomRequest(w *raftsim.World) kv.Request {
+	if n := w.NumOps(); n > 0 && d.choose(3) > 0 {
+		return w.Op(n - 1 - d.choose(min(n, 16))).Request
+	}
+	list := []kv.Request{
+		kv.PutRequest{Key: fmt.Sprint("k", d.choose(10)), Value: "disturbed"},
+		kv.DeleteRangeRequest{Span: kv.Prefix("")},
+		kv.CompactRequest{Revision: w.CommittedStore().Revision()},
+		kv.LeaseGrantRequest{TTL: 1},
+		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
+		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
+	}
+	return list[d.choose(len(list))]
+}

@@ -1,0 +1,67 @@
+package generate
+
+import (
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// crashPoints returns fault sequences that stop a member between two disk operations while it truncates its log, saves
+// or installs a snapshot, or trims its log, and then again while it recovers.
+//
+// The operations of one step only change the page cache, of which a crash keeps any part. So crashes right after steps
+// reach every state between two operations.
+func crashPoints(rng Source) []sequence {
+	begins := []trigger{
+		truncatesLog(), truncatesLog(), receivesSnapshot, installsSnapshot, installsSnapshot, savesSnapshot,
+		memberStarts,
+	}[rng("procedure", 7)]
+	steps := stopAfter(rng, step{when: begins, skip: rng("skip", 3)})
+	for range rng("crashes in recovery", 3) {
+		steps = append(steps, stopAfter(rng, step{when: memberStarts, member: sameMember})...)
+	}
+	return append(laggingMembers(rng), sequence{repeats: 5, timeout: 700 * ms, steps: steps})
+}
+
+// stopAfter returns steps that wait for begin, and then for up to three writes or syncs of the same member. Then the
+// member stops, and restarts soon.
+func stopAfter(rng Source, begin step) []step {
+	steps := []step{begin}
+	if operations := rng("disk operations", 4); operations > 0 {
+		when := []trigger{writesDisk, syncsDisk}[rng("operation", 2)]
+		steps = append(steps, step{when: when, member: sameMember, skip: operations - 1})
+	}
+	steps[len(steps)-1].do = []injection{[]injection{
+		crashMidWrite(self), crashMidWrite(self), crash(self, 20*ms), kill(self, 0),
+		failSync(self, 50*ms), fillDisk(self), damageDisk(self, 0),
+	}[rng("stop", 7)]}
+	return steps
+}
+
+// truncatesLog returns a trigger that fires when a member writes to its disk, and no longer has the entry that was its
+// last when the trigger saw it write before.
+func truncatesLog() trigger {
+	var last [action.MaxIDs + 1]raft.Position
+	return trigger{trace.DiskWritten, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+		r := a.w.Replica(e.Member)
+		if r == nil {
+			return 0, 0, false
+		}
+		before := last[e.Member]
+		last[e.Member] = r.Node().Last()
+		entry, exists := a.w.Entry(e.Member, before.Index)
+		return e.Member, 0, last[e.Member].Index < before.Index || exists && entry.Term != before.Term
+	}}
+}
+
+// fillDisk returns an injection that leaves member x room for only a part of its next writes. Soon afterwards, the
+// disk is repaired and x restarts.
+func fillDisk(x memberSelector) injection {
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+		a.schedule(at, action.FillDisk{Member: id, Bytes: int64(a.rng("bytes", 300))})
+		at += ms + a.randomDuration(200*ms)
+		a.schedule(at, action.RepairDisk{Member: id})
+		a.schedule(at, action.Restart{Member: id})
+	})
+}

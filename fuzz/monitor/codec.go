@@ -1,0 +1,43 @@
+package monitor
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// codecInterval is how many of the frequent messages are received for each one that is encoded.
+const codecInterval = 32
+
+// checkCodec checks that the received message would survive a real network, and that damage to it would be noticed.
+func (m *monitor) checkCodec() {
+	m.received++
+	kind := raft.KindOf(m.message)
+	if (kind == raft.KindAppendEntries || kind == raft.KindAppendEntriesReply) && m.received%codecInterval != 0 ||
+		m.received%4 != 0 {
+		return
+	}
+	const prefix = "earlier message"
+	b := raft.AppendMessage([]byte(prefix), m.from, m.ID(), m.message)[len(prefix):]
+	got, err := raft.DecodeMessage(b, m.ID())
+	// DeepEqual is fast, but tells empty slices from nil.
+	if err != nil || got.From != m.from ||
+		!reflect.DeepEqual(got.Message, m.message) && fmt.Sprintf("%+v", got.Message) != fmt.Sprintf("%+v", m.message) {
+		m.fail(messages, "encodes %+v, and decodes it as %+v with the error %v", m.message, got.Message, err)
+	}
+	receiver, at := m.ID(), int(m.now/1000)%len(b)
+	switch m.received / codecInterval % 8 {
+	case 0:
+		b[at] ^= 1 << (m.received / 4 % 8)
+	case 1:
+		b = b[:at]
+	case 2:
+		receiver++
+	default:
+		return
+	}
+	if _, err := raft.DecodeMessage(b, receiver); err == nil {
+		m.fail(messages, "decodes a message that is damaged, or for another member")
+	}
+}

@@ -1,0 +1,184 @@
+package monitor
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// disk is the account of a member's writes. They are identified by raft.Write.Number.
+type disk struct {
+	// written, lost and last are the state that the records so far describe.
+	written raft.TermVote
+	lost    raft.Position
+	last    raft.Position
+	// newest is the last write, syncing the last one that the running sync covers, and durable the last synced one.
+	newest, syncing, durable uint64
+	// termWrite is the write of the current term and vote. baseWrite is a checkpoint that is not durable yet, or 0.
+	termWrite, baseWrite uint64
+	// index is the last durable entry. pending lists the writes that will advance it.
+	index   raft.Index
+	pending []entriesWrite
+	// isSyncing is set during a sync. started is set after the first one, which covers the record of the start.
+	isSyncing, started bool
+	// held lists the messages of the Raft node that the replica has not sent yet. The first checked of them
+	// are known to wait for the next sync.
+	held    []raft.Send
+	checked int
+}
+
+// entriesWrite is a write that extends the log up to last.
+type entriesWrite struct {
+	number uint64
+	last   raft.Index
+}
+
+// checkDisk checks that the records describe the node's state, and that messages wait for what they reveal.
+func (m *monitor) checkDisk() {
+	d, a := &m.disk, &m.after
+	if in, ok := m.in.(raft.Written); ok {
+		expect(m, durability, "the last synced write", in.Number, d.syncing)
+		for d.durable = in.Number; len(d.pending) > 0 && d.pending[0].number <= d.durable; d.pending = d.pending[1:] {
+			d.index = d.pending[0].last
+		}
+	}
+	oldTermWrite := d.termWrite
+	for _, w := range m.out.Writes {
+		m.recordWrite(w)
+	}
+	expect(m, durability, "the written term and vote", d.written, raft.TermVote{Term: a.Term, Vote: a.Vote})
+	expect(m, durability, "the end of the written log", d.last, a.Last)
+	expect(m, durability, "the written extent of its loss", d.lost, a.Lost)
+	expect(m, durability, "the last durable index", a.Durable, d.index)
+	m.checkRecovery()
+	for _, s := range m.out.Sends {
+		termWrite := d.termWrite
+		if s.Message.MessageTerm() != a.Term || raft.KindOf(s.Message) == raft.KindRequestPreVoteReply {
+			termWrite = min(termWrite, oldTermWrite) // it may have been sent before the term changed
+		}
+		if max(termWrite, d.writeOf(acknowledged(s.Message))) > max(s.After, d.durable) {
+			m.fail(durability, "sends %v %+v before that is durable", raft.KindOf(s.Message), s.Message)
+		}
+		if s.To == m.ID() || s.To == 0 {
+			m.fail(messages, "sends %v to member %d", raft.KindOf(s.Message), s.To)
+		}
+	}
+	d.held = append(d.held, m.out.Sends...)
+}
+
+// recordWrite adds w to the account.
+func (m *monitor) recordWrite(w raft.Write) {
+	d := &m.disk
+	d.newest = w.Number
+	switch r := w.Record.(type) {
+	case raft.TermVote:
+		if r == d.written {
+			m.fail(durability, "writes its term and vote again")
+		}
+		d.written, d.termWrite = r, w.Number
+	case *raft.Append:
+		expect(m, durability, "the first index of a write", r.Entries[0].Index, d.last.Index+1)
+		d.last = r.Entries[len(r.Entries)-1].Position()
+		d.pending = append(d.pending, entriesWrite{w.Number, d.last.Index})
+	case raft.Truncate:
+		d.last, d.index = r.Last, min(d.index, r.Last.Index)
+		for i := range d.pending {
+			d.pending[i].last = min(d.pending[i].last, r.Last.Index)
+		}
+	case raft.Loss:
+		d.lost = r.Last
+	case raft.Base:
+		d.written, d.lost, d.last, d.baseWrite = r.TermVote, r.Lost, r.Snapshot.Last, w.Number
+		if len(r.Entries) > 0 {
+			d.last = r.Entries[len(r.Entries)-1].Position()
+		}
+		if m.out.Installed != nil {
+			d.index, d.pending = 0, []entriesWrite{{w.Number, d.last.Index}}
+		}
+	}
+}
+
+// checkRecovery checks that a member that has lost entries knows that until it has them on disk again, and no longer.
+func (m *monitor) checkRecovery() {
+	lost := m.before.Lost
+	e, ok := m.Entry(m.after.Durable)
+	if lost == (raft.Position{}) || !ok {
+		return
+	}
+	expect(m, durability, "whether it has recovered its lost entries",
+		m.after.Lost == raft.Position{}, !isOlder(e.Position(), lost))
+}
+
+// writeOf returns the write that makes the entry at index i durable, or 0 if it is durable.
+func (d *disk) writeOf(i raft.Index) uint64 {
+	if i <= d.index {
+		return 0
+	}
+	for _, w := range d.pending {
+		if w.last >= i {
+			return w.number
+		}
+	}
+	return d.newest + 1
+}
+
+// acknowledged returns the index up to which x tells a leader that the log is durable.
+func acknowledged(x raft.Message) raft.Index {
+	switch x := x.(type) {
+	case *raft.AppendEntriesReply:
+		return x.Match
+	case *raft.InstallSnapshotReply:
+		return x.Match
+	}
+	return 0
+}
+
+// checkSync checks that the replica syncs what it has written, and then at once sends the messages that waited for
+// that and deletes the records that are obsolete.
+func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
+	d := &m.disk
+	_, synced := in.(replica.Synced)
+	if synced && d.isSyncing {
+		expect(m, durability, "the last write that Raft knows to be durable", d.durable, d.syncing)
+		trims := d.baseWrite > 0 && d.baseWrite <= d.durable
+		if trims {
+			d.baseWrite = 0
+		}
+		if d.started { // Open can write a checkpoint too
+			expect(m, limits, "whether to delete old records", e.Trim > 0, trims)
+		}
+		d.isSyncing, d.started = false, true
+	} else if e.Trim > 0 {
+		m.fail(durability, "deletes records without a sync")
+	}
+	expect(m, durability, "whether to start a sync", e.Sync, !d.isSyncing && (d.newest > d.durable || !d.started))
+	if e.Sync {
+		d.isSyncing, d.syncing = true, d.newest
+	}
+	m.checkSends(e.Sends, synced)
+}
+
+// checkSends checks that the replica sends the messages whose writes are durable, in order, and no others.
+func (m *monitor) checkSends(sends []replica.Envelope, synced bool) {
+	d := &m.disk
+	if synced {
+		d.checked = 0
+	}
+	kept := slices.DeleteFunc(d.held[d.checked:], func(s raft.Send) bool {
+		if !d.started || s.After > d.durable {
+			return false
+		}
+		if len(sends) == 0 || sends[0] != (replica.Envelope{To: s.To, Message: s.Message}) {
+			m.fail(messages, "does not send %v to %s, though it may", raft.KindOf(s.Message), raft.Name(s.To))
+		} else {
+			sends = sends[1:]
+		}
+		return true
+	})
+	d.checked += len(kept)
+	d.held = d.held[:d.checked]
+	if len(sends) > 0 {
+		m.fail(durability, "sends %v before its sync has ended", raft.KindOf(sends[0].Message))
+	}
+}

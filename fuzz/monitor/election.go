@@ -1,0 +1,213 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// election is the account of a member's election timer and of its campaign.
+type election struct {
+	started bool
+	// loyalUntil is an election timeout after the last message from a leader. With lease reads, leaseUntil is the same
+	// or an election timeout after a restart.
+	loyalUntil, leaseUntil time.Duration
+	// attempts counts the expiries of the timer in this term.
+	attempts int
+	// voted lists the voters that have answered in the current campaign, and granted those that have agreed.
+	voted, granted []raft.ID
+	// voteWrite is the write of a candidate's vote for itself.
+	voteWrite uint64
+}
+
+// isOlder reports whether a log that ends at a is less up to date than one that ends at b (§5.4.1).
+func isOlder(a, b raft.Position) bool {
+	return a.Term < b.Term || a.Term == b.Term && a.Index < b.Index
+}
+
+// checkElection checks the member's term, its votes and its election timer, and that it campaigns exactly if it has a
+// reason.
+func (m *monitor) checkElection() {
+	e, b, a, options := &m.election, &m.before, &m.after, &m.config.Raft.Options
+	reset := !e.started || b.Role == raft.Leader && a.Role != raft.Leader
+	if !e.started && options.LeaseRead && a.Incarnation > 1 {
+		e.leaseUntil = m.now + m.timeout
+	}
+	e.started = true
+	term := m.adoptedTerm()
+	if term > b.Term {
+		e.attempts = 0
+	}
+	if isFromLeader(m.message) && m.message.MessageTerm() == term {
+		reset, e.loyalUntil = true, m.now+m.timeout
+		if options.LeaseRead {
+			e.leaseUntil = e.loyalUntil
+		}
+		expect(m, messages, "its role", a.Role, raft.Follower)
+		expect(m, messages, "its leader", a.Leader, m.from)
+	}
+	reset = m.checkVote(term) || reset
+	won := term == b.Term && m.countVote()
+	if a.Role == raft.Leader {
+		expect(m, messages, "whether it has won the election", b.Role != raft.Leader, won)
+		expect(m, messages, "its term", a.Term, term)
+		return
+	}
+	if won && b.Role == raft.Candidate {
+		m.fail(messages, "has a quorum of votes, but does not lead")
+	}
+	_, forced := m.in.(raft.Campaign)
+	_, transfer := m.message.(*raft.TimeoutNow)
+	transfer = transfer && m.message.MessageTerm() == b.Term && m.from == b.Leader && m.mayCampaign()
+	expired := !reset && !won && !transfer && (m.now >= b.TimerUntil || forced && m.now >= e.leaseUntil)
+	if expired {
+		e.attempts++
+	}
+	if won || transfer || expired && m.mayCampaign() {
+		m.checkCampaign(term, won || transfer || !options.PreVote, transfer)
+	} else {
+		m.checkNoCampaign(term, reset)
+	}
+	m.checkElectionTimer(reset || won || transfer || expired)
+}
+
+// adoptedTerm returns the member's term after it has read that of the message (§5.1).
+func (m *monitor) adoptedTerm() raft.Term {
+	ignored := false
+	switch x := m.message.(type) {
+	case nil, *raft.RequestPreVote:
+		ignored = true
+	case *raft.RequestPreVoteReply:
+		ignored = x.Granted
+	case *raft.RequestVote:
+		ignored = !x.Transfer && m.isLoyal()
+	}
+	if ignored {
+		return m.before.Term
+	}
+	return max(m.before.Term, m.message.MessageTerm())
+}
+
+// isLoyal reports whether the member must disregard candidates (thesis §4.2.3).
+func (m *monitor) isLoyal() bool {
+	e, b := &m.election, &m.before
+	return m.config.Raft.Options.Stickiness &&
+		(b.Role == raft.Leader || m.now < e.leaseUntil || b.Leader != 0 && m.now < e.loyalUntil)
+}
+
+// checkVote checks the reply to a request for a vote or pre-vote, and reports whether the member has voted.
+func (m *monitor) checkVote(term raft.Term) (granted bool) {
+	b := &m.before
+	isUpToDate := func(last raft.Position) bool { return !isOlder(last, b.Last) && !isOlder(last, b.Lost) }
+	switch x := m.message.(type) {
+	case *raft.RequestPreVote:
+		want := raft.RequestPreVoteReply{Term: term}
+		if x.Term > term && !m.isLoyal() && isUpToDate(x.Last) {
+			want = raft.RequestPreVoteReply{Term: x.Term, Granted: true}
+		}
+		expectMessage(m, m.from, want)
+	case *raft.RequestVote:
+		if x.Term > term {
+			_, n := sent[*raft.RequestVoteReply](m, m.from)
+			expect(m, messages, "the number of replies to a disruptive candidate", n, 0)
+			return false
+		}
+		granted = x.Term == term && (x.Transfer || m.now >= m.election.leaseUntil) && isUpToDate(x.Last) &&
+			(term > b.Term || b.Vote == 0 || b.Vote == m.from)
+		expectMessage(m, m.from, raft.RequestVoteReply{Term: term, Granted: granted})
+		if granted {
+			expect(m, durability, "its vote", m.after.Vote, m.from)
+		}
+	}
+	return granted
+}
+
+// countVote counts the vote or pre-vote that the input brings, and reports whether that completes a quorum.
+func (m *monitor) countVote() bool {
+	b := &m.before
+	switch x := m.message.(type) {
+	case *raft.RequestVoteReply:
+		return b.Role == raft.Candidate && x.Term == b.Term && m.addVote(m.from, x.Granted)
+	case *raft.RequestPreVoteReply:
+		return b.Role == raft.PreCandidate && (!x.Granted || x.Term == b.Term+1) && m.addVote(m.from, x.Granted)
+	}
+	_, written := m.in.(raft.Written)
+	return written && b.Role == raft.Candidate && m.disk.durable >= m.election.voteWrite && m.addVote(b.ID, true)
+}
+
+// addVote records the first answer of a voter, and reports whether the campaign has a quorum.
+func (m *monitor) addVote(voter raft.ID, granted bool) bool {
+	e := &m.election
+	if slices.Contains(e.voted, voter) || !m.before.Members.IsVoter(voter) {
+		return false
+	}
+	if e.voted = append(e.voted, voter); granted {
+		e.granted = append(e.granted, voter)
+	}
+	return isQuorum(&m.before.Members, func(id raft.ID) bool { return slices.Contains(e.granted, id) })
+}
+
+// mayCampaign reports whether the member has lost no entries and is a voter. While its removal or demotion is not
+// committed, that depends on older configurations, and the node's decision is accepted.
+func (m *monitor) mayCampaign() bool {
+	b, a := &m.before, &m.after
+	switch {
+	case a.Lost != raft.Position{}:
+		return false
+	case a.Members.IsVoter(a.ID):
+		return true
+	}
+	return a.MembersAt > a.Commit && a.Role != raft.Follower && (a.TimerFrom == m.now || a.Term > b.Term)
+}
+
+// checkCampaign checks that the member, which was in term, asks all voters for a pre-vote, or for a vote if binding.
+func (m *monitor) checkCampaign(term raft.Term, binding, transfer bool) {
+	e, a := &m.election, &m.after
+	e.voted, e.granted = e.voted[:0], e.granted[:0]
+	role := raft.PreCandidate
+	if binding || m.addVote(a.ID, true) {
+		role, term, e.attempts, e.voted, e.granted = raft.Candidate, term+1, 0, nil, nil
+		e.voteWrite = m.disk.termWrite
+	}
+	expect(m, timers, "its role in a new election", a.Role, role)
+	expect(m, messages, "its term", a.Term, term)
+	expect(m, messages, "its leader", a.Leader, 0)
+	for _, id := range a.Members.Members() {
+		switch {
+		case id == a.ID || !a.Members.IsVoter(id):
+		case role == raft.Candidate:
+			expectMessage(m, id, raft.RequestVote{Term: term, Last: a.Last, Transfer: transfer})
+		default:
+			expectMessage(m, id, raft.RequestPreVote{Term: term + 1, Last: a.Last})
+		}
+	}
+}
+
+// checkNoCampaign checks that a member without a reason to campaign keeps its role and leader, or becomes a follower.
+func (m *monitor) checkNoCampaign(term raft.Term, reset bool) {
+	b, a := &m.before, &m.after
+	role, leader := b.Role, b.Leader
+	if term > b.Term || b.Role == raft.Leader {
+		leader = 0
+	}
+	if term > b.Term || reset {
+		role = raft.Follower
+	}
+	expect(m, timers, "its role without a reason for an election", a.Role, role)
+	expect(m, messages, "its term", a.Term, term)
+	if !isFromLeader(m.message) || m.message.MessageTerm() != term {
+		expect(m, messages, "its leader", a.Leader, leader)
+	}
+}
+
+// checkElectionTimer checks that the timer restarts with a new timeout if it should, and otherwise keeps running.
+func (m *monitor) checkElectionTimer(restarts bool) {
+	a := &m.after
+	want := m.before.TimerUntil
+	if restarts {
+		want = m.now + max(m.timeout, m.config.Raft.ElectionTimeout(a.ID, a.Term, m.election.attempts))
+	}
+	expect(m, timers, "the end of its election timeout", a.TimerUntil, want)
+	m.expectWake(want, "an election")
+}

@@ -1,0 +1,207 @@
+package monitor
+
+import (
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// logFacts holds what the checks need to know about the log before the step.
+type logFacts struct {
+	// contains reports whether the log had the position that the input refers to.
+	contains bool
+	// conflict is the hint for a leader whose AppendEntries does not fit.
+	conflict raft.Position
+	// fits reports whether a leader has room for the proposal among its uncommitted entries.
+	fits bool
+}
+
+// incoming is the account of the snapshot that a member is receiving.
+type incoming struct {
+	snapshot raft.Snapshot
+	offset   uint64
+	from     raft.ID
+}
+
+// inspectLog collects the facts about the log that the step will change.
+func (m *monitor) inspectLog() (f logFacts) {
+	switch x := m.message.(type) {
+	case *raft.AppendEntries:
+		if f.contains = m.contains(x.Prev); !f.contains {
+			f.conflict = m.conflictAt(x.Prev.Index)
+		}
+	case *raft.InstallSnapshot:
+		f.contains = m.contains(x.Snapshot.Last)
+	case *raft.ForwardProposal:
+		f.fits = m.fitsUncommitted(len(x.Data))
+	}
+	switch in := m.in.(type) {
+	case raft.SnapshotReceived:
+		f.contains = m.contains(in.Snapshot.Last)
+	case raft.Propose:
+		f.fits = m.fitsUncommitted(len(in.Data))
+	}
+	return f
+}
+
+// contains reports whether the log has an entry at p. Compacted entries are committed, so every leader has the same.
+func (m *monitor) contains(p raft.Position) bool {
+	e, ok := m.Entry(p.Index)
+	return ok && e.Term == p.Term || p.Index < m.First()
+}
+
+// conflictAt returns the term at index i and its first index in the log, or the next free index (§5.3).
+func (m *monitor) conflictAt(i raft.Index) raft.Position {
+	e, ok := m.Entry(i)
+	if !ok {
+		return raft.Position{Index: m.Last().Index + 1}
+	}
+	for {
+		earlier, ok := m.Entry(e.Index - 1)
+		if !ok || earlier.Term != e.Term {
+			return e.Position()
+		}
+		e = earlier
+	}
+}
+
+// header returns the header of a reply that echoes a round and a send time.
+func (m *monitor) header(round uint64, sent time.Duration) raft.ReplyHeader {
+	b := &m.before
+	return raft.ReplyHeader{Round: round, Sent: sent, Incarnation: b.Incarnation, Lost: b.Lost != raft.Position{}}
+}
+
+// checkFollower checks the replies to a leader, and how its messages change the log.
+func (m *monitor) checkFollower(log logFacts) {
+	b, a := &m.before, &m.after
+	commit, chunks := b.Commit, 0
+	switch x := m.message.(type) {
+	case *raft.AppendEntries:
+		commit = max(commit, m.checkAppend(x, log))
+	case *raft.InstallSnapshot:
+		var match raft.Index
+		match, chunks = m.checkChunk(x, log)
+		commit = max(commit, match)
+	}
+	if in, ok := m.in.(raft.SnapshotReceived); ok {
+		commit = max(commit, m.checkInstall(in, log))
+	}
+	expect(m, messages, "the number of snapshot chunks to write", len(m.out.Chunks), chunks)
+	if b.Role != raft.Leader && a.Role != raft.Leader {
+		expect(m, messages, "its commit index", a.Commit, commit)
+	}
+	if m.out.Installed == nil {
+		expect(m, messages, "the number of entries to apply", raft.Index(len(m.out.Committed)), a.Commit-b.Commit)
+	}
+}
+
+// checkAppend checks the reply to x (Figure 2), and returns the index that x shows to be committed.
+func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.Index) {
+	b := &m.before
+	want := raft.AppendEntriesReply{Term: x.Term, Prev: x.Prev.Index, ReplyHeader: m.header(x.Round, x.Sent)}
+	switch {
+	case x.Term < b.Term:
+		want.Term, want.ReplyHeader = b.Term, m.header(0, 0)
+	case x.Prev.Index+1 < b.First:
+		want.Success, want.Match = true, b.Commit
+	case !log.contains:
+		want.Conflict = log.conflict
+	default:
+		want.Success, want.Match = true, x.Prev.Index+raft.Index(len(x.Entries))
+		commit = min(x.Commit, want.Match)
+		if n := len(x.Entries); n > 0 && !m.contains(x.Entries[n-1].Position()) {
+			m.fail(messages, "lacks the entries that it has accepted")
+		}
+	}
+	if len(x.Entries) == 0 { // the reply to a heartbeat does not wait for the disk
+		want.Match = min(want.Match, b.Durable)
+	}
+	expectMessage(m, m.from, want)
+	return commit
+}
+
+// checkChunk checks the reply to x (Figure 13). It returns the index that x shows to be committed, and the number of
+// chunks to write.
+func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft.Index, chunks int) {
+	b, in, s := &m.before, &m.incoming, &x.Snapshot
+	want := raft.InstallSnapshotReply{Term: x.Term, Checksum: s.Checksum, ReplyHeader: m.header(x.Round, x.Sent)}
+	switch {
+	case x.Term < b.Term:
+		want.Term, want.ReplyHeader = b.Term, m.header(0, 0)
+	case log.contains || s.Last.Index <= b.Commit:
+		want.Offset, want.Match = s.Size, s.Last.Index
+	default:
+		if !isSameFile(&in.snapshot, s) {
+			*in = incoming{snapshot: *s}
+		}
+		if in.from = m.from; x.Offset == in.offset && x.Length > 0 {
+			in.offset, chunks = in.offset+x.Length, 1
+		}
+		want.Offset = in.offset
+	}
+	expectMessage(m, m.from, want)
+	return want.Match, chunks
+}
+
+// checkInstall checks that a complete snapshot is installed if it is needed, and that its sender learns the result. It
+// returns the index that the snapshot shows to be committed.
+func (m *monitor) checkInstall(x raft.SnapshotReceived, log logFacts) (commit raft.Index) {
+	in, s := m.incoming, &x.Snapshot
+	complete := isSameFile(&in.snapshot, s) && in.offset == s.Size
+	expect(m, messages, "whether to install the snapshot", m.out.Installed != nil,
+		complete && x.OK && !log.contains && s.Last.Index > m.before.Commit)
+	if !complete {
+		return 0
+	}
+	m.incoming = incoming{}
+	want := raft.InstallSnapshotReply{Term: m.before.Term, Checksum: s.Checksum, ReplyHeader: m.header(0, 0)}
+	if x.OK {
+		want.Offset, want.Match = s.Size, s.Last.Index
+	}
+	expectMessage(m, in.from, want)
+	return want.Match
+}
+
+func isSameFile(a, b *raft.Snapshot) bool { return a.Last == b.Last && a.Checksum == b.Checksum }
+
+// checkCompaction checks that a snapshot trims the log as configured, and that nothing else does.
+func (m *monitor) checkCompaction() {
+	b, a, c := &m.before, &m.after, &m.config.Raft
+	if s := m.out.Installed; s != nil {
+		expect(m, messages, "the end of its log", a.Last, s.Last)
+		expect(m, messages, "the start of its log", a.First, s.Last.Index+1)
+		expect(m, messages, "whether it has the snapshot's members", a.Members.Equal(s.Members), true)
+		return
+	}
+	in, ok := m.in.(raft.SnapshotTaken)
+	if !ok || in.Index <= b.Snapshot {
+		expect(m, limits, "the start of its log", a.First, b.First)
+		expect(m, limits, "the index of its snapshot", a.Snapshot, b.Snapshot)
+		return
+	}
+	expect(m, limits, "the index of its snapshot", a.Snapshot, in.Index)
+	expect(m, durability, "whether it writes a checkpoint", m.disk.baseWrite > 0, true)
+	usual := in.Index - min(in.Index, raft.Index(c.KeepEntries))
+	low, high := usual, usual
+	for i := range b.Followers {
+		s := &b.Followers[i]
+		f := m.lead.follower(s.ID)
+		if f == nil { // the member has stepped down in this step
+			return
+		}
+		reached := s.Match
+		if s.State == snapshotting {
+			reached = max(reached, f.snapshot.Last.Index)
+		}
+		if f.snapshot.Last.Index > 0 || m.lead.forwarders[f.id] > 0 {
+			low = min(low, max(s.Match, in.Index-min(in.Index, raft.Index(c.MaxKeepEntries))))
+		}
+		if (s.State == snapshotting || m.lead.forwarders[f.id] > 0) && m.isResponsive(f) &&
+			reached+raft.Index(c.MaxKeepEntries) >= in.Index {
+			high = min(high, max(s.Match, f.snapshot.Last.Index))
+		}
+	}
+	if low, high = max(low+1, b.First), max(high+1, b.First); a.First < low || a.First > high {
+		m.fail(limits, "keeps its log from index %d on, instead of from %d to %d", a.First, low, high)
+	}
+}

@@ -1,0 +1,242 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// leader is the account of one term as leader.
+type leader struct {
+	followers []follower
+	// firstIndex is the first index of this term.
+	firstIndex raft.Index
+	// nextReview is when the leader next looks at its quorum and at priorities, once per election timeout.
+	nextReview time.Duration
+	// reviewed holds the end of the log at the last two reviews, the older one first.
+	reviewed [2]raft.Index
+	// transferDeadline is the end of the running transfer.
+	transferDeadline time.Duration
+	// transferFailed is set once a transfer has timed out, and leaseEnded once a TimeoutNow was sent.
+	transferFailed, leaseEnded bool
+	// round is the newest round of heartbeats, and previousRound what it was before this step.
+	round, previousRound uint64
+	reads                []queuedRead
+	// proposals holds the forwarded proposals that arrived, and forwarders the newest incarnation of their senders.
+	proposals  map[raft.RequestID]bool
+	forwarders map[raft.ID]raft.Incarnation
+}
+
+// follower returns the account of member id, or nil if it is not a follower.
+func (l *leader) follower(id raft.ID) *follower {
+	for i := range l.followers {
+		if l.followers[i].id == id {
+			return &l.followers[i]
+		}
+	}
+	return nil
+}
+
+// checkLeader checks a step of a member that leads before or after it.
+func (m *monitor) checkLeader() {
+	l, b, a := &m.lead, &m.before, &m.after
+	if b.Role != raft.Leader && a.Role != raft.Leader {
+		return
+	}
+	if b.Role != raft.Leader {
+		last := b.Last.Index
+		*l = leader{firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last}}
+		expect(m, messages, "whether it has appended a no-op", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
+	}
+	accepted := m.recordReply()
+	if b.Role != raft.Leader || a.MembersAt != b.MembersAt {
+		m.updateFollowers()
+	}
+	var replied *follower
+	if accepted {
+		replied = l.follower(m.from)
+	}
+	review := m.now >= l.nextReview
+	m.checkStepDown(review)
+	if a.Role != raft.Leader {
+		m.checkAbortedReads()
+		*l = leader{}
+		return
+	}
+	m.checkPromotion()
+	if review {
+		l.nextReview, l.reviewed = m.now+m.timeout, [2]raft.Index{l.reviewed[1], b.Last.Index}
+	}
+	m.expectWake(l.nextReview, "checking its quorum")
+	beat := m.checkHeartbeat()
+	for i := range a.Followers {
+		m.checkReplication(&a.Followers[i], replied, beat)
+	}
+	m.checkCommit(replied)
+	m.checkReads(replied)
+	m.checkTransfer(replied, review)
+}
+
+// updateFollowers makes the list of followers match the configuration.
+func (m *monitor) updateFollowers() {
+	l, a := &m.lead, &m.after
+	l.followers = slices.DeleteFunc(l.followers, func(f follower) bool { return !a.Members.IsMember(f.id) })
+	for _, id := range a.Members.Members() {
+		if id != a.ID && l.follower(id) == nil {
+			l.followers = append(l.followers, follower{id: id, lastReply: m.now, lastSent: m.now})
+		}
+	}
+	if a.Role == raft.Leader {
+		expect(m, messages, "the number of its followers", len(a.Followers), len(l.followers))
+	}
+}
+
+// hasQuorum reports whether the leader and the followers that satisfy a condition are a quorum.
+func (m *monitor) hasQuorum(condition func(*follower) bool) bool {
+	return isQuorum(&m.after.Members, func(id raft.ID) bool { return id == m.ID() || condition(m.lead.follower(id)) })
+}
+
+// isResponsive reports whether f has replied within an election timeout.
+func (m *monitor) isResponsive(f *follower) bool { return m.now < f.lastReply+m.timeout }
+
+// checkStepDown checks that a leader steps down exactly if it sees a higher term, is removed, or finds in a review that
+// it has lost its quorum.
+func (m *monitor) checkStepDown(review bool) {
+	b, a := &m.before, &m.after
+	removed := !a.Members.IsVoter(a.ID) && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex
+	isolated := review && m.config.Raft.Options.CheckQuorum && !m.hasQuorum(m.isResponsive)
+	expect(m, timers, "whether to step down", a.Role != raft.Leader, a.Term > b.Term || removed || isolated)
+}
+
+// checkHeartbeat checks that heartbeats are sent on time, and earlier only for reads. It reports whether the step sends
+// them.
+func (m *monitor) checkHeartbeat() bool {
+	l, b, a := &m.lead, &m.before, &m.after
+	beat, round := b.Role != raft.Leader || m.now >= b.TimerUntil, l.round
+	for _, s := range m.out.Sends {
+		switch x := s.Message.(type) {
+		case *raft.AppendEntries:
+			round = x.Round
+		case *raft.InstallSnapshot:
+			round = x.Round
+		}
+	}
+	if len(b.Followers) == 0 || len(a.Followers) == 0 { // rounds without followers are invisible
+		for i := range l.reads {
+			l.reads[i].after = round
+		}
+		l.previousRound, l.round = round, round
+		return true
+	}
+	if round != l.round {
+		if _, arrives := m.arrivingRead(); round != l.round+1 || len(l.reads) == 0 && !arrives {
+			m.fail(messages, "starts round %d of heartbeats, which no read needs", round)
+		}
+		beat = true
+	}
+	l.previousRound, l.round = l.round, round
+	want := b.TimerUntil
+	if beat {
+		want = m.now + m.config.Raft.HeartbeatInterval
+	}
+	expect(m, timers, "the time of its next heartbeat", a.TimerUntil, want)
+	return beat
+}
+
+// checkCommit checks that a leader commits an entry of its term as soon as it learns that a quorum has it.
+func (m *monitor) checkCommit(replied *follower) {
+	b, a := &m.before, &m.after
+	_, written := m.in.(raft.Written)
+	i := max(a.Commit+1, m.lead.firstIndex)
+	reached := written && a.Durable >= i || replied != nil && replied.match >= i
+	if a.MembersAt != b.MembersAt || !reached {
+		return
+	}
+	if isQuorum(&a.Members, func(id raft.ID) bool {
+		return id == a.ID && a.Durable >= i || id != a.ID && m.lead.follower(id).match >= i
+	}) {
+		m.fail(messages, "does not commit index %d, which a quorum has", i)
+	}
+}
+
+// checkPromotion checks that a learner gets its vote only when it is less than an election timeout behind (thesis
+// §4.2.1), and that a committed joint configuration is left.
+func (m *monitor) checkPromotion() {
+	b, a := &m.before, &m.after
+	for _, id := range b.Members.Promoting {
+		f := m.lead.follower(id)
+		if f != nil && a.Members.IsVoter(id) && f.match < max(1, m.lead.reviewed[0]) {
+			m.fail(messages, "promotes %s, which has only the entries up to %d", raft.Name(id), f.match)
+		}
+	}
+	if a.Members.Joint() && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex {
+		m.fail(messages, "stays in a joint configuration that is committed")
+	}
+}
+
+// checkTransfer checks the start, the TimeoutNow and the deadline of a leadership transfer (thesis §3.10).
+func (m *monitor) checkTransfer(replied *follower, review bool) {
+	l, b, a := &m.lead, &m.before, &m.after
+	target := b.TransferTo
+	if in, ok := m.in.(raft.Transfer); ok && target == 0 {
+		target, l.transferDeadline = m.transferTarget(in.To), m.now+m.timeout
+	}
+	if target != 0 && m.now >= l.transferDeadline {
+		target, l.transferFailed = 0, true
+	}
+	if target == 0 && review && !l.transferFailed {
+		target, l.transferDeadline = m.preferredLeader(), m.now+m.timeout
+	}
+	expect(m, timers, "the target of its transfer", a.TransferTo, target)
+	for _, s := range m.out.Sends {
+		if _, ok := s.Message.(*raft.TimeoutNow); !ok {
+			continue
+		}
+		l.leaseEnded = true
+		if s.To != target && s.To != b.TransferTo || l.follower(s.To).match != a.Last.Index {
+			m.fail(messages, "tells %s to take over, without a transfer or before it has caught up", raft.Name(s.To))
+		}
+	}
+	if target == 0 {
+		return
+	}
+	m.expectWake(l.transferDeadline, "the end of a transfer")
+	if f := l.follower(target); f != nil && f.match == a.Last.Index && (f == replied || b.TransferTo == 0) {
+		expectMessage(m, target, raft.TimeoutNow{Term: a.Term})
+	}
+}
+
+// transferTarget returns the member that a request to transfer leadership to id selects, or 0 if there is none.
+func (m *monitor) transferTarget(id raft.ID) raft.ID {
+	var best *follower
+	for _, voter := range m.after.Members.Voters {
+		f := m.lead.follower(voter)
+		if f != nil && (voter == id || id == 0 && (best == nil || f.match > best.match)) {
+			best = f
+		}
+	}
+	if best == nil {
+		return 0
+	}
+	return best.id
+}
+
+// preferredLeader returns the first voter with the highest priority that could take over now, or 0 if that is the
+// leader.
+func (m *monitor) preferredLeader() raft.ID {
+	priority, best := m.config.Raft.Priority, m.ID()
+	if priority == nil {
+		return 0
+	}
+	for _, id := range m.after.Members.Voters {
+		f := m.lead.follower(id)
+		if f != nil && f.match == m.after.Last.Index && m.isResponsive(f) && priority(id) > priority(best) {
+			best = id
+		}
+	}
+	if best == m.ID() {
+		return 0
+	}
+	return best
+}

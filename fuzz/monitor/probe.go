@@ -1,0 +1,221 @@
+package monitor
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// No member of a simulation sends malformed input, and none uses all inputs of the Raft node. So from time to time, the
+// monitor tries them on a clone of the node, in whatever state the run has reached.
+
+// probeInterval is the average number of steps between two probes.
+const probeInterval = 200
+
+// choose returns a number in [0, n) that depends only on the member's steps so far.
+func (m *monitor) choose(n int) int {
+	m.rng.Word(uint64(m.now))
+	return int(m.rng.Sum() % uint64(n))
+}
+
+// probe sometimes runs one of the checks on a clone.
+func (m *monitor) probe() {
+	interval := probeInterval
+	if m.message != nil && (raft.KindOf(m.message) == raft.KindInstallSnapshot ||
+		raft.KindOf(m.message) == raft.KindInstallSnapshotReply) { // they are rare
+		interval /= 10
+	}
+	if m.violation != nil || m.choose(interval) > 0 {
+		return
+	}
+	switch m.choose(8) {
+	case 0:
+		m.probeCheckpoint()
+	case 1:
+		m.probeBatch()
+	default:
+		m.probeMalformed()
+	}
+}
+
+// probeMalformed checks that the node ignores a damaged copy of its last input.
+func (m *monitor) probeMalformed() {
+	in, reason := m.damagedInput(), raft.Malformed
+	if in == nil {
+		return
+	}
+	if r, ok := in.(raft.Receive); ok && r.From == stranger {
+		reason = raft.UnknownSender
+	}
+	n := m.Clone()
+	before := n.State()
+	out := n.Step(m.now, in)
+	if out.Ignored != reason || len(out.Sends)+len(out.Writes)+len(out.Chunks) > 0 ||
+		!reflect.DeepEqual(n.State(), before) {
+		m.fail(messages, "would not ignore the input %+v (%v)", in, reason)
+	}
+}
+
+// stranger is a member of no cluster.
+const stranger = raft.ID(1 << 20)
+
+// damagedInput returns an invalid variant of the last input, or nil if there is none.
+func (m *monitor) damagedInput() raft.Input {
+	a := &m.after
+	if in, ok := m.in.(raft.Propose); ok {
+		in.Request.Incarnation++
+		return in
+	}
+	if m.message == nil || m.message.MessageTerm() != a.Term {
+		return nil
+	}
+	receive := func(x raft.Message) raft.Input { return raft.Receive{From: m.from, Message: x} }
+	if m.choose(4) == 0 {
+		return raft.Receive{From: []raft.ID{0, a.ID}[m.choose(2)], Message: m.message}
+	}
+	accepted := a.Role == raft.Leader && m.out.Ignored == raft.NotIgnored && m.lead.follower(m.from) != nil
+	switch x := m.message.(type) {
+	case *raft.AppendEntries:
+		return receive(m.damagedAppend(*x))
+	case *raft.InstallSnapshot:
+		return receive(m.damagedChunk(*x))
+	case *raft.AppendEntriesReply:
+		if accepted && m.choose(2) == 0 {
+			return raft.Receive{From: stranger, Message: x}
+		} else if accepted {
+			y := *x
+			y.Match = a.Last.Index + 1
+			return receive(&y)
+		}
+	case *raft.InstallSnapshotReply:
+		if accepted {
+			y := *x
+			y.Match = a.Last.Index + 1
+			return receive(&y)
+		}
+	case *raft.ForwardProposal:
+		y := *x
+		y.Request.Member++
+		return receive(&y)
+	}
+	return nil
+}
+
+// damagedAppend returns x with another entry, which is invalid.
+func (m *monitor) damagedAppend(x raft.AppendEntries) raft.Message {
+	last := x.Prev
+	if n := len(x.Entries); n > 0 {
+		last = x.Entries[n-1].Position()
+	}
+	x.Entries = append(slices.Clone(x.Entries), m.invalidEntry(last, x.Term))
+	return &x
+}
+
+// invalidEntry returns an entry that can't follow last in the log of a member in that term.
+func (m *monitor) invalidEntry(last raft.Position, term raft.Term) raft.Entry {
+	e := raft.Entry{Term: term, Index: last.Index + 1}
+	switch kind := m.choose(4); {
+	case kind == 0:
+		e.Index++
+	case kind == 1 && last.Term > 0:
+		e.Term = last.Term - 1
+	case kind == 2:
+		e.Kind, e.Data = raft.ConfigChange, m.invalidConfiguration()
+	default:
+		e.Term++
+	}
+	return e
+}
+
+// invalidConfiguration returns the encoding of the member's configuration with one mistake.
+func (m *monitor) invalidConfiguration() string {
+	c := m.after.Members
+	voter, other := c.Voters[:1], []raft.ID{stranger}
+	switch m.choose(8) {
+	case 0:
+		c.Voters = nil
+	case 1:
+		c.Voters = slices.Concat(voter, c.Voters)
+	case 2:
+		c.Learners, c.Promoting, c.Removing = voter, nil, nil
+	case 3:
+		c.Promoting = other
+	case 4:
+		c.Demoting = [][]raft.ID{voter, other}[m.choose(2)]
+	case 5:
+		c.Promoting, c.Removing = nil, voter
+	case 6:
+		c.Learners, c.Promoting, c.Removing = other, other, other
+	default:
+		return c.Encode() + "\x00"
+	}
+	return c.Encode()
+}
+
+// damagedChunk returns x with one field out of its range.
+func (m *monitor) damagedChunk(x raft.InstallSnapshot) raft.Message {
+	switch s := &x.Snapshot; m.choose(6) {
+	case 0:
+		x.Data += "x"
+	case 1:
+		x.Offset = s.Size + 1
+	case 2:
+		x.Offset = s.Size - x.Length + 1
+	case 3:
+		s.Last.Index = []raft.Index{0, 1 << 63}[m.choose(2)]
+	case 4:
+		s.Last.Term = x.Term + 1
+	default:
+		s.Members.Voters = nil
+	}
+	return &x
+}
+
+// probeCheckpoint checks that a checkpoint restores the persistent state, and that an invalid record is refused.
+func (m *monitor) probeCheckpoint() {
+	a, base := &m.after, m.Base()
+	n, err := raft.Restore(m.config.Raft, base, nil, a.Incarnation+1)
+	if err != nil {
+		m.fail(durability, "could not restart from a checkpoint: %v", err)
+		return
+	}
+	if s := n.State(); s.Term != a.Term || s.Vote != a.Vote || s.Last != a.Last || s.Lost != a.Lost ||
+		!s.Members.Equal(a.Members) {
+		m.fail(durability, "would restart from a checkpoint as %v with %v", s, s.Members)
+	}
+	invalid := []raft.Record{
+		&raft.Append{Entries: []raft.Entry{m.invalidEntry(a.Last, a.Term)}},
+		raft.TermVote{Term: a.Term - 1}, // in term 0, this is beyond the highest term
+		raft.Truncate{Last: raft.Position{Term: a.Last.Term + 1, Index: a.Last.Index}},
+	}[m.choose(3)]
+	if _, err := raft.Restore(m.config.Raft, base, []raft.Record{invalid}, a.Incarnation+1); err == nil {
+		m.fail(durability, "would restart with the record %+v", invalid)
+	}
+}
+
+// probeBatch checks that a batch of proposals has the same effect on the log, and the same refusals, as each alone.
+func (m *monitor) probeBatch() {
+	var batch raft.ProposeBatch
+	var refused []raft.Refusal
+	single, batched := m.Clone(), m.Clone()
+	for i := range 1 + m.choose(4) {
+		id := raft.RequestID{Member: m.ID(), Incarnation: m.after.Incarnation, Sequence: uint64(i)}
+		if m.choose(8) == 0 {
+			id.Member++
+		}
+		p := raft.Propose{Request: id, Data: "proposal"}
+		batch.Proposals, refused = append(batch.Proposals, p), append(refused, single.Step(m.now, p).Refused...)
+	}
+	out := batched.Step(m.now, batch)
+	written := m.after.Last
+	for _, w := range out.Writes {
+		if r, ok := w.Record.(*raft.Append); ok && r.Entries[0].Index == written.Index+1 {
+			written = r.Entries[len(r.Entries)-1].Position()
+		}
+	}
+	if !slices.Equal(out.Refused, refused) || written != single.Last() ||
+		!slices.Equal(batched.Base().Entries, single.Base().Entries) {
+		m.fail(requests, "would treat a batch of %d proposals differently than each alone", len(batch.Proposals))
+	}
+}

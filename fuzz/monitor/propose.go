@@ -1,0 +1,107 @@
+package monitor
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// fitsUncommitted reports whether a leader may append a proposal of that size.
+func (m *monitor) fitsUncommitted(bytes int) bool {
+	b, limit := &m.before, m.config.Raft.MaxUncommittedBytes
+	if b.Role != raft.Leader || b.Last.Term < b.Term || limit >= 1<<30 { // no simulation reaches the default
+		return true
+	}
+	uncommitted := 0
+	for i := b.Commit + 1; i <= b.Last.Index; i++ {
+		e, _ := m.Entry(i)
+		uncommitted += len(e.Data)
+	}
+	return uncommitted == 0 || uncommitted+bytes <= limit
+}
+
+// checkProposal checks that a proposal is appended or forwarded once, unless there is a reason to refuse it.
+func (m *monitor) checkProposal(log logFacts) {
+	b := &m.before
+	switch in := m.in.(type) {
+	case raft.Propose:
+		switch {
+		case b.Role != raft.Leader:
+			if m.checkForwarding(in.Request) {
+				x, n := sent[*raft.ForwardProposal](m, b.Leader)
+				expect(m, requests, "whether to forward the proposal", n == 1 && x.Request == in.Request, true)
+			}
+		case b.TransferTo != 0:
+			m.expectRefusal(in.Request, raft.Transferring)
+		case !log.fits:
+			m.expectRefusal(in.Request, raft.TooMuchUncommitted)
+		default:
+			m.expectAppended(in.Request, true)
+		}
+	case raft.Change:
+		m.checkChange(in)
+	}
+	x, ok := m.message.(*raft.ForwardProposal)
+	if l := &m.lead; ok && b.Role == raft.Leader {
+		fresh := x.Term == b.Term && !l.proposals[x.Request] && x.Request.Incarnation >= l.forwarders[m.from]
+		if fresh {
+			if l.proposals == nil {
+				l.proposals, l.forwarders = map[raft.RequestID]bool{}, map[raft.ID]raft.Incarnation{}
+			}
+			l.proposals[x.Request], l.forwarders[m.from] = true, x.Request.Incarnation
+		}
+		m.expectAppended(x.Request, fresh && b.TransferTo == 0 && log.fits)
+	}
+}
+
+// checkChange checks that a membership change is appended, unless there is a reason to refuse it.
+func (m *monitor) checkChange(in raft.Change) {
+	b := &m.before
+	switch {
+	case b.Leader == 0:
+		m.expectRefusal(in.Request, raft.NoLeader)
+	case b.Role != raft.Leader:
+		m.expectRefusal(in.Request, raft.NotLeader)
+	case b.TransferTo != 0:
+		m.expectRefusal(in.Request, raft.Transferring)
+	case in.Target.Validate() != nil || in.Target.Equal(b.Members) ||
+		len(in.Target.Removing) > 0 && !slices.Equal(in.Target.Voters, b.Members.Voters):
+		m.expectRefusal(in.Request, raft.BadChange)
+	case b.Members.Joint() || b.MembersAt > b.Commit || b.Commit < m.lead.firstIndex:
+		m.expectRefusal(in.Request, raft.ChangePending)
+		expect(m, requests, "the term of its last entry", m.after.Last.Term, b.Term)
+	default:
+		m.expectAppended(in.Request, true)
+	}
+}
+
+// checkForwarding checks that a member that does not lead refuses a request if it can't forward it. It reports whether
+// it can.
+func (m *monitor) checkForwarding(request raft.RequestID) bool {
+	switch {
+	case m.before.Leader == 0:
+		m.expectRefusal(request, raft.NoLeader)
+	case !m.config.Raft.Options.Forward:
+		m.expectRefusal(request, raft.NotLeader)
+	default:
+		return true
+	}
+	return false
+}
+
+// expectRefusal requires that the step refuses request for that reason, and does nothing else with it.
+func (m *monitor) expectRefusal(request raft.RequestID, reason raft.RefusalReason) {
+	if !slices.Contains(m.out.Refused, raft.Refusal{Request: request, Reason: reason, Leader: m.before.Leader}) {
+		m.fail(requests, "does not refuse a request with %q", reason)
+	}
+	m.expectAppended(request, false)
+}
+
+// expectAppended checks whether the step appends request to the log. It must not also refuse it.
+func (m *monitor) expectAppended(request raft.RequestID, want bool) {
+	e, ok := m.Entry(m.before.Last.Index + 1)
+	expect(m, requests, "whether to append the proposal", ok && e.Request == request, want)
+	if want && slices.ContainsFunc(m.out.Refused, func(r raft.Refusal) bool { return r.Request == request }) {
+		m.fail(requests, "refuses a proposal that it has appended")
+	}
+}

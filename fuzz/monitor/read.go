@@ -1,0 +1,180 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// forwardedReads is the account of the reads that a follower has passed to its leader.
+type forwardedReads struct {
+	reads   []raft.Read
+	retryAt time.Duration
+}
+
+// queuedRead is a read that waits at the leader. It needs a round of heartbeats later than after, and an index of at
+// least commit (thesis §6.4).
+type queuedRead struct {
+	request raft.RequestID
+	after   uint64
+	commit  raft.Index
+}
+
+// checkForwardedReads checks that a follower asks its leader for each read, again after each election timeout, until it
+// has the reply or another leader.
+func (m *monitor) checkForwardedReads() {
+	f, b, a := &m.forwarded, &m.before, &m.after
+	if b.Role == raft.Leader {
+		return
+	}
+	asked, ready := 0, 0
+	if in, ok := m.in.(raft.Read); ok && m.checkForwarding(in.Request) {
+		if len(f.reads) == 0 {
+			f.retryAt = m.now + m.timeout
+		}
+		f.reads, asked = append(f.reads, in), 1
+	}
+	if x, ok := m.message.(*raft.ReadIndexReply); ok && x.Term == b.Term {
+		if i := slices.IndexFunc(f.reads, func(r raft.Read) bool { return r.Request == x.Request }); i >= 0 {
+			f.reads, ready = slices.Delete(f.reads, i, i+1), 1
+			if !slices.Contains(m.out.Reads, raft.ReadReady{Request: x.Request, Index: x.Index, Result: x.Result}) {
+				m.fail(requests, "does not complete a read")
+			}
+		}
+	}
+	expect(m, requests, "the number of completed reads", len(m.out.Reads), ready)
+	aborted := 0
+	if a.Leader != b.Leader || a.Term != b.Term {
+		f.reads, aborted = nil, len(f.reads)
+	}
+	m.expectAborted(aborted)
+	if len(f.reads) > 0 {
+		if m.now >= f.retryAt {
+			f.retryAt, asked = m.now+m.timeout, asked+len(f.reads)
+		}
+		m.expectWake(f.retryAt, "repeating a read")
+	}
+	_, n := sent[*raft.ReadIndex](m, b.Leader)
+	expect(m, requests, "the number of requests for a read index", n, asked)
+	expect(m, requests, "the number of waiting reads", a.Reads, len(f.reads))
+}
+
+// expectAborted requires that the step refuses n reads because the leader has changed.
+func (m *monitor) expectAborted(n int) {
+	got := 0
+	for _, r := range m.out.Refused {
+		if r.Reason == raft.LeaderChanged {
+			got++
+		}
+	}
+	expect(m, requests, "the number of reads that fail for a change of leader", got, n)
+}
+
+// arrivingRead returns the read that the input brings to a leader, if any.
+func (m *monitor) arrivingRead() (raft.Read, bool) {
+	if x, ok := m.message.(*raft.ReadIndex); ok && x.Term == m.before.Term {
+		return raft.Read{Request: x.Request, Query: x.Query}, true
+	}
+	in, ok := m.in.(raft.Read)
+	return in, ok
+}
+
+// checkAbortedReads checks that a leader that steps down completes or refuses each read of its own clients.
+func (m *monitor) checkAbortedReads() {
+	n := 0
+	if _, ok := m.in.(raft.Read); ok {
+		n++
+	}
+	for _, r := range m.lead.reads {
+		if r.request.Member == m.ID() {
+			n++
+		}
+	}
+	for _, r := range m.out.Reads {
+		if r.Request.Member == m.ID() {
+			n--
+		}
+	}
+	m.expectAborted(n)
+	expect(m, requests, "the number of waiting reads", m.after.Reads, 0)
+}
+
+// checkReads checks that a leader completes each read as soon as a quorum or its lease confirms it, and no sooner.
+func (m *monitor) checkReads(replied *follower) {
+	l, b, a := &m.lead, &m.before, &m.after
+	if b.Role != raft.Leader {
+		return
+	}
+	m.expectAborted(0)
+	if in, ok := m.in.(raft.QueryResponse); ok {
+		r := in.Read
+		expectMessage(m, r.Request.Member,
+			raft.ReadIndexReply{Term: a.Term, Request: r.Request, Index: r.Index, Result: in.Result})
+		return
+	}
+	isCurrent := a.Commit >= l.firstIndex || a.Commit == a.Last.Index
+	in, arrives := m.arrivingRead()
+	if arrives && (in.Query != "" || !isCurrent) {
+		expect(m, requests, "the term of its last entry", a.Last.Term, a.Term)
+	}
+	leased := arrives && isCurrent && m.holdsLease()
+	if arrives {
+		r := queuedRead{in.Request, l.previousRound, b.Commit}
+		if leased {
+			l.reads = slices.Insert(l.reads, 0, r)
+		} else {
+			l.reads = append(l.reads, r)
+		}
+	}
+	waiting := len(l.reads)
+	for _, r := range m.out.Reads {
+		m.completeRead(r.Request, r.Index, leased)
+	}
+	for _, s := range m.out.Sends {
+		if x, ok := s.Message.(*raft.ReadIndexReply); ok {
+			m.completeRead(x.Request, x.Index, leased)
+		}
+	}
+	expect(m, requests, "the number of waiting reads", a.Reads, len(l.reads))
+	switch {
+	case leased && len(l.reads) == waiting:
+		m.fail(requests, "does not use its lease for a read")
+	case len(l.reads) == 0 || len(b.Followers) == 0 || a.MembersAt != b.MembersAt:
+	case replied != nil && l.round > l.reads[0].after && m.isConfirmed(&l.reads[0]):
+		m.fail(requests, "does not complete a read that a quorum has confirmed")
+	case isCurrent && len(a.Followers) > 0 && l.round <= l.reads[0].after:
+		m.fail(requests, "sends no heartbeats to confirm a read")
+	}
+}
+
+// completeRead checks that the leader may serve a read at index, and removes it from the account.
+func (m *monitor) completeRead(request raft.RequestID, index raft.Index, leased bool) {
+	l := &m.lead
+	i := slices.IndexFunc(l.reads, func(r queuedRead) bool { return r.request == request })
+	switch {
+	case i < 0:
+		m.fail(requests, "completes a read that does not wait")
+		return
+	case index < l.reads[i].commit || index > m.after.Commit:
+		m.fail(requests, "serves a read at index %d, but %d was committed when it arrived", index, l.reads[i].commit)
+	case !leased && m.after.MembersAt == m.before.MembersAt && !m.isConfirmed(&l.reads[i]):
+		m.fail(requests, "serves a read that neither a quorum nor a lease confirms")
+	}
+	l.reads = slices.Delete(l.reads, i, i+1)
+}
+
+// isConfirmed reports whether a quorum has acknowledged heartbeats that were sent after r arrived.
+func (m *monitor) isConfirmed(r *queuedRead) bool {
+	return m.hasQuorum(func(f *follower) bool { return f.round > r.after })
+}
+
+// holdsLease reports whether a quorum has acknowledged messages that are younger than an election timeout, even by the
+// fastest clock (thesis §6.4.1).
+func (m *monitor) holdsLease() bool {
+	const million = 1_000_000
+	c := &m.config.Raft
+	length := m.timeout - (m.timeout/million+1)*time.Duration(c.ClockDrift)
+	return c.Options.LeaseRead && !m.lead.leaseEnded &&
+		m.hasQuorum(func(f *follower) bool { return f.sent > 0 && m.now < f.sent+length })
+}

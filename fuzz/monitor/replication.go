@@ -1,0 +1,218 @@
+package monitor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// The values of raft.FollowerState.State.
+const probing, replicating, snapshotting = "probe", "replicate", "snapshot"
+
+// maxCheapBacklog is the most entries that a leader may send again without waiting for the reply to a probe.
+const maxCheapBacklog = 16
+
+// follower is the account of what a leader has exchanged with one member.
+type follower struct {
+	id          raft.ID
+	incarnation raft.Incarnation
+	// restarted is set if the last reply was the first since a restart.
+	restarted           bool
+	lastReply, lastSent time.Duration
+	// rejectedAt is when a rejection last ended pipelining with a backlog above maxCheapBacklog.
+	rejectedAt time.Duration
+	// match, round and sent are the highest index, round and send time that the member has acknowledged.
+	match raft.Index
+	round uint64
+	sent  time.Duration
+	// commit is the highest commit index that the member can have learned.
+	commit raft.Index
+	// inflight lists the pipelined messages without an acknowledgement, and inflightBytes is their payload.
+	inflight      []inflight
+	inflightBytes int
+	// waiting is set while a probe or a chunk has no reply, and sentChunk if that was a chunk.
+	waiting, sentChunk bool
+	// snapshot and offset describe the last chunk.
+	snapshot raft.Snapshot
+	offset   uint64
+}
+
+// inflight is an AppendEntries with entries up to last.
+type inflight struct {
+	last  raft.Index
+	bytes int
+}
+
+// recordReply adds the input to the account if it is a current reply of a follower, and reports whether it is.
+func (m *monitor) recordReply() bool {
+	var h raft.ReplyHeader
+	switch x := m.message.(type) {
+	case *raft.AppendEntriesReply:
+		h = x.ReplyHeader
+	case *raft.InstallSnapshotReply:
+		h = x.ReplyHeader
+	default:
+		return false
+	}
+	f := m.lead.follower(m.from)
+	if f == nil || m.message.MessageTerm() != m.before.Term || h.Incarnation < f.incarnation {
+		return false
+	}
+	if f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation; f.restarted {
+		f.match, f.inflight, f.inflightBytes = 0, nil, 0
+	}
+	f.incarnation, f.lastReply, f.round, f.sent = h.Incarnation, m.now, max(f.round, h.Round), max(f.sent, h.Sent)
+	f.match = max(f.match, acknowledged(m.message))
+	for ; len(f.inflight) > 0 && f.inflight[0].last <= acknowledged(m.message); f.inflight = f.inflight[1:] {
+		f.inflightBytes -= f.inflight[0].bytes
+	}
+	f.waiting = f.waiting && !f.restarted && m.out.Ignored == raft.Stale
+	return true
+}
+
+// hasRoom reports whether flow control allows another pipelined message to f.
+func (m *monitor) hasRoom(f *follower) bool {
+	return len(f.inflight) < m.config.Raft.MaxInflight && f.inflightBytes < m.config.Raft.MaxInflightBytes
+}
+
+// checkReplication checks that a leader sends follower s all that it needs and flow control allows, and no more. beat
+// is set if the step sends heartbeats.
+func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, beat bool) {
+	f, a := m.lead.follower(s.ID), &m.after
+	if f == nil {
+		m.fail(messages, "replicates its log to %s, which is not a member", raft.Name(s.ID))
+		return
+	}
+	if s.State != replicating {
+		f.inflight, f.inflightBytes = nil, 0
+	}
+	f.waiting = f.waiting && !beat
+	snapshot, offset, payloads := f.snapshot, f.offset, 0
+	for _, send := range m.out.Sends {
+		if send.To == s.ID && isFromLeader(send.Message) {
+			f.lastSent = m.now
+			payloads += m.checkSend(f, s, send.Message, beat)
+		}
+	}
+	expect(m, messages, "the match index of a follower", s.Match, f.match)
+	expect(m, limits, "the number of messages in flight", s.Inflight, len(f.inflight))
+	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
+	switch {
+	case s.Next < a.First: // the entries are compacted
+	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f):
+		m.fail(messages, "holds back entries for %s", raft.Name(s.ID))
+	case f.commit < min(a.Commit, f.match):
+		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
+	}
+	if replied == nil || replied.id != s.ID {
+		return
+	}
+	i := slices.IndexFunc(m.before.Followers, func(x raft.FollowerState) bool { return x.ID == s.ID })
+	switch x := m.message.(type) {
+	case *raft.AppendEntriesReply:
+		m.checkAppendReply(x, f, &m.before.Followers[i], s, payloads)
+	case *raft.InstallSnapshotReply:
+		advances := m.before.Followers[i].State == snapshotting && !f.restarted && x.Match == 0 &&
+			x.Checksum == snapshot.Checksum && x.Offset > offset && x.Offset < snapshot.Size
+		if advances && m.out.Ignored != raft.Stale && isSameFile(&snapshot, &f.snapshot) {
+			expect(m, messages, "the offset of the next chunk", f.offset, x.Offset)
+		}
+		if x.Match > 0 && s.Next >= a.First {
+			expect(m, messages, "the mode of a follower with a snapshot", s.State, replicating)
+		}
+	}
+}
+
+// checkSend checks one message to a follower against the limits, and returns 1 if it has entries or a chunk, or else 0.
+func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message raft.Message, beat bool) (payloads int) {
+	c := &m.config.Raft
+	if x, ok := message.(*raft.InstallSnapshot); ok {
+		expect(m, limits, "the length of a chunk", x.Length, min(uint64(c.MaxChunk), x.Snapshot.Size-x.Offset))
+		expect(m, messages, "the send time of a chunk", x.Sent, m.now)
+		if !isSameFile(&f.snapshot, &x.Snapshot) {
+			expect(m, messages, "the index of a snapshot to send", x.Snapshot.Last.Index, m.after.Snapshot)
+			expect(m, messages, "the offset of the first chunk", x.Offset, 0)
+		} else if f.waiting && f.sentChunk && !beat {
+			m.fail(limits, "sends %s a chunk while another is in flight", raft.Name(f.id))
+		}
+		if !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }) &&
+			isSameFile(&f.snapshot, &x.Snapshot) && !beat {
+			m.fail(messages, "may delete the snapshot that it is sending")
+		}
+		f.snapshot, f.offset, f.waiting, f.sentChunk = x.Snapshot, x.Offset, true, true
+		return 1
+	}
+	x := message.(*raft.AppendEntries)
+	n, bytes := len(x.Entries), dataSize(x.Entries)
+	last := x.Prev.Index + raft.Index(n)
+	news := min(x.Commit, last) > f.commit
+	f.commit = max(f.commit, min(x.Commit, last))
+	expect(m, messages, "the send time of a message", x.Sent, m.now)
+	switch {
+	case n == 0 && !beat && !news:
+		m.fail(timers, "sends %s a heartbeat that is not due", raft.Name(f.id))
+	case n == 0:
+		return 0
+	case n > c.MaxEntries || n > 1 && bytes > c.MaxMessageBytes:
+		m.fail(limits, "sends %d entries of %d bytes in one message", n, bytes)
+	case s.State == replicating && !m.hasRoom(f), s.State == probing && f.waiting && !beat:
+		m.fail(limits, "sends %s entries while too many are in flight", raft.Name(f.id))
+	case s.State == replicating:
+		f.inflight, f.inflightBytes = append(f.inflight, inflight{last, bytes}), f.inflightBytes+bytes
+	}
+	// An empty heartbeat later in the step allows another probe.
+	f.waiting, f.sentChunk = s.State == probing && (!beat || !c.Options.EmptyHeartbeat), false
+	return 1
+}
+
+// checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
+// earlier index (§5.3). b and a are the leader's view of the follower before and after the step.
+func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a *raft.FollowerState, payloads int) {
+	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || b.State == probing && x.Prev != b.Next-1
+	if !x.Success && !late && !f.restarted && b.State == replicating && m.before.Last.Index > b.Match+maxCheapBacklog {
+		f.rejectedAt = m.now
+	}
+	switch {
+	case x.Success && x.Sent < f.rejectedAt: // it may belong to an abandoned pipeline, which must not multiply
+		if b.State == probing && a.State != probing && a.Next >= m.after.First {
+			m.fail(limits, "resumes pipelining to %s without the reply to a probe", raft.Name(f.id))
+		}
+	case a.Next < m.after.First || f.restarted && !x.Success:
+	case x.Success:
+		expect(m, messages, "the mode of a follower whose log matches", a.State, replicating)
+	case late:
+		expect(m, messages, "the mode of a follower after a late rejection", a.State, b.State)
+		if b.State == probing {
+			expect(m, messages, "the next index after a late rejection", a.Next, b.Next)
+		}
+	default:
+		expect(m, messages, "the mode of a follower after a rejection", a.State, probing)
+		expect(m, messages, "whether to probe again", payloads > 0, true)
+		if next, ok := m.nextProbe(x, b); ok {
+			expect(m, messages, "the index to probe", a.Next, max(next, b.Match+1))
+		}
+	}
+}
+
+// nextProbe returns the index to send after rejection x, or false if that depends on a compacted entry.
+func (m *monitor) nextProbe(x *raft.AppendEntriesReply, b *raft.FollowerState) (raft.Index, bool) {
+	switch {
+	case !m.config.Raft.Options.FastBacktrack && b.State == replicating:
+		return b.Match + 1, true
+	case !m.config.Raft.Options.FastBacktrack:
+		return x.Prev, true
+	case x.Conflict.Term == 0:
+		return min(x.Prev, x.Conflict.Index), true
+	}
+	for i := m.after.Last.Index; ; i-- {
+		switch e, ok := m.Entry(i); {
+		case !ok:
+			return 0, false
+		case e.Term == x.Conflict.Term:
+			return min(x.Prev, i+1), true
+		case e.Term < x.Conflict.Term:
+			return min(x.Prev, x.Conflict.Index), true
+		}
+	}
+}

@@ -1,0 +1,25 @@
+package blocks
+
+import (
+	"bytes"
+	"io"
+)
+
+// Edit copies the next stream of src to dst, with the contents that edit returns and with valid checksums. So a
+// fuzzer can reach the code that validates the contents.
+func Edit(dst io.Writer, src *bytes.Buffer, edit func(contents []byte) []byte) error {
+	name, rest, _ := bytes.Cut(src.Bytes(), []byte("\n"))
+	if len(rest) == 0 {
+		return ErrDamaged
+	}
+	r, w := NewReader(src, string(name), rest[0]), NewWriter(dst, string(name), rest[0])
+	var contents []byte
+	for r.nextBlock() {
+		contents = append(contents, r.block...)
+	}
+	if r.err != nil {
+		return r.err
+	}
+	write(w, edit(contents))
+	return w.Close()
+}

@@ -1,0 +1,121 @@
+package mvcc
+
+import (
+	"cmp"
+	"fmt"
+	"math/bits"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// CheckInvariants recomputes what s keeps incrementally, and returns an error if s is inconsistent or retains versions
+// that it has reclaimed. It visits the whole store, so it is meant for tests and the fuzzer.
+func CheckInvariants(s *Store) error {
+	if s.reclaimed > s.compacted || s.compacted > s.revision || s.rewrite != nil && !s.Reclaiming() {
+		return fmt.Errorf("reclaimed up to %d, compacted at %d, at revision %d", s.reclaimed, s.compacted, s.revision)
+	}
+	if err := cmp.Or(s.index.check(), s.log.check(), s.checkVersions()); err != nil {
+		return err
+	}
+	var size int64
+	for c := range s.Versions() {
+		size += int64(len(c.Key) + len(c.Value) + VersionOverhead)
+	}
+	if size != s.size {
+		return fmt.Errorf("the store records a size of %d, but its versions have %d", s.size, size)
+	}
+	return nil
+}
+
+// check checks the invariants in the comment of index.
+func (x *index) check() (err error) {
+	lastKey, lastLen := "", chunkSize
+	x.tree.Ascend(func(c treeItem) bool {
+		if (lastKey == "") != (c.low == "") || c.low != "" && c.low <= lastKey {
+			err = fmt.Errorf("a chunk begins at %q, after the key %q", c.low, lastKey)
+		} else if max(lastLen, len(c.keys)) < chunkSize/4 {
+			err = fmt.Errorf("neighboring chunks of %d and %d keys are not merged", lastLen, len(c.keys))
+		} else if err = c.check(); err == nil {
+			lastKey, lastLen = c.keys[len(c.keys)-1], len(c.keys)
+		}
+		return err == nil
+	})
+	return err
+}
+
+func (c treeItem) check() error {
+	if len(c.keys) == 0 || len(c.keys) > chunkSize || len(c.heads) != len(c.keys) {
+		return fmt.Errorf("a chunk has %d keys and %d versions", len(c.keys), len(c.heads))
+	}
+	var live bitmap
+	for i, key := range c.keys {
+		if key < c.low || i > 0 && key <= c.keys[i-1] || c.heads[i].key != key {
+			return fmt.Errorf("the key %q is misplaced, or has a version of %q", key, c.heads[i].key)
+		}
+		if c.heads[i].number > 0 {
+			live[i/64] |= 1 << (i % 64)
+		}
+	}
+	if live != c.live {
+		return fmt.Errorf("the chunk at %q records the live keys %x, but has %x", c.low, c.live, live)
+	}
+	if slices.ContainsFunc(c.keys[len(c.keys):cap(c.keys)], func(key string) bool { return key != "" }) {
+		return fmt.Errorf("the chunk at %q retains removed keys", c.low)
+	}
+	return nil
+}
+
+// check checks the order, the running sums and the skip pointers of the changelog.
+func (l *changelog) check() error {
+	var garbage int64
+	var last kv.Revision
+	n := 0
+	for v := range l.from(0) {
+		if v.mod < last {
+			return fmt.Errorf("the changelog has revision %d after %d", v.mod, last)
+		}
+		last, garbage = v.mod, garbage+v.garbage()
+		if n++; n%segmentSize == 0 && n <= l.sealedLen() && l.segment(n/segmentSize-1).garbage != garbage {
+			return fmt.Errorf("the changelog has a wrong sum of garbage after %d changes", n)
+		}
+	}
+	if n != l.len() || garbage != l.garbage {
+		return fmt.Errorf("the changelog records %d changes and %d bytes of garbage, but has %d and %d",
+			l.len(), l.garbage, n, garbage)
+	}
+	jumps := 0
+	for s := l.newest; s != nil && s.number > 0; s = s.jump {
+		if jumps++; jumps > bits.Len(uint(l.newest.number))+1 {
+			return fmt.Errorf("the skip pointers of %d segments are too short", l.newest.number+1)
+		}
+	}
+	return nil
+}
+
+// checkVersions checks each key's chain of versions, and that the changelog has exactly the unreclaimed ones.
+func (s *Store) checkVersions() error {
+	logged := make(map[*version]bool, s.log.len())
+	for v := range s.log.from(0) {
+		logged[v] = true
+	}
+	for newest := range s.index.scan(kv.Prefix("")) {
+		for v := newest; v != nil; v = v.older {
+			puts := kv.Revision(v.number)
+			switch {
+			case v.mod > s.revision, v.older != nil && (v.older.mod > v.mod || v.older.key != v.key),
+				puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || puts == 1 && v.create != v.mod):
+				return fmt.Errorf("the version %+v is impossible", v.keyValue())
+			case v.mod <= s.reclaimed && v.older != nil, v.mod < s.reclaimed && puts == 0:
+				return fmt.Errorf("the key %q retains versions that were compacted at %d", v.key, s.reclaimed)
+			case logged[v] != (v.mod >= s.reclaimed):
+				return fmt.Errorf("the index and the changelog disagree on %q at revision %d", v.key, v.mod)
+			}
+			delete(logged, v)
+		}
+	}
+	if len(logged) > 0 {
+		return fmt.Errorf("the changelog has %d versions that the index lacks", len(logged))
+	}
+	return nil
+}

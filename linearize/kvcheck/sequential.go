@@ -1,0 +1,35 @@
+package kvcheck
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// Sequential checks a store that executes one request at a time against the specification. Unlike Check, it also
+// verifies the errors of requests on keys.
+type Sequential struct{ store *spec.Store }
+
+// NewSequential returns a checker for an empty store.
+func NewSequential() Sequential { return Sequential{spec.New(spec.Options{KeepPast: true})} }
+
+// Step returns an error if the store can't have answered its next request, which is on keys or leases, with response or
+// failure. A lease request that failed is ignored, and an expiry must be passed as a revocation. After an error, the
+// checker must not be used again.
+func (s Sequential) Step(r kv.Request, response kv.Response, failure error) error {
+	if spec.IsLeaseRequest(r) {
+		if failure == nil && !s.store.ApplyLease(r, response) {
+			return fmt.Errorf("the specification does not allow the response %v", response)
+		}
+		return nil
+	}
+	switch want := s.store.Apply(r); {
+	case !errors.Is(failure, want):
+		return fmt.Errorf("the error is %q, but the specification's is %q", fmt.Sprint(failure), fmt.Sprint(want))
+	case want == nil && !s.store.Matches(r, response):
+		return fmt.Errorf("the response is %v, but the specification's is %v", response, s.store.Response(r))
+	}
+	return nil
+}
