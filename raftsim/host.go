@@ -265,6 +265,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.stepMember(h, replica.SnapshotUnreadable{})
 	}
 	if removed {
+		w.reportViolation(w.safety.StopsAsRemoved(h.id))
 		w.stopRemovedMember(h, 0)
 	}
 }

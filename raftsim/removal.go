@@ -74,7 +74,7 @@ func (w *World) connectRemovedMember(x scheduledEvent) {
 	for i := range w.hosts {
 		other := &w.hosts[i]
 		reachable := other != h && h.isResponsive() && other.isResponsive() &&
-			!w.IsBlocked(h.id, other.id) && !w.IsBlocked(other.id, h.id)
+			!w.IsBlocked(h.id, other.id) && !w.IsBlocked(other.id, h.id) && !w.safety.Config().IsMember(h.id)
 		if reachable && other.replica.Applied() >= h.removedAt && w.connectsTo(h, other) {
 			w.stopRemovedMember(h, other.id)
 			return

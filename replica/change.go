@@ -122,9 +122,10 @@ var ErrRemoved = errors.New("it was removed from the cluster")
 
 // setAppliedMembers records the configuration as of the last applied entry. If this member was removed, it sets
 // Effects.Removed so that the member stops, as in etcd. Without raft.Options.Forward, a removed member keeps running,
-// as in the Raft paper (§6).
+// as in the Raft paper (§6). So does a member that a later entry names again, as that of ForceNewCluster can.
 func (r *Replica) setAppliedMembers(members raft.Configuration) {
-	if r.config.Raft.Options.Forward && r.members.IsMember(r.id) && !members.IsMember(r.id) {
+	isRemoved := r.members.IsMember(r.id) && !members.IsMember(r.id) && !r.node.Members().IsMember(r.id)
+	if r.config.Raft.Options.Forward && isRemoved {
 		r.out.Removed = true
 	}
 	r.members = members

@@ -110,7 +110,8 @@ func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 }
 
 // discardLog restarts Raft with an empty log, because the snapshot that the log follows is unreadable. It keeps the
-// term and vote, and records the log's former end in report.Lost.
+// term and vote, and records the log's former end in report.Lost. The empty log gets the initial configuration, as at
+// the first start: the leader may send all entries again, and a later configuration would be wrong before them.
 func (r *Replica) discardLog(report *OpenReport) (err error) {
 	whole := r.node.Base()
 	lost := whole.Lost
@@ -118,7 +119,8 @@ func (r *Replica) discardLog(report *OpenReport) (err error) {
 		lost = last
 	}
 	report.Lost = lost
-	empty := raft.Base{TermVote: whole.TermVote, Lost: lost, Snapshot: raft.Snapshot{Members: r.node.Members()}}
+	empty := raft.Base{TermVote: whole.TermVote, Lost: lost, Snapshot: raft.Snapshot{Members: r.config.Members}}
+	r.members = r.config.Members
 	return r.restoreRaft(empty, nil)
 }
 

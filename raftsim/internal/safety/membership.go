@@ -31,6 +31,14 @@ func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace
 	return nil
 }
 
+// StopsAsRemoved checks that member id, which has concluded from its log that it was removed, is no longer a member.
+func (c *Checker) StopsAsRemoved(id raft.ID) *trace.Violation {
+	if c.config.IsMember(id) {
+		return newViolation("Liveness", id, "%s stops as if it was removed, but it is still a member", raft.Name(id))
+	}
+	return nil
+}
+
 // faultTolerance returns how many arbitrary voters of configuration c may fail without losing the quorum.
 func faultTolerance(c *raft.Configuration) int {
 	if c.Joint() {
