@@ -24,7 +24,7 @@ const (
 )
 
 // CheckClones checks ClonesAreIndependent on a run of config, up to the time end. It returns a description of the
-// violation and its time, or "".
+// violation and its time, or "". config must be valid, and have no Core, because other cores can't be cloned.
 //
 // It runs config twice, step by step, and compares the hashes. One of the two runs is cloned again and again. Each
 // time, either the clone or the original continues the run. The other one gets additional requests and faults, and
@@ -33,19 +33,22 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 	config.Monitor = nil // a clone has none
 	x := Case{Config: config}
 	reference, err := raftsim.New(x.Clone().Config)
-	if err != nil || config.Core != nil {
-		return "", 0
+	if err != nil {
+		return err.Error(), 0
 	}
 	w, _ := raftsim.New(x.Clone().Config)
-	d := disturber{rng: mix.Hash(config.Seed)}
+	var d disturber
+	if !config.Benign { // otherwise its scenario has no seed
+		d.rng = mix.Hash(config.Seed)
+	}
 	var other *raftsim.World
 	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
-		if d.choose(meanCloneInterval) == 0 {
-			if other = w.Clone(); d.choose(2) == 0 {
+		if d.rng.IntN(meanCloneInterval) == 0 {
+			if other = w.Clone(); d.rng.IntN(2) == 0 {
 				w, other = other, w
 			}
 			d.disturb(other)
-			for range d.choose(maxHeadStart) {
+			for range d.rng.IntN(maxHeadStart) {
 				stepDisturbed(other)
 			}
 		}
@@ -77,28 +80,22 @@ func stepDisturbed(w *raftsim.World) { _ = tryStep(w) }
 // disturber makes a world take another course than the one that it was split from.
 type disturber struct{ rng mix.Hash }
 
-// choose returns a random number in [0, n).
-func (d *disturber) choose(n int) int {
-	d.rng.Word(uint64(n))
-	return int(d.rng.Sum() % uint64(n))
-}
-
 // disturb schedules some random requests and faults in w, and drops or hastens some of its messages.
 func (d *disturber) disturb(w *raftsim.World) {
 	schedule := func(a action.Action) {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
 	}
 	for _, m := range w.InFlight() {
-		if m.Message != nil && d.choose(4) == 0 {
-			fault := []action.DeliveryFault{action.Drop, action.Deliver}[d.choose(2)]
+		if m.Message != nil && d.rng.IntN(4) == 0 {
+			fault := []action.DeliveryFault{action.Drop, action.Deliver}[d.rng.IntN(2)]
 			schedule(action.MessageFault{Fault: fault, Message: m.Name})
 		}
 	}
 	members := w.MemberIDs()
-	for i := range 1 + d.choose(4) {
+	for i := range 1 + d.rng.IntN(4) {
 		client := fmt.Sprint("disturber", i)
 		if w.AddClient(raftsim.Client{Name: client, Manual: true, Timeout: unit.Second}) == nil {
-			schedule(d.randomAction(w, client, members[d.choose(len(members))]))
+			schedule(d.randomAction(w, client, members[d.rng.IntN(len(members))]))
 		}
 	}
 }
@@ -106,7 +103,7 @@ func (d *disturber) disturb(w *raftsim.World) {
 // randomAction returns a request of client to the given member, or a fault of that member.
 func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) action.Action {
 	member := action.Target(id)
-	switch d.choose(12) {
+	switch d.rng.IntN(12) {
 	case 0:
 		return action.Timeout{Member: member}
 	case 1:
@@ -117,7 +114,7 @@ func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) ac
 		return action.StartWatch{Client: client, Member: member, Watch: action.Watch{Span: kv.Prefix(""), Start: 1}}
 	case 4:
 		all := w.Config().Clients
-		return action.Disconnect{Client: all[d.choose(len(all))].Name}
+		return action.Disconnect{Client: all[d.rng.IntN(len(all))].Name}
 	default:
 		return action.Invoke{Client: client, Member: member, Request: d.randomRequest(w)}
 	}
@@ -125,16 +122,16 @@ func (d *disturber) randomAction(w *raftsim.World, client string, id raft.ID) ac
 
 // randomRequest returns a request that changes much of the store or, more often, one that was recently sent in w.
 func (d *disturber) randomRequest(w *raftsim.World) kv.Request {
-	if n := w.NumOps(); n > 0 && d.choose(3) > 0 {
-		return w.Op(n - 1 - d.choose(min(n, 16))).Request
+	if n := w.NumOps(); n > 0 && d.rng.IntN(3) > 0 {
+		return w.Op(n - 1 - d.rng.IntN(min(n, 16))).Request
 	}
 	list := []kv.Request{
-		kv.PutRequest{Key: fmt.Sprint("k", d.choose(10)), Value: "disturbed"},
+		kv.PutRequest{Key: fmt.Sprint("k", d.rng.IntN(10)), Value: "disturbed"},
 		kv.DeleteRangeRequest{Span: kv.Prefix("")},
 		kv.CompactRequest{Revision: w.CommittedStore().Revision()},
 		kv.LeaseGrantRequest{TTL: 1},
-		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
-		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + d.choose(3)), Alarm: kv.NoSpace},
+		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(1 + d.rng.IntN(3)), Alarm: kv.NoSpace},
+		kv.AlarmRequest{Action: kv.DisarmAlarm, Member: uint64(1 + d.rng.IntN(3)), Alarm: kv.NoSpace},
 	}
-	return list[d.choose(len(list))]
+	return list[d.rng.IntN(len(list))]
 }

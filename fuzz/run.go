@@ -165,7 +165,7 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	}
 	if c.Audit && o.Property == "" {
 		if violated := audit.Check(w); violated != nil {
-			o.Property, o.Detail = string(violated.Name), violated.Reason
+			o.Property, o.Detail, o.Excuse = string(violated.Name), violated.Reason, ""
 		}
 	}
 	if c.CrossCheck {

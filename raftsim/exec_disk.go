@@ -161,7 +161,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
 		excused := w.excusesCluster || w.config.CorruptCheckTime == 0 || !w.config.Options.Forward
 		w.allowBeyondModel(h, "a value in its store was corrupted")
-		w.excusesCluster = excused // members that compare their stores must go on, and raise the alarm
+		w.excusesCluster = excused // members that compare their stores must continue, and raise the alarm
 		w.safety.SetStoresMayDiffer(true)
 		w.stepMember(h, replica.TakeSnapshot{})
 		return trace.NoCause

@@ -95,10 +95,7 @@ func (a *auditor) restart(name string) {
 }
 
 // choose returns a random number in [0, n).
-func (a *auditor) choose(n int) int {
-	a.state.Word(uint64(n))
-	return int(a.state.Sum() % uint64(n))
-}
+func (a *auditor) choose(n int) int { return a.state.IntN(n) }
 
 func (a *auditor) oneIn(n int) bool { return a.choose(n) == 0 }
 

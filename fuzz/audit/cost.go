@@ -83,10 +83,10 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 
 // workBounds bounds the work of a request if nothing is deferred, in the units of mvcc.Budget.
 type workBounds struct {
-	// least is what the request must visit besides the keys that it returns or changes.
-	least int
-	// most is not known if it is 0.
-	most int
+	// minKeys is what the request must visit besides the keys that it returns or changes.
+	minKeys int
+	// maxKeys is not known if it is 0.
+	maxKeys int
 }
 
 // boundWork returns the bounds on the work of r, which is about to be applied.
@@ -96,17 +96,17 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 	switch r := r.(type) {
 	case kv.TxnRequest:
 		for _, c := range r.Compare {
-			b.least += max(1, len(x.read(c.Span()))) * (1 + len(c.Value)/bytesPerKey)
+			b.minKeys += max(1, len(x.read(c.Span()))) * (1 + len(c.Value)/bytesPerKey)
 		}
 	case kv.LeaseListRequest, kv.LeaseTimeToLiveRequest:
-		b.most = everything
+		b.maxKeys = everything
 	case kv.RangeRequest:
 		isSorted := r.Order == kv.SortDescend || r.Target != kv.SortByKey
 		if isSorted && r.Order == kv.SortNone && r.Limit > 0 {
 			return b // it is always deferred
 		}
 		if !x.machine.Store().Reclaiming() { // otherwise it may step over versions that no longer count
-			b.most = everything
+			b.maxKeys = everything
 		}
 		if isSorted && !r.CountOnly && r.Revision <= 0 && r.End != "" {
 			pairs, bytes := x.read(r.Span), 0
@@ -115,8 +115,8 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 					bytes += len(pair.Value)
 				}
 			}
-			if b.least = bytes / bytesPerKey; r.Limit > 0 {
-				b.least += int(max(0, int64(len(pairs))-r.Limit))
+			if b.minKeys = bytes / bytesPerKey; r.Limit > 0 {
+				b.minKeys += int(max(0, int64(len(pairs))-r.Limit))
 			}
 		}
 	}
@@ -125,25 +125,25 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 
 // checkWork checks that a request was charged for its work, and that a read was deferred if and only if it is long.
 func (x *machineReplay) checkWork(b workBounds, response kv.Response, changed bool, spent, numDeferred int) {
-	budget, least := int(x.machine.Budget()), b.least
+	budget, minKeys := int(x.machine.Budget()), b.minKeys
 	if changed {
-		least += len(x.machine.Store().LatestEvents())
+		minKeys += len(x.machine.Store().LatestEvents())
 	}
 	switch r := response.(type) {
 	case kv.LeaseListResponse:
-		least += len(r.Leases)
+		minKeys += len(r.Leases)
 	case kv.LeaseTimeToLiveResponse:
-		least += len(r.Keys)
+		minKeys += len(r.Keys)
 	case kv.RangeResponse, kv.TxnResponse:
-		eachRange(r, func(r kv.RangeResponse) { least += len(r.KVs) })
+		eachRange(r, func(r kv.RangeResponse) { minKeys += len(r.KVs) })
 	}
 	switch {
-	case numDeferred > 0 && b.most > 0 && b.most <= budget:
-		x.failf("it is deferred, although it visits at most %d keys", b.most)
-	case numDeferred == 0 && spent < min(least, budget):
-		x.failf("it is charged %d, although it visits at least %d keys", spent, least)
-	case numDeferred == 0 && b.most > 0 && max(spent, least) > budget:
-		x.failf("it is not deferred, although it visits %d keys", max(spent, least))
+	case numDeferred > 0 && b.maxKeys > 0 && b.maxKeys <= budget:
+		x.failf("it is deferred, although it visits at most %d keys", b.maxKeys)
+	case numDeferred == 0 && spent < min(minKeys, budget):
+		x.failf("it is charged %d, although it visits at least %d keys", spent, minKeys)
+	case numDeferred == 0 && b.maxKeys > 0 && max(spent, minKeys) > budget:
+		x.failf("it is not deferred, although it visits %d keys", max(spent, minKeys))
 	}
 }
 

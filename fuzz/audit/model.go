@@ -115,7 +115,7 @@ func (m *model) admit(now time.Duration, r kv.Request, size int64) error {
 }
 
 // costOf returns the greatest sum of the costs of the puts that r can execute.
-func costOf(r kv.Request, cost func(kv.PutRequest) int64) (most int64) {
+func costOf(r kv.Request, cost func(kv.PutRequest) int64) (maxCost int64) {
 	if put, ok := r.(kv.PutRequest); ok {
 		return cost(put)
 	}
@@ -125,9 +125,9 @@ func costOf(r kv.Request, cost func(kv.PutRequest) int64) (most int64) {
 		for _, op := range ops {
 			sum += costOf(op, cost)
 		}
-		most = max(most, sum)
+		maxCost = max(maxCost, sum)
 	}
-	return most
+	return maxCost
 }
 
 // apply executes a request that is not on keys. The response lacks the keys of a lease.

@@ -179,7 +179,7 @@ func (m *member) receive(c *client, r watch.Response) {
 		m.failf("the response %v interrupts the fragments of another", r)
 	case r.CompactRevision == 0 && (r.Created || r.Canceled):
 		if len(c.controls) == 0 {
-			m.failf("the response %v answers no request", r)
+			m.failf("the response %v belongs to no request", r)
 		}
 		equal(m.auditor, "the response to a watch request", r, c.controls[0].response)
 		if !r.Canceled {

@@ -86,11 +86,11 @@ const maxCorpus = 400
 // Step executes the next run, and returns a finding if it violated a property. If Stop aborted the run, the
 // error is fuzz.ErrStopped, and the next Step repeats the run.
 func (c *Campaign) Step() (*Finding, error) {
-	x, a := c.nextCase()
+	x, a, isSpecial := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
-	x.Clones = c.Bug == "" && c.Runs%clonesEvery == clonesEvery-1
-	x.Audit = c.isStoreRun(c.Runs+1) || c.Bug == "" && c.Runs%auditEvery == 0
+	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
+	x.Audit = x.Audit && isSpecial || c.testsOwnCode() && c.Runs%auditEvery == 0
 	c.Core.Apply(&x)
 	c.runCoverage = fuzz.Coverage{}
 	counts := newCounter(a)
@@ -108,7 +108,6 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	isSpecial := isBurstRun(c.Runs) || c.isDisasterRun(c.Runs) || c.isStoreRun(c.Runs)
 	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
@@ -123,54 +122,45 @@ func (c *Campaign) Step() (*Finding, error) {
 	return &Finding{x, o, c.Runs}, err
 }
 
-// clonesEvery is the interval, in runs, at which clones are checked. It is prime, so that all kinds of runs are.
-const clonesEvery = 23
+// The intervals, in runs, at which clones are checked, and at which runs other than those for the store are audited.
+// They are prime, so that all kinds of runs get both checks.
+const clonesEvery, auditEvery = 23, 61
 
-// isBurstRun reports whether the given run, numbered from 1, is from generate.FaultFree or generate.Stress. Such runs
-// stay out of the corpus, where their many clients would slow down every mutation.
-func isBurstRun(run int) bool { return run%32 == 0 }
-
-// isDisasterRun reports whether the given run, numbered from 1, comes from generate.Disaster. Such runs stay out of the
-// corpus, where they would pass their excuses on.
-func (c *Campaign) isDisasterRun(run int) bool {
-	return run%16 == 8 && c.Bug == "" && c.Core == nil && c.Profile.HasDisasters()
-}
-
-// auditEvery is the interval, in runs, at which runs other than those for the store are audited.
-const auditEvery = 61
-
-// isStoreRun reports whether the given run, numbered from 1, comes from storecase.New. Such runs stay out of
-// the corpus, because coverage does not measure what they vary.
-func (c *Campaign) isStoreRun(run int) bool { return run%6 == 3 && c.Bug == "" && c.Core == nil }
+// testsOwnCode reports whether the runs use package raft without an injected bug.
+func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
 
 // nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
 // during that run (see generate.Adversary), or nil.
-func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
+//
+// Special cases stay out of the corpus. The many clients of a burst would slow down every mutation, a disaster would
+// pass its excuse on, and coverage does not measure what the cases for the store vary.
+func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	rng := generate.NewSource(h.Sum())
 	switch run := c.Runs + 1; {
 	case run%64 == 0:
-		return generate.FaultFree(c.Profile, rng), nil
-	case c.Bug == "" && isBurstRun(run):
-		return generate.Stress(c.Profile, rng), nil
-	case c.isDisasterRun(run):
-		return generate.Disaster(c.Profile, rng), nil
-	case c.isStoreRun(run):
-		return storecase.New(c.Profile, rng), nil
+		return generate.FaultFree(c.Profile, rng), nil, true
+	case run%64 == 32 && c.Bug == "":
+		return generate.Stress(c.Profile, rng), nil, true
+	case run%16 == 8 && c.testsOwnCode() && c.Profile.HasDisasters():
+		return generate.Disaster(c.Profile, rng), nil, true
+	case run%6 == 3 && c.testsOwnCode():
+		return storecase.New(c.Profile, rng), nil, true
 	}
 	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
 		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
 		other := &c.Corpus[rng("other", len(c.Corpus))].Case
 		for range 4 {
 			if x := generate.Mutate(parent, other, rng); x.IsFair() && x.Config.Validate() == nil {
-				return x, generate.Adversary(c.Profile, c.Core, rng, nil)
+				return x, generate.Adversary(c.Profile, c.Core, rng, nil), false
 			}
 		}
 	}
-	x := generate.Case(c.Profile, rng)
-	return x, generate.Adversary(c.Profile, c.Core, rng, &x)
+	x = generate.Case(c.Profile, rng)
+	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
+	return x, adversary, false
 }
 
 // addToCorpus adds x, the case that has just run, to the corpus. x is first formatted and parsed again, so that a

@@ -44,7 +44,7 @@ func TestShards(t *testing.T) {
 	texts := map[string]bool{}
 	for _, shard := range []Shard{{0, 1}, {0, 2}, {1, 2}} {
 		c := Campaign{Profile: &generate.Profiles[0], Shard: shard}
-		x, _ := c.nextCase()
+		x, _, _ := c.nextCase()
 		texts[x.String()] = true
 	}
 	if len(texts) != 3 {
@@ -89,7 +89,7 @@ func TestAdversaryRunIsReproducible(t *testing.T) {
 	c := Campaign{Profile: &generate.Profiles[len(generate.Profiles)-1], Shard: Shard{0, 1}}
 	injected := 0
 	for range 150 {
-		x, a := c.nextCase()
+		x, a, _ := c.nextCase()
 		c.Runs++
 		if a == nil {
 			continue

@@ -40,7 +40,7 @@ func TestEverythingIsGenerated(t *testing.T) {
 	}
 	c := Campaign{Profile: &generate.Profiles[len(generate.Profiles)-1], Shard: Shard{0, 1}}
 	for ; c.Runs < 1000; c.Runs++ {
-		x, _ := c.nextCase()
+		x, _, _ := c.nextCase()
 		markChanged(generated, "Config", reflect.ValueOf(x.Config), reflect.ValueOf(raftsim.DefaultConfig(3)))
 		for _, s := range x.Config.Schedule {
 			generated[fmt.Sprintf("%T", s.Action)] = true

@@ -63,7 +63,7 @@ func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequenc
 		}
 		list = append(list, m.sequences(rng)...)
 	}
-	if list == nil || rng.oneInThree("random sequences") {
+	if list == nil || rng.OneInThree("random sequences") {
 		list = append(list, randomSequences(p, rng)...)
 	}
 	return list

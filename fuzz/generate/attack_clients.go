@@ -63,7 +63,7 @@ func interruptedTransfers(rng Source) []sequence {
 			},
 		},
 	}})
-	if rng.coinFlip("received") {
+	if rng.CoinFlip("received") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
 			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(longDelay, healAll)}},
 			{when: isElected, member: sameMember, do: []injection{

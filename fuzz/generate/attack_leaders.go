@@ -59,10 +59,10 @@ func crashesAfterAck(rng Source) []sequence {
 	list := oneSequence(sequence{repeats: 1 + rng("repeats", 4), steps: []step{
 		{when: when, skip: rng("skip", 4), maxDelay: 2 * ms, do: []injection{crash(self, 10*ms)}},
 	}})
-	if rng.coinFlip("slow") {
+	if rng.CoinFlip("slow") {
 		list = append(list, sequence{repeats: 3, steps: []step{{when: when, do: []injection{slowDisk(self, 30*ms)}}}})
 	}
-	if rng.coinFlip("race") {
+	if rng.CoinFlip("race") {
 		list = append(list, sequence{repeats: 3, steps: []step{{when: startsElection, maxDelay: 5 * ms, do: []injection{
 			forceTimeout(other),
 		}}}})

@@ -37,7 +37,7 @@ func heldBackMessages(rng Source) []sequence {
 		releaseHeld,
 	}})
 	list := oneSequence(s)
-	if rng.coinFlip("elections") {
+	if rng.CoinFlip("elections") {
 		list = append(list, sequence{repeats: 5, steps: []step{{when: isElected, maxDelay: 100 * ms, do: []injection{
 			forceTimeout(anyOther),
 		}}}})

@@ -29,7 +29,7 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	randomizeOptions(rng, &s, &c)
 	randomizeCluster(rng, &s, &c)
 	randomizeRaftLimits(&c)
-	length := rng.millis("length", 300, 600<<rng("longer", 4))
+	length := rng.Millis("length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
 	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
 	c.Schedule = append(randomSchedule(rng, &s, &c, length), settle)
@@ -41,20 +41,26 @@ func Case(p *Profile, rng Source) fuzz.Case {
 func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng).Config
 	c.Schedule, c.Network.Drop, c.Network.Bandwidth = nil, 0, 0
-	at := c.Timing.Election.Max + rng.millis("burst at", 100, 400)
-	member := action.Target(1 + rng("burst member", c.Members))
-	for i := range 1 + rng("burst size", 256) {
-		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", rng("burst key", 8))
-		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
-		if rng.oneInThree("burst read") {
-			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
-		}
-		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: settleLimit / 2})
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: invoke})
-	}
+	c.RaftLimits.MaxUncommittedBytes, c.RaftLimits.Priorities = 0, 0 // they allow the leader to drop proposals
+	at := c.Timing.Election.Max + rng.Millis("burst at", 100, 400)
+	addBurst(rng, &c, at, 1+rng("burst size", 256), settleLimit/2, func(int) int { return rng("burst key", 8) })
 	end := at + 200*ms
 	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: action.Settle{Within: settleLimit}})
 	return fuzz.Case{Config: c, Length: end + settleLimit}
+}
+
+// addBurst makes n new clients send one member a put or a get at the same time. Client i uses the key number keyOf(i).
+func addBurst(rng Source, c *raftsim.Config, at unit.Time, n int, timeout unit.Time, keyOf func(i int) int) {
+	member := action.Target(1 + rng("burst member", c.Members))
+	for i := range n {
+		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", keyOf(i))
+		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
+		if rng.OneInThree("burst read") {
+			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
+		}
+		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: timeout})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: invoke})
+	}
 }
 
 // clusterSizes lists the possible numbers of members. Common ones are repeated to give them more weight.
@@ -64,10 +70,10 @@ var clusterSizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}
 func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[paperRules] {
 		c.Options = raft.PaperOptions()
-		c.Options.FastBacktrack = rng.coinFlip("fast backtrack")
-		c.Options.Forward = rng.coinFlip("forward")
-		c.Options.EmptyHeartbeat = rng.coinFlip("empty heartbeat")
-		c.Options.NoOp = rng.coinFlip("no-op")
+		c.Options.FastBacktrack = rng.CoinFlip("fast backtrack")
+		c.Options.Forward = rng.CoinFlip("forward")
+		c.Options.EmptyHeartbeat = rng.CoinFlip("empty heartbeat")
+		c.Options.NoOp = rng.CoinFlip("no-op")
 	}
 	if s[leaseReads] {
 		c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true
@@ -79,13 +85,13 @@ func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[clockFaults] {
 		c.Clocks = raftsim.Clocks{
-			Offset: rng.millis("offset", 0, 2000),
+			Offset: rng.Millis("offset", 0, 2000),
 			Drift:  int64(rng("drift", 100_000<<rng("more drift", 3))),
 		}
 	}
 	c.Timing = timings[rng("timing", len(timings))]
 	c.Batch = []int{64, 64, 1, 2}[rng("batch", 4)]
-	longest := rng.millis("latency", 1, 20)
+	longest := rng.Millis("latency", 1, 20)
 	c.Network.Latency = action.Latency{
 		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},
 		Shape: random.Shape(rng("shape", 3)),
@@ -98,12 +104,12 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[duplicates] {
 		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))
 	}
-	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.millis("sync", 0, 20)
+	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.Millis("sync", 0, 20)
 	if s[slowDisks] {
-		c.Disk.Write.Max = c.Disk.Write.Min + rng.millis("write", 0, 2)
+		c.Disk.Write.Max = c.Disk.Write.Min + rng.Millis("write", 0, 2)
 	}
 	if rng("corrupt check", 4) == 3 {
-		c.CorruptCheckTime = rng.millis("corrupt check time", 20, 1000)
+		c.CorruptCheckTime = rng.Millis("corrupt check time", 20, 1000)
 	}
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
@@ -134,13 +140,13 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 		if s[retries] {
 			x.Retries = rng("retries", 3)
 		}
-		if rng.oneInThree("entry") {
+		if rng.OneInThree("entry") {
 			x.Endpoint = []action.Target{action.Leader, 1}[rng("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}
 	if s[clientPauses] {
-		for at := unit.Time(0); at < faultsEnd; at += rng.millis("interval", 1, 1500) {
+		for at := unit.Time(0); at < faultsEnd; at += rng.Millis("interval", 1, 1500) {
 			a := randomClientFault(rng, c.Clients[rng("client", len(c.Clients))].Name)
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
@@ -155,17 +161,17 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 
 // randomClientFault generates a fault between a client and the cluster, most often a pause.
 func randomClientFault(rng Source, client string) action.Action {
-	edit := action.RequestFault{Client: client, Response: rng.coinFlip("response")}
+	edit := action.RequestFault{Client: client, Response: rng.CoinFlip("response")}
 	switch rng("client fault", 6) {
 	case 0:
 		return action.Disconnect{Client: client}
 	case 1:
 		return edit
 	case 2:
-		edit.Fault, edit.By = action.Delay, rng.millis("delay", 1, 1000)
+		edit.Fault, edit.By = action.Delay, rng.Millis("delay", 1, 1000)
 		return edit
 	default:
-		return action.PauseClient{Client: client, For: rng.millis("pause", 1, 3000)}
+		return action.PauseClient{Client: client, For: rng.Millis("pause", 1, 3000)}
 	}
 }
 

@@ -16,14 +16,14 @@ func (p *Profile) HasDisasters() bool { return slices.Contains(p.features, wipes
 // Disaster returns a random test case in which, among ordinary faults, an operator creates a new cluster or a store is
 // corrupted. These actions excuse some violations, so that other cases must not contain them.
 func Disaster(p *Profile, rng Source) fuzz.Case {
-	if rng.oneInThree("corruption") {
+	if rng.OneInThree("corruption") {
 		return corruption(p, rng)
 	}
 	c := Case(p, rng)
 	s := extendSchedule(&c, rng)
 	for range 1 + rng("recoveries", 2) {
 		s.at = s.randomTime(&c)
-		s.recoverCluster()
+		s.recoverCluster(c.Length - settleLimit - 1)
 	}
 	s.finish(&c)
 	return c
@@ -38,7 +38,7 @@ func extendSchedule(c *fuzz.Case, rng Source) *scheduleBuilder {
 // randomTime returns a time in the last three quarters of the faults of c, when the store is likely to have data.
 func (s *scheduleBuilder) randomTime(c *fuzz.Case) unit.Time {
 	end := int((c.Length - settleLimit) / ms)
-	return s.rng.millis("at", end/4, end-1)
+	return s.rng.Millis("at", end/4, end-1)
 }
 
 // add appends a to the schedule, at the current time.
@@ -54,19 +54,20 @@ func (s *scheduleBuilder) finish(c *fuzz.Case) {
 }
 
 // recoverCluster schedules the creation of a new cluster, from a member's disk or from a backup. Often the data is the
-// leader's newest, and the old cluster is stopped: then nothing is lost, and nothing is excused.
-func (s *scheduleBuilder) recoverCluster() {
+// leader's newest, and the old cluster is stopped: then nothing is lost, and nothing is excused. No action is later
+// than end.
+func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 	source := action.Leader
-	if s.rng.oneInThree("any source") {
+	if s.rng.OneInThree("any source") {
 		source = s.randomTarget()
 	}
-	if s.rng.coinFlip("force") {
+	if s.rng.CoinFlip("force") {
 		s.add(action.ForceNewCluster{Member: source})
 	} else {
 		s.add(action.SaveSnapshot{Name: "backup", Member: source})
 		restore := action.RestoreSnapshot{Name: "backup", Members: s.randomMembers()}
-		if s.rng.oneInThree("old backup") {
-			s.at += s.rng.millis("age", 1, 300)
+		if s.rng.OneInThree("old backup") {
+			s.at = min(s.at+s.rng.Millis("age", 1, 300), end)
 		}
 		if s.rng("bump", 6) == 5 {
 			restore.Bump = 1000
@@ -76,8 +77,8 @@ func (s *scheduleBuilder) recoverCluster() {
 		}
 		s.add(restore)
 	}
-	if s.rng.coinFlip("grow") && s.newestID+2 < action.MaxIDs {
-		s.at += s.rng.millis("later", 1, 200)
+	if s.rng.CoinFlip("grow") && s.newestID+2 < action.MaxIDs {
+		s.at = min(s.at+s.rng.Millis("later", 1, 200), end)
 		s.add(action.Reconfigure{Add: s.newMemberIDs(1 + s.rng("new members", 2))})
 	}
 }
@@ -91,7 +92,7 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 	})
 	c := Case(&within, rng)
 	// A comparison is abandoned when the next one is due, so the interval must leave time for the leader's response.
-	c.Config.BeyondModel, c.Config.CorruptCheckTime = true, rng.millis("corrupt check", 300, 1000)
+	c.Config.BeyondModel, c.Config.CorruptCheckTime = true, rng.Millis("corrupt check", 300, 1000)
 	s := extendSchedule(&c, rng)
 	from := s.randomTime(&c)
 	c.Replay(func(w *raftsim.World) {

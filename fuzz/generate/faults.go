@@ -32,7 +32,7 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit
 	possible := slices.DeleteFunc(slices.Clone(faults), func(f faultGenerator) bool { return !s[f.feature] })
 	pause := 50 << rng("pace", 5)
 	for len(possible) > 0 {
-		if x.at += rng.millis("pause", 1, pause); x.at >= faultsEnd {
+		if x.at += rng.Millis("pause", 1, pause); x.at >= faultsEnd {
 			break
 		}
 		f := &possible[rng("fault", len(possible))]
@@ -40,8 +40,8 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, faultsEnd unit
 		x.actions = append(x.actions, action.Scheduled{At: x.at, Action: a})
 		// A sync that the disk only pretended to do has no effect until a power failure, so add a crash half the
 		// time.
-		if lost, ok := a.(action.LoseSync); ok && rng.coinFlip("power") {
-			x.at = min(x.at+rng.millis("soon", 1, 40), faultsEnd-1)
+		if lost, ok := a.(action.LoseSync); ok && rng.CoinFlip("power") {
+			x.at = min(x.at+rng.Millis("soon", 1, 40), faultsEnd-1)
 			x.actions = append(x.actions, action.Scheduled{At: x.at, Action: action.Crash{Member: lost.Member}})
 		}
 	}
@@ -59,7 +59,7 @@ func Faults(c *raftsim.Config, faultsEnd unit.Time, rng Source) []action.Schedul
 
 // randomTarget returns the target of a fault: the leader with probability 1/3, otherwise a random initial member.
 func (s *scheduleBuilder) randomTarget() action.Target {
-	if s.rng.oneInThree("leader") {
+	if s.rng.OneInThree("leader") {
 		return action.Leader
 	}
 	return action.Target(1 + s.rng("member", s.config.Members))
@@ -72,7 +72,7 @@ func (s *scheduleBuilder) randomEndpoints() (a, b []action.Target, oneWay bool) 
 	if x == y {
 		return []action.Target{x}, nil, false
 	}
-	return []action.Target{x}, []action.Target{y}, s.rng.coinFlip("one way")
+	return []action.Target{x}, []action.Target{y}, s.rng.CoinFlip("one way")
 }
 
 // randomDiskPart picks at random which of a member's files a disk fault damages.
@@ -88,7 +88,7 @@ func (s *scheduleBuilder) randomDiskOffset() int64 {
 // that every run can repair the faults that it injects.
 var faults = []faultGenerator{
 	{crashes, func(s *scheduleBuilder) action.Action {
-		return action.Crash{Member: s.randomTarget(), Torn: s.rng.coinFlip("torn")}
+		return action.Crash{Member: s.randomTarget(), Torn: s.rng.CoinFlip("torn")}
 	}},
 	{crashes, restartAction},
 	{crashes, restartAction},
@@ -107,7 +107,7 @@ var faults = []faultGenerator{
 	{partialPartitions, healAction},
 	{flaps, func(s *scheduleBuilder) action.Action {
 		a, b, oneWay := s.randomEndpoints()
-		return action.Flap{A: a, B: b, OneWay: oneWay, Period: s.rng.millis("period", 1, 300)}
+		return action.Flap{A: a, B: b, OneWay: oneWay, Period: s.rng.Millis("period", 1, 300)}
 	}},
 	{flaps, healAction},
 	{slowLinks, randomLinkFault},
@@ -193,7 +193,7 @@ func (s *scheduleBuilder) randomMembers() []action.Target {
 // randomOutage returns an action that cuts the power of several members at the same moment.
 func randomOutage(s *scheduleBuilder) action.Action {
 	members := s.randomMembers()
-	return onEach(members, action.Crash{Member: members[0], Torn: s.rng.coinFlip("torn")})
+	return onEach(members, action.Crash{Member: members[0], Torn: s.rng.CoinFlip("torn")})
 }
 
 // onEach returns an action that repeats a, an action on the first of the members, for all of them.
@@ -211,17 +211,17 @@ func randomConditionalCrash(s *scheduleBuilder) action.Action {
 	return action.When{
 		Pattern: action.Pattern{Event: events[s.rng("event", len(events))], Member: raft.ID(member)},
 		Times:   s.rng("times", 4),
-		Action:  action.Crash{Member: action.Target(member), Torn: s.rng.coinFlip("torn")},
+		Action:  action.Crash{Member: action.Target(member), Torn: s.rng.CoinFlip("torn")},
 	}
 }
 
 // randomLinkFault returns an action that makes a link slow and lossy or, with probability 1/3, resets all links.
 func randomLinkFault(s *scheduleBuilder) action.Action {
-	if s.rng.oneInThree("normal") {
+	if s.rng.OneInThree("normal") {
 		return action.SetLink{}
 	}
 	slow := s.config.Network
-	slow.Latency.Range = unit.Range{Min: ms, Max: s.rng.millis("slow", 1, 400)}
+	slow.Latency.Range = unit.Range{Min: ms, Max: s.rng.Millis("slow", 1, 400)}
 	slow.Drop = unit.PerMillion(s.rng("loss", 500_000))
 	a, b, oneWay := s.randomEndpoints()
 	return action.SetLink{A: a, B: b, OneWay: oneWay, Link: &slow}
@@ -237,7 +237,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 		return action.Timeout{Member: action.Target(from)}
 	}
 	return action.MessageFault{
-		Fault: action.DeliveryFault(s.rng("edit", 3)), By: s.rng.millis("by", 1, 1000),
+		Fault: action.DeliveryFault(s.rng("edit", 3)), By: s.rng.Millis("by", 1, 1000),
 		Message: action.MessageName{
 			From: raft.ID(from), To: raft.ID(to), Kind: kinds[s.rng("kind", len(kinds))],
 			Term: raft.Term(1 + s.rng("term", 8)), Ordinal: uint64(1 + s.rng("ordinal", 8)),
@@ -247,7 +247,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 
 // randomDiskDamage returns an action that flips a bit or makes a sector unreadable on a random member's disk.
 func randomDiskDamage(s *scheduleBuilder) action.Action {
-	if s.rng.oneInThree("unreadable") {
+	if s.rng.OneInThree("unreadable") {
 		return action.UnreadableSector{
 			Member: s.randomTarget(), Part: s.randomDiskPart(), FromEnd: s.randomDiskOffset(),
 		}
@@ -258,10 +258,10 @@ func randomDiskDamage(s *scheduleBuilder) action.Action {
 // randomClockFault returns an action that makes a random member's clock jump or change its rate.
 func randomClockFault(s *scheduleBuilder) action.Action {
 	if s.rng("wall", 8) == 7 {
-		return action.SetWallClock{Member: s.randomTarget(), By: s.rng.millis("by", -5000, 5000)}
+		return action.SetWallClock{Member: s.randomTarget(), By: s.rng.Millis("by", -5000, 5000)}
 	}
-	if s.rng.coinFlip("jump") {
-		return action.ClockJump{Member: s.randomTarget(), By: s.rng.millis("by", -500, 500)}
+	if s.rng.CoinFlip("jump") {
+		return action.ClockJump{Member: s.randomTarget(), By: s.rng.Millis("by", -500, 500)}
 	}
 	return action.ClockRate{Member: s.randomTarget(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
 }
@@ -293,8 +293,8 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 		}
 		return action.Reconfigure{Add: s.newMemberIDs(2), Remove: old}
 	}
-	if s.rng.oneInThree("at once") && s.config.Options.Stickiness {
-		return action.Reconfigure{AddVoter: s.newMemberIDs(1), NotStarted: s.rng.coinFlip("not started")}
+	if s.rng.OneInThree("at once") && s.config.Options.Stickiness {
+		return action.Reconfigure{AddVoter: s.newMemberIDs(1), NotStarted: s.rng.CoinFlip("not started")}
 	}
 	return action.Reconfigure{Add: s.newMemberIDs(1)}
 }

@@ -97,7 +97,7 @@ func afterElectionTimeout(inj injection) injection {
 // maybe wraps inj so that its faults occur only with probability 1/2.
 func maybe(inj injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		if a.rng.coinFlip("maybe") {
+		if a.rng.CoinFlip("maybe") {
 			inj(a, b, at)
 		}
 	}

@@ -18,7 +18,7 @@ func isolate(x memberSelector) injection {
 func blockLinkRandomly(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
-			a.schedule(at, action.Partition{A: targets(from), B: targets(to), OneWay: a.rng.coinFlip("one way")})
+			a.schedule(at, action.Partition{A: targets(from), B: targets(to), OneWay: a.rng.CoinFlip("one way")})
 		}
 	}
 }
@@ -47,12 +47,12 @@ func partitionFromSome(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var some []action.Target
 		for _, other := range a.membersExcept(raft.ID(id)) {
-			if a.rng.coinFlip("blocked") {
+			if a.rng.CoinFlip("blocked") {
 				some = append(some, action.Target(other))
 			}
 		}
 		if some != nil {
-			a.schedule(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.rng.coinFlip("one way")})
+			a.schedule(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.rng.CoinFlip("one way")})
 		}
 	})
 }
@@ -63,7 +63,7 @@ func partition(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		side := []action.Target{id}
 		for _, other := range a.membersExcept(raft.ID(id)) {
-			if a.rng.oneInThree("side") {
+			if a.rng.OneInThree("side") {
 				side = append(side, action.Target(other))
 			}
 		}
@@ -82,7 +82,7 @@ func partitionInHalves(x memberSelector) injection {
 		}
 		side, initialCount := targets(one), 1
 		for _, other := range a.shuffled(a.membersExcept(one, two)) {
-			joins := other == b.firstPeer || other > a.initialMembers && a.rng.coinFlip("side") ||
+			joins := other == b.firstPeer || other > a.initialMembers && a.rng.CoinFlip("side") ||
 				other <= a.initialMembers && initialCount < int(a.initialMembers)/2
 			if joins {
 				side = append(side, action.Target(other))

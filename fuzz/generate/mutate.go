@@ -46,20 +46,20 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	},
 	func(c, _ *fuzz.Case, rng Source) { // move a fault in time
 		if i, ok := pickAction(c, rng); ok {
-			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+rng.millis("later", -200, 200))
+			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+rng.Millis("later", -200, 200))
 		}
 	},
 	func(c, _ *fuzz.Case, rng Source) { // repeat a fault
 		if i, ok := pickAction(c, rng); ok {
 			again := c.Config.Schedule[i]
-			again.At += rng.millis("later", 1, 500)
+			again.At += rng.Millis("later", 1, 500)
 			c.Config.Schedule = append(c.Config.Schedule, again)
 		}
 	},
 	func(c, _ *fuzz.Case, rng Source) { // add a fault
 		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
 		a := faults[rng("fault", len(faults))].generate(&s)
-		at := rng.millis("at", 1, max(1, int((c.Length-settleLimit)/ms)))
+		at := rng.Millis("at", 1, max(1, int((c.Length-settleLimit)/ms)))
 		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: at, Action: a})
 	},
 	func(c, other *fuzz.Case, rng Source) { // copy the other case's schedule
@@ -69,7 +69,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, other *fuzz.Case, _ Source) { c.Config.Options = other.Config.Options },
 	func(c, other *fuzz.Case, _ Source) { c.Config.Network = other.Config.Network },
 	func(c, other *fuzz.Case, _ Source) { c.Config.Snapshots = other.Config.Snapshots },
-	func(c, _ *fuzz.Case, rng Source) { c.Config.Options.PreVote = rng.coinFlip("pre-vote") },
+	func(c, _ *fuzz.Case, rng Source) { c.Config.Options.PreVote = rng.CoinFlip("pre-vote") },
 	func(c, _ *fuzz.Case, rng Source) {
 		c.Config.Options = []raft.Options{raft.EtcdOptions(), raft.PaperOptions()}[rng("rules", 2)]
 	},

@@ -119,7 +119,7 @@ type featureSet [numFeatures]bool
 // randomSubset enables each fault type, option and workload of p with probability 1/2.
 func (p *Profile) randomSubset(rng Source) (s featureSet) {
 	for _, f := range p.features {
-		s[f] = rng.coinFlip("feature")
+		s[f] = rng.CoinFlip("feature")
 	}
 	return s
 }

@@ -14,12 +14,12 @@ import (
 // only on c.Seed.
 func randomizeRaftLimits(c *raftsim.Config) {
 	rng := NewSource(c.Seed)
-	if !rng.oneInThree("raft limits") {
+	if !rng.OneInThree("raft limits") {
 		return
 	}
 	// limit returns the default, or a number up to 2^bits. Each order of magnitude is equally likely.
 	limit := func(label string, bits int) int {
-		if rng.coinFlip(label) {
+		if rng.CoinFlip(label) {
 			return 0
 		}
 		return 1 + rng(label, 1<<rng(label, bits+1))
@@ -32,48 +32,35 @@ func randomizeRaftLimits(c *raftsim.Config) {
 	if c.Network.Latency.Max <= 2*ms && c.Network.Drop == 0 { // otherwise a snapshot would take minutes
 		c.Snapshots.Chunk = min(c.Snapshots.Chunk, 16+rng("chunk", 64))
 	}
-	if rng.coinFlip("corruption check") {
-		c.CorruptCheckTime = rng.millis("corruption check", 20, 1000)
-	}
 }
 
 // Stress returns a random test case with a burst of requests during faults, or with a long time without a leader.
 func Stress(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng)
-	if rng.coinFlip("outage") {
+	if rng.CoinFlip("outage") {
 		addOutage(rng, &c)
 	} else {
-		addBurst(rng, &c)
+		addBurstDuringFaults(rng, &c.Config)
 	}
 	fuzz.SortByTime(c.Config.Schedule)
 	return c
 }
 
-// addBurst adds up to 512 concurrent requests at one member, on a network that duplicates and reorders messages. They
-// use many keys, so that the history can be checked even if most outcomes are unknown.
-func addBurst(rng Source, c *fuzz.Case) {
-	x := &c.Config
-	x.Network.Reorder, x.Network.Duplicate = unit.Always, unit.PerMillion(rng("duplicate", 300_000))
-	x.Network.Bandwidth = 0
-	faultsEnd := x.Schedule[len(x.Schedule)-1].At
+// addBurstDuringFaults adds up to 512 concurrent requests at one member, on a network that duplicates and reorders
+// messages. They use many keys, so that the history can be checked even if most outcomes are unknown.
+func addBurstDuringFaults(rng Source, c *raftsim.Config) {
+	c.Network.Reorder, c.Network.Duplicate = unit.Always, unit.PerMillion(rng("duplicate", 300_000))
+	c.Network.Bandwidth = 0
+	faultsEnd := c.Schedule[len(c.Schedule)-1].At
 	at := faultsEnd * unit.Time(50+rng("burst at", 50)) / 100
-	member := action.Target(1 + rng("burst member", x.Members))
-	for i := range 1 + rng("burst size", 64<<rng("larger", 4)) {
-		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", i/2)
-		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
-		if rng.oneInThree("burst read") {
-			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
-		}
-		x.Clients = append(x.Clients, raftsim.Client{Name: name, Manual: true, Timeout: 2 * unit.Second})
-		x.Schedule = append(x.Schedule, action.Scheduled{At: at, Action: invoke})
-	}
+	addBurst(rng, c, at, 1+rng("burst size", 64<<rng("larger", 4)), 2*unit.Second, func(i int) int { return i / 2 })
 }
 
 // addOutage replaces the faults by a partition of all members that outlasts the time for which requests wait for a
 // leader. It adds clients that wait even longer, and a watcher that requires a leader.
 func addOutage(rng Source, c *fuzz.Case) {
 	x := &c.Config
-	start := x.Timing.Election.Max + rng.millis("outage at", 0, 300)
+	start := x.Timing.Election.Max + rng.Millis("outage at", 0, 300)
 	end := start + 5*unit.Second + 5*x.Timing.Election.Max
 	x.Schedule = nil
 	for i := range x.Members {
@@ -83,7 +70,7 @@ func addOutage(rng Source, c *fuzz.Case) {
 	}
 	for i := range x.Clients {
 		if client := &x.Clients[i]; client.Workload != nil {
-			client.Timeout, client.Think = rng.millis("timeout", 1000, 12_000), unit.Range{Min: 20 * ms, Max: 400 * ms}
+			client.Timeout, client.Think = rng.Millis("timeout", 1000, 12_000), unit.Range{Min: 20 * ms, Max: 400 * ms}
 		}
 	}
 	requests := []kv.Request{

@@ -26,7 +26,7 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 				skip:     rng("skip", 2) * rng("skipped", 12),
 				maxDelay: randomDelay(rng), do: []injection{injections[rng("injection", len(injections))]},
 			})
-			if rng.oneInThree("two injections") {
+			if rng.OneInThree("two injections") {
 				step := &s.steps[len(s.steps)-1]
 				step.do = append(step.do, injections[rng("injection", len(injections))])
 			}

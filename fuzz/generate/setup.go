@@ -12,7 +12,7 @@ import (
 // prepareForAttack trims the test case c for a run with targeted faults: fault injection ends after 0.8 to 2.5
 // seconds, and at most two clients run a workload. If election timeouts are long, it forces an election at the start.
 func prepareForAttack(c *fuzz.Case, rng Source) {
-	end := rng.millis("end", 800, 2500)
+	end := rng.Millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
 	if c.Config.Timing.Election.Min >= unit.Second {
 		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{
@@ -71,9 +71,9 @@ func enableForwarding(rng Source, c *fuzz.Case) {
 // evenCluster configures c with four or six members, so that neither half of the cluster is a majority.
 func evenCluster(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{4, 4, 4, 4, 4, 6}[rng("members", 6)]
-	c.Config.Options.PreVote, c.Config.Options.LeaseRead = rng.coinFlip("pre-vote"), false
+	c.Config.Options.PreVote, c.Config.Options.LeaseRead = rng.CoinFlip("pre-vote"), false
 	c.Config.Timing = timings[1+rng("timing", 2)]
-	if rng.coinFlip("snapshots") {
+	if rng.CoinFlip("snapshots") {
 		smallSnapshots(rng, c)
 		c.Config.Snapshots.Every = 1 + rng("often", 2)*rng("every", 3)
 	}
@@ -110,7 +110,7 @@ func tinyCluster(rng Source, c *fuzz.Case) {
 // lockClients configures c so that all workload clients compete for one lock, for long enough that leases can expire.
 func lockClients(rng Source, c *fuzz.Case) {
 	prepareForAttack(c, rng)
-	end := rng.millis("end", 2500, 5000)
+	end := rng.Millis("end", 2500, 5000)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
 	c.Length = end + settleLimit
 	for i := range c.Config.Clients {

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Source returns a random number in [0, n), drawn from a seeded generator or from a fuzzer's input. label names what
+// Source returns a random number in [0, n), from a seeded generator or from a fuzzer's input. label names what
 // is being chosen, such as "clients". Callers should map 0 to the simplest option, because fuzzers minimize their
 // input.
 type Source func(label string, n int) int
@@ -16,21 +16,18 @@ type Source func(label string, n int) int
 // NewSource returns a source that depends only on the seed.
 func NewSource(seed uint64) Source {
 	state := mix.Hash(seed)
-	return func(_ string, n int) int {
-		state.Word(uint64(n))
-		return int(state.Sum() % uint64(n))
-	}
+	return func(_ string, n int) int { return state.IntN(n) }
 }
 
-// coinFlip returns true with probability 1/2. label names the choice being made.
-func (d Source) coinFlip(label string) bool { return d(label, 2) == 1 }
+// CoinFlip returns true with probability 1/2. label names the choice being made.
+func (rng Source) CoinFlip(label string) bool { return rng(label, 2) == 1 }
 
-// oneInThree returns true with probability 1/3. label names the choice being made.
-func (d Source) oneInThree(label string) bool { return d(label, 3) == 2 }
+// OneInThree returns true with probability 1/3. label names the choice being made.
+func (rng Source) OneInThree(label string) bool { return rng(label, 3) == 2 }
 
-// millis returns a random duration of whole milliseconds in [minimum, limit]. label names the choice being made.
-func (d Source) millis(label string, minimum, limit int) unit.Time {
-	return unit.Time(minimum+d(label, limit-minimum+1)) * unit.Millisecond
+// Millis returns a random duration of whole milliseconds in [minimum, limit]. label names the choice being made.
+func (rng Source) Millis(label string, minimum, limit int) unit.Time {
+	return unit.Time(minimum+rng(label, limit-minimum+1)) * unit.Millisecond
 }
 
 // caseBytes is the number of bytes at the start of a fuzzer input from which FromBytes generates the case. It is

@@ -10,12 +10,12 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// clients is the account of the requests that a replica has received and not answered.
+// clients is the account of the requests that a replica has received and not responded to.
 type clients struct {
 	// waiting lists the requests that wait for a leader, and submitted those that were passed to Raft.
 	waiting   []waitingRequest
 	submitted []submission
-	// queries lists the followers' queries that Raft has confirmed, and the replica has not answered.
+	// queries lists the followers' queries that Raft has confirmed, and that still await their response.
 	queries []raft.ReadReady
 	// leader and wasLearner describe the member after the replica's last step.
 	leader     raft.ID
@@ -199,7 +199,7 @@ func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.R
 	return nil
 }
 
-// checkQueries checks that a leader answers the query of a follower once it has applied the read index.
+// checkQueries checks that a leader responds to the query of a follower once it has applied the read index.
 func (m *monitor) checkQueries(r *replica.Replica) {
 	c := &m.clients
 	if m.after.Role != raft.Leader {
@@ -210,7 +210,7 @@ func (m *monitor) checkQueries(r *replica.Replica) {
 			continue
 		}
 		if request, _ := kv.DecodeRequestString(q.Query); !mayAwaitRevocation(r, request) {
-			m.fail(requests, "does not answer the query of %s", raft.Name(q.Request.Member))
+			m.fail(requests, "does not respond to the query of %s", raft.Name(q.Request.Member))
 		}
 	}
 }
@@ -280,13 +280,13 @@ func (r *responses) expectResult(ticket uint64) replica.Reply {
 // settle checks the response to s if one is due, and reports whether s has ended. appliedTerm is the term of the last
 // entry that the step has applied, or 0.
 func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm raft.Term) bool {
-	isAnswered := func(x replica.Reply) bool { return x.Ticket == s.ticket }
+	isResponse := func(x replica.Reply) bool { return x.Ticket == s.ticket }
 	switch complete := s.decided && s.index <= member.Applied(); {
 	case s.refusal != nil && s.refusal.Reason == raft.NotLeader:
 		r.expectError(s.ticket, &replica.NotLeaderError{Leader: s.refusal.Leader})
 	case s.refusal != nil:
 		r.expectError(s.ticket, refusalErrors[s.refusal.Reason])
-	case complete && mayAwaitRevocation(member, s.request) && !slices.ContainsFunc(r.rest, isAnswered):
+	case complete && mayAwaitRevocation(member, s.request) && !slices.ContainsFunc(r.rest, isResponse):
 		return false
 	case complete && s.isRead:
 		var notLeader *replica.NotLeaderError

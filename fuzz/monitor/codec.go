@@ -29,7 +29,7 @@ func (m *monitor) checkCodec() {
 	receiver, at := m.ID(), int(m.now/1000)%len(b)
 	switch m.received / codecInterval % 8 {
 	case 0:
-		b[at] ^= 1 << (m.received / 4 % 8)
+		b[at] ^= 1 << m.choose(8)
 	case 1:
 		b = b[:at]
 	case 2:

@@ -10,12 +10,12 @@ import (
 // election is the account of a member's election timer and of its campaign.
 type election struct {
 	started bool
-	// loyalUntil is an election timeout after the last message from a leader. With lease reads, leaseUntil is the same
+	// stickyUntil is an election timeout after the last message from a leader. With lease reads, leaseUntil is the same
 	// or an election timeout after a restart.
-	loyalUntil, leaseUntil time.Duration
+	stickyUntil, leaseUntil time.Duration
 	// attempts counts the expiries of the timer in this term.
 	attempts int
-	// voted lists the voters that have answered in the current campaign, and granted those that have agreed.
+	// voted lists the voters that have replied in the current campaign, and granted those that have agreed.
 	voted, granted []raft.ID
 	// voteWrite is the write of a candidate's vote for itself.
 	voteWrite uint64
@@ -40,9 +40,9 @@ func (m *monitor) checkElection() {
 		e.attempts = 0
 	}
 	if isFromLeader(m.message) && m.message.MessageTerm() == term {
-		reset, e.loyalUntil = true, m.now+m.timeout
+		reset, e.stickyUntil = true, m.now+m.timeout
 		if options.LeaseRead {
-			e.leaseUntil = e.loyalUntil
+			e.leaseUntil = e.stickyUntil
 		}
 		expect(m, messages, "its role", a.Role, raft.Follower)
 		expect(m, messages, "its leader", a.Leader, m.from)
@@ -81,7 +81,7 @@ func (m *monitor) adoptedTerm() raft.Term {
 	case *raft.RequestPreVoteReply:
 		ignored = x.Granted
 	case *raft.RequestVote:
-		ignored = !x.Transfer && m.isLoyal()
+		ignored = !x.Transfer && m.isSticky()
 	}
 	if ignored {
 		return m.before.Term
@@ -89,11 +89,11 @@ func (m *monitor) adoptedTerm() raft.Term {
 	return max(m.before.Term, m.message.MessageTerm())
 }
 
-// isLoyal reports whether the member must disregard candidates (thesis §4.2.3).
-func (m *monitor) isLoyal() bool {
+// isSticky reports whether the member must disregard candidates (thesis §4.2.3).
+func (m *monitor) isSticky() bool {
 	e, b := &m.election, &m.before
 	return m.config.Raft.Options.Stickiness &&
-		(b.Role == raft.Leader || m.now < e.leaseUntil || b.Leader != 0 && m.now < e.loyalUntil)
+		(b.Role == raft.Leader || m.now < e.leaseUntil || b.Leader != 0 && m.now < e.stickyUntil)
 }
 
 // checkVote checks the reply to a request for a vote or pre-vote, and reports whether the member has voted.
@@ -103,7 +103,7 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 	switch x := m.message.(type) {
 	case *raft.RequestPreVote:
 		want := raft.RequestPreVoteReply{Term: term}
-		if x.Term > term && !m.isLoyal() && isUpToDate(x.Last) {
+		if x.Term > term && !m.isSticky() && isUpToDate(x.Last) {
 			want = raft.RequestPreVoteReply{Term: x.Term, Granted: true}
 		}
 		expectMessage(m, m.from, want)
@@ -136,7 +136,7 @@ func (m *monitor) countVote() bool {
 	return written && b.Role == raft.Candidate && m.disk.durable >= m.election.voteWrite && m.addVote(b.ID, true)
 }
 
-// addVote records the first answer of a voter, and reports whether the campaign has a quorum.
+// addVote records the first reply of a voter, and reports whether the campaign has a quorum.
 func (m *monitor) addVote(voter raft.ID, granted bool) bool {
 	e := &m.election
 	if slices.Contains(e.voted, voter) || !m.before.Members.IsVoter(voter) {

@@ -77,7 +77,7 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 	if m.violation == nil {
 		m.violation = m.out.Violation
 	}
-	if m.out.Ignored == raft.Malformed && m.before.Role == raft.Leader && isFromLeader(m.message) {
+	if m.before.Role == raft.Leader && isFromLeader(m.message) && m.message.MessageTerm() == m.before.Term {
 		m.violation, m.reported = &raft.Violation{}, true // two leaders in one term, which ElectionSafety reports
 	}
 	if m.violation != nil {

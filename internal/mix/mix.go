@@ -41,6 +41,12 @@ func (h *Hash) Bytes(b []byte) {
 	}
 }
 
+// IntN advances the hash and returns a number in [0, n), so that a Hash can serve as a seeded random source.
+func (h *Hash) IntN(n int) int {
+	h.Word(uint64(n))
+	return int(h.Sum() % uint64(n))
+}
+
 // Sum returns the hash so far.
 func (h *Hash) Sum() uint64 { return uint64(*h) }
 

@@ -80,6 +80,9 @@ func (e expectHolds) check(r *Result) (actual string, met bool) {
 	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Holds
 	}
+	if e.property == "Progress" && r.World.Config().MaxSteps == 0 {
+		return "it is checked only with max-steps", false
+	}
 	found, violation := r.findViolation(e.property)
 	return found, !violation
 }

@@ -27,6 +27,8 @@ type Options struct {
 	Check linearize.Options
 	// Monitor becomes raftsim.Config.Monitor.
 	Monitor replica.MonitorFunc
+	// Audit is a further check of a run that has violated nothing else. It returns the violated property, or nil.
+	Audit func(*raftsim.World) *linearize.Property
 }
 
 // Result holds the final state of a scenario's run, the checkers' verdicts and the outcome of each `expect`.
@@ -54,6 +56,8 @@ type Result struct {
 	// expects holds the parsed `expect` lines. counts[i] is how many events matched the ith `expect count` line.
 	expects []expectation
 	counts  []int
+	// audit is the result of Options.Audit, which no fault excuses.
+	audit *linearize.Property
 }
 
 // Counter tallies the increments of a cas-counter workload's key. Final must equal Acknowledged + TookEffect;
@@ -106,6 +110,11 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	r.Goals = s.GoalsAt(world)
 	r.History, r.Verdict, r.Guarantees = whole.History, whole.Store, whole.Guarantees
 	r.CrossCheck = check.CrossCheck(world, world.Record().LogicalTime()+1, r.Verdict.Result)
+	if options.Audit != nil && r.OverallResult() != linearize.Violation {
+		if r.audit = options.Audit(world); r.audit != nil {
+			r.Guarantees = append(r.Guarantees, *r.audit)
+		}
+	}
 	r.collectCounters(s)
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)
@@ -176,7 +185,7 @@ func (r *Result) OverallResult() linearize.Result {
 // VerdictName returns OverallResult as a keyword of `expect verdict`. A violation after a fault that no replicated
 // system can survive is "excused".
 func (r *Result) VerdictName() string {
-	if r.OverallResult() == linearize.Violation && r.World.Excuse() != "" {
+	if r.OverallResult() == linearize.Violation && r.World.Excuse() != "" && r.audit == nil {
 		return verdictExcused
 	}
 	return r.OverallResult().String()

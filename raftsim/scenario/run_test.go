@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -192,6 +193,23 @@ func TestExpectEveryCheck(t *testing.T) {
 			if _, err := Parse("castaway 1\nrun 1s\nexpect " + word + " " + kv.Quote(string(name)) + "\n"); err != nil {
 				t.Error(err)
 			}
+		}
+	}
+}
+
+// A finding of the audit fails the run, whichever verdict the scenario expects, and even after an excuse.
+func TestAuditPrecedesExpectations(t *testing.T) {
+	const corrupt = "beyond-model\nat 1s client you put k v\nat 2s disk S1 corrupt-value k\n"
+	fails := func(*raftsim.World) *linearize.Property {
+		return &linearize.Property{Name: "Audit", Result: linearize.Violated}
+	}
+	for _, text := range []string{"expect verdict linearizable\n", corrupt + "expect verdict excused\n"} {
+		s, err := Parse("castaway 1\nrun 3s\n" + text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r, err := Run(s, Options{Audit: fails}); err != nil || r.OK() || r.VerdictName() != "violation" {
+			t.Errorf("%v: the run passes, or is excused:\n%s", err, text)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"log"
 	"os"
 	"path/filepath"
@@ -107,6 +108,19 @@ func killAll(r *runner) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
+	var original result
+	err = cached(filepath.Join(saved, "original"), &original, func(x *result) error {
+		if *limit > 0 {
+			x.Fuzzer, x.CPU = r.fuzz(program, "", *seed, *limit)
+		}
+		return nil
+	})
+	if original.Fuzzer != "" {
+		err = fmt.Errorf("the fuzzer fails without a mutant: %s; fix that first", original.Fuzzer)
+	}
+	if err != nil {
+		return nil, err
+	}
 	results := make([]result, len(r.mutants))
 	var group errgroup.Group
 	group.SetLimit(max(*jobs, 1))
@@ -121,17 +135,17 @@ func killAll(r *runner) ([]result, error) {
 	return results, group.Wait()
 }
 
-// resultDirectory creates a directory whose name depends on the flags, and on all Go files and their changes.
+// resultDirectory creates a directory whose name depends on the flags, and on the code and its test data.
 func resultDirectory(r *runner) (string, error) {
 	h := sha256.New()
 	_, _ = fmt.Fprint(h, *seed, *limit, *tests)
-	const each = `}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}`
-	const format = "{{range .GoFiles" + each + "{{range .TestGoFiles" + each + "{{range .XTestGoFiles" + each
-	list, err := goCommand("list", "-f", format, "./raft/...", "./replica/...", "./kv/...", "./linearize/...",
-		"./raftsim/...", "./fuzz/...", "./internal/...")
-	for name := range strings.Lines(list) {
-		text, _ := os.ReadFile(strings.TrimSpace(name)) // the build has just read it
-		h.Write(text)
+	var err error
+	for _, top := range []string{"raft", "replica", "kv", "linearize", "raftsim", "fuzz", "internal", "cmd"} {
+		err = errors.Join(err, filepath.WalkDir(top, func(name string, _ fs.DirEntry, err error) error {
+			text, _ := os.ReadFile(name) // a directory has none
+			h.Write(text)
+			return err
+		}))
 	}
 	dir := filepath.Join(r.dir, fmt.Sprintf("results-%.4x", h.Sum(nil)))
 	return dir, errors.Join(err, os.MkdirAll(dir, 0o700))
@@ -149,11 +163,11 @@ func cached(name string, x *result, compute func(*result) error) error {
 	return errors.Join(err, os.WriteFile(name, text, 0o600))
 }
 
-// kill runs the fuzzer against m, and then the tests. A failure counts only if the original code passes.
+// kill runs the fuzzer against m, and then the tests.
 func kill(r *runner, program string, m *mutant, x *result) (err error) {
 	if *limit > 0 {
 		if x.Fuzzer, x.CPU = r.fuzz(program, m.id, *seed, *limit); x.Fuzzer != "" {
-			return r.checkOriginal(program, *seed, *limit)
+			return nil
 		}
 	}
 	if *tests {

@@ -8,13 +8,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -41,8 +41,6 @@ type runner struct {
 	mutants      []*mutant
 	// tests maps a top-level folder to a function that builds its tests once, and returns them.
 	tests map[string]func() ([]testProgram, error)
-	// checked is set once checkOriginal has been called.
-	checked atomic.Bool
 }
 
 // newRunner writes the overlay for mutants into dir, which must be absolute.
@@ -132,7 +130,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 		err = cmd.Start()
 	}
 	if err != nil {
-		return err.Error(), 0
+		log.Fatal("mutate: ", err) // this must not count as a kill
 	}
 	for lines := bufio.NewReader(output); failure == ""; {
 		line, err := lines.ReadString('\n')
@@ -176,15 +174,4 @@ func (r *runner) test(m *mutant) (failure string, err error) {
 		}
 	}
 	return failure, err
-}
-
-// checkOriginal returns an error if the fuzzer fails without a mutant. Only the first call runs it.
-func (r *runner) checkOriginal(program string, seed uint64, limit time.Duration) error {
-	if r.checked.Swap(true) {
-		return nil
-	}
-	if failure, _ := r.fuzz(program, "", seed, limit); failure != "" {
-		return fmt.Errorf("the fuzzer fails without a mutant, so all results are void: %s; fix that first", failure)
-	}
-	return nil
 }

@@ -15,22 +15,10 @@ import (
 
 const ms = unit.Millisecond
 
-// source is a generate.Source with shorthands for common choices.
-type source generate.Source
-
-func (d source) coinFlip(label string) bool { return d(label, 2) == 1 }
-
-func (d source) oneInThree(label string) bool { return d(label, 3) == 2 }
-
-// millis returns a random duration of whole milliseconds in [minimum, limit].
-func (d source) millis(label string, minimum, limit int) unit.Time {
-	return unit.Time(minimum+d(label, limit-minimum+1)) * ms
-}
-
 // New returns a random test case. It schedules requests of all kinds with all options, invalid ones too, and watches.
 // Most of these cases have one member and no faults, which is cheap.
-func New(p *generate.Profile, random generate.Source) fuzz.Case {
-	c, rng := generate.Case(p, random).Config, source(random)
+func New(p *generate.Profile, rng generate.Source) fuzz.Case {
+	c := generate.Case(p, rng).Config
 	last := c.Schedule[len(c.Schedule)-1]
 	faultsEnd, settle := last.At, last.Action.(action.Settle)
 	removeWorkloads(&c) // their invariants don't survive the deletion of arbitrary keys
@@ -75,10 +63,10 @@ func scheduleRequests(c *raftsim.Config, g *requestGenerator) (end unit.Time) {
 		return func() string { return fmt.Sprint(prefix, rng("client", n)) }
 	}
 	client, watcher := addClients("r", 1+rng("clients", 3)), addClients("w", 1+rng("watchers", 3))
-	if rng.oneInThree("slow watcher") {
+	if rng.OneInThree("slow watcher") {
 		watch := g.watch()
 		watch.Window = 1 + rng("window", 3)
-		think := unit.Range{Min: ms, Max: rng.millis("think", 1, 200)}
+		think := unit.Range{Min: ms, Max: rng.Millis("think", 1, 200)}
 		c.Clients = append(c.Clients, raftsim.Client{Name: "slow", Watch: &watch, Think: think, Timeout: 500 * ms})
 	}
 	member := func() action.Target { return action.Target(1 + rng("member", c.Members)) }
@@ -87,11 +75,11 @@ func scheduleRequests(c *raftsim.Config, g *requestGenerator) (end unit.Time) {
 	}
 	at, longestPause := c.Timing.Election.Max, 4<<rng("pace", 5)
 	for range g.numRequests {
-		at += rng.millis("pause", 0, longestPause)
+		at += rng.Millis("pause", 0, longestPause)
 		r := g.request()
 		add(at, action.Invoke{Client: client(), Member: member(), Request: r})
-		if grant, ok := r.(kv.LeaseGrantRequest); ok && grant.TTL == 1 && rng.coinFlip("at expiry") {
-			expiry := at + unit.Second + rng.millis("around", -10, 20)
+		if grant, ok := r.(kv.LeaseGrantRequest); ok && grant.TTL == 1 && rng.CoinFlip("at expiry") {
+			expiry := at + unit.Second + rng.Millis("around", -10, 20)
 			add(expiry, action.Invoke{Client: client(), Member: member(), Request: g.leaseUse(grant.ID)})
 		}
 		switch rng("watch", 48) {
@@ -100,7 +88,7 @@ func scheduleRequests(c *raftsim.Config, g *requestGenerator) (end unit.Time) {
 		case 2:
 			add(at, action.RequestProgress{Client: watcher()})
 		case 3:
-			if rng.oneInThree("stop") {
+			if rng.OneInThree("stop") {
 				add(at, action.StopWatch{Client: watcher()})
 			}
 		}
@@ -111,12 +99,12 @@ func scheduleRequests(c *raftsim.Config, g *requestGenerator) (end unit.Time) {
 // watch returns a valid watch that starts now, in the past or in the future.
 func (g *requestGenerator) watch() action.Watch {
 	x := action.Watch{
-		Span: g.span(), PrevKV: g.rng.coinFlip("prev kv"), RequireLeader: g.rng.oneInThree("require leader"),
+		Span: g.span(), PrevKV: g.rng.CoinFlip("prev kv"), RequireLeader: g.rng.OneInThree("require leader"),
 	}
 	if x.Validate() != nil {
 		x.Span = kv.Prefix("")
 	}
-	if g.rng.coinFlip("start") {
+	if g.rng.CoinFlip("start") {
 		x.Start = max(0, g.someRevision())
 	}
 	return x

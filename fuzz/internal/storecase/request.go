@@ -5,12 +5,13 @@ import (
 	"math"
 	"strings"
 
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 )
 
 // requestGenerator generates a sequence of requests without seeing the responses.
 type requestGenerator struct {
-	rng         source
+	rng         generate.Source
 	numRequests int
 	// kinds lists the generators that this run uses. Some are repeated to give them more weight.
 	kinds []func() kv.Request
@@ -31,7 +32,7 @@ var someKeys = []string{
 	"-d", "#", "it's", `"\`, "é\n", "a b",
 }
 
-func newRequestGenerator(rng source) *requestGenerator {
+func newRequestGenerator(rng generate.Source) *requestGenerator {
 	g := &requestGenerator{rng: rng, numRequests: 4 + rng("requests", 16<<rng("more requests", 4)), revision: 1}
 	g.keys = someKeys[:2+rng("keys", len(someKeys)-1)]
 	g.kinds = []func() kv.Request{g.put, g.put, g.put}
@@ -43,7 +44,7 @@ func newRequestGenerator(rng source) *requestGenerator {
 		}
 	}
 	for _, kind := range []func() kv.Request{g.alarm, g.command, g.atLimit} {
-		if rng.oneInThree("rare kind") {
+		if rng.OneInThree("rare kind") {
 			g.kinds = append(g.kinds, kind)
 		}
 	}
@@ -59,7 +60,7 @@ func newRequestGenerator(rng source) *requestGenerator {
 	return g
 }
 
-func choose[T any](rng source, label string, options ...T) T {
+func choose[T any](rng generate.Source, label string, options ...T) T {
 	return options[rng(label, len(options))]
 }
 
@@ -69,7 +70,7 @@ func (g *requestGenerator) sometimes(label string) bool { return g.rng(label, 6)
 
 func (g *requestGenerator) request() kv.Request {
 	r := choose(g.rng, "kind", g.kinds...)()
-	if _, isPut := r.(kv.PutRequest); isPut || kv.Grows(r) && g.rng.coinFlip("writes") {
+	if _, isPut := r.(kv.PutRequest); isPut || kv.Grows(r) && g.rng.CoinFlip("writes") {
 		g.revision++
 	}
 	return r
@@ -79,7 +80,7 @@ func numberedKey(i int) string { return fmt.Sprintf("b/%04d", i) }
 
 func (g *requestGenerator) key() string {
 	switch {
-	case g.rarely("empty key") && g.rng.coinFlip("really"):
+	case g.rarely("empty key") && g.rng.CoinFlip("really"):
 		return ""
 	case g.numKeys > 0 && !g.sometimes("other key"):
 		return numberedKey(g.rng("key", g.numKeys))
@@ -89,7 +90,7 @@ func (g *requestGenerator) key() string {
 
 func (g *requestGenerator) value() string {
 	switch {
-	case g.hasLargeValues && g.rng.oneInThree("large"):
+	case g.hasLargeValues && g.rng.OneInThree("large"):
 		return strings.Repeat("v", 1<<(14+g.rng("length", 4)))
 	case g.rng("long", 16) == 15:
 		return strings.Repeat("v", g.rng("length", 800))
@@ -140,13 +141,13 @@ func (g *requestGenerator) leaseID() kv.LeaseID {
 
 func (g *requestGenerator) put() kv.Request {
 	r := kv.PutRequest{
-		Key: g.key(), PrevKV: g.rng.oneInThree("prev kv"),
+		Key: g.key(), PrevKV: g.rng.OneInThree("prev kv"),
 		IgnoreValue: g.rng("ignore value", 10) == 9, IgnoreLease: g.rng("ignore lease", 10) == 9,
 	}
 	if !r.IgnoreValue || g.sometimes("invalid") {
 		r.Value = g.value()
 	}
-	if len(g.granted) > 0 && g.rng.coinFlip("lease") && (!r.IgnoreLease || g.sometimes("invalid")) {
+	if len(g.granted) > 0 && g.rng.CoinFlip("lease") && (!r.IgnoreLease || g.sometimes("invalid")) {
 		r.Lease = g.leaseID()
 	}
 	return r
@@ -157,13 +158,13 @@ func (g *requestGenerator) get() kv.Request {
 		Span: g.span(), KeysOnly: g.sometimes("keys only"), CountOnly: g.sometimes("count only"),
 		Serializable: g.sometimes("serializable"),
 	}
-	if g.rng.oneInThree("old") {
+	if g.rng.OneInThree("old") {
 		r.Revision = g.someRevision()
 	}
-	if g.rng.coinFlip("limit") {
+	if g.rng.CoinFlip("limit") {
 		r.Limit = choose(g.rng, "limit", 1, 1, 2, 3, int64(g.rng("limit", 8+g.numKeys)), -1, math.MaxInt64)
 	}
-	if g.rng.coinFlip("sort") {
+	if g.rng.CoinFlip("sort") {
 		r.Order, r.Target = kv.SortOrder(g.rng("order", 3)), kv.SortTarget(g.rng("target", 5))
 	}
 	if g.rarely("invalid sort") {
@@ -180,8 +181,8 @@ func (g *requestGenerator) get() kv.Request {
 }
 
 func (g *requestGenerator) deletion() kv.Request {
-	r := kv.DeleteRangeRequest{Span: g.span(), PrevKV: g.rng.coinFlip("prev kv")}
-	if g.numKeys == 0 && g.rng.coinFlip("one key") { // otherwise the store would mostly be empty
+	r := kv.DeleteRangeRequest{Span: g.span(), PrevKV: g.rng.CoinFlip("prev kv")}
+	if g.numKeys == 0 && g.rng.CoinFlip("one key") { // otherwise the store would mostly be empty
 		r.End = ""
 	}
 	return r
@@ -225,7 +226,7 @@ func (g *requestGenerator) txnOf(op func() kv.Request) (r kv.TxnRequest) {
 
 func (g *requestGenerator) compare() kv.Compare {
 	c := kv.Compare{Key: g.key(), Target: kv.Target(g.rng("target", 5)), Operator: kv.Operator(g.rng("operator", 4))}
-	if g.rng.oneInThree("range") {
+	if g.rng.OneInThree("range") {
 		span := g.span()
 		c.Key, c.End = span.Key, span.End
 	}
@@ -296,7 +297,7 @@ func (g *requestGenerator) atLimit() kv.Request {
 }
 
 func (g *requestGenerator) leaseRequest() kv.Request {
-	if len(g.granted) > 0 && !g.rng.oneInThree("grant") {
+	if len(g.granted) > 0 && !g.rng.OneInThree("grant") {
 		return g.leaseUse(g.leaseID())
 	}
 	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: choose[kv.TTL](g.rng, "ttl", 1, 1, 2, 5)}
@@ -324,5 +325,5 @@ func (g *requestGenerator) alarm() kv.Request {
 }
 
 func (g *requestGenerator) command() kv.Request {
-	return kv.CommandRequest{Command: g.value(), Query: g.rng.coinFlip("query")}
+	return kv.CommandRequest{Command: g.value(), Query: g.rng.CoinFlip("query")}
 }

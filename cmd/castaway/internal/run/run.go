@@ -13,7 +13,6 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/audit"
 	"github.com/castaway-kv/castaway/fuzz/monitor"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -99,19 +98,15 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	if r.reportPath != "" {
 		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
-	options := scenario.Options{Observe: r.event, Monitor: monitor.New, AfterStep: func(w *raftsim.World) {
+	options := scenario.Options{Observe: r.event, Monitor: monitor.New, Audit: audit.Check}
+	options.AfterStep = func(w *raftsim.World) {
 		for _, observe := range r.observers {
 			observe(w)
 		}
-	}}
+	}
 	result, err := scenario.Run(s, options)
 	if err != nil {
 		return err
-	}
-	if result.OverallResult() != linearize.Violation { // the audit's finding could only be a consequence
-		if violated := audit.Check(result.World); violated != nil {
-			result.Guarantees = append(result.Guarantees, *violated)
-		}
 	}
 	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
