@@ -50,8 +50,9 @@
 // # Leases and compactions
 //
 // Compactions and most lease requests change the store without creating a revision, so their order within a slot
-// is open. A small search per slot picks the valid order that leaves the most leases alive. That choice is not
-// revisited. If it may have mattered, a later mismatch makes the result undecided rather than a violation.
+// is open. A small search per slot picks the valid order that uses up the fewest timed-out grants, and leaves
+// the most leases alive. That choice is not revisited. If it may have mattered, a later mismatch makes the result
+// undecided rather than a violation.
 //
 // # Explanations
 //

@@ -27,16 +27,17 @@ func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
 			continue
 		}
-		mark := s.Mark()
-		s.SetGrantDeadline(soonest)
-		if s.Step(op.Request, op.Response) {
-			done[i] = true
-			if bruteForceLeases(h, done, s) {
-				return true
+		for _, r := range possibleRequests(op) {
+			mark := s.Mark()
+			if s.Step(r, op.Response) {
+				done[i] = true
+				if bruteForceLeases(h, done, s) {
+					return true
+				}
+				done[i] = false
 			}
-			done[i] = false
+			s.Undo(mark)
 		}
-		s.Undo(mark)
 	}
 	for _, id := range s.LeasesWithKeys() {
 		mark := s.Mark()
@@ -50,6 +51,20 @@ func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 	return false
 }
 
+// possibleRequests returns op's request or, for a timed-out grant, the IDs and TTLs that a member may have chosen.
+func possibleRequests(op linearize.Operation) (list []kv.Request) {
+	grant, ok := op.Request.(kv.LeaseGrantRequest)
+	if !ok || op.Outcome != linearize.Unknown {
+		return []kv.Request{op.Request}
+	}
+	for id := kv.LeaseID(1); id <= 2; id++ {
+		if grant.ID == 0 || grant.ID == id {
+			list = append(list, kv.LeaseGrantRequest{ID: id, TTL: 5}, kv.LeaseGrantRequest{ID: id, TTL: 6})
+		}
+	}
+	return list
+}
+
 // Histories of leases and compactions get the verdict of brute force.
 func TestLeasesAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
@@ -58,9 +73,6 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 		corrupt := seed%2 == 0
 		h := kvtest.LeaseHistory(choose, 1+choose(6), corrupt)
 		s := spec.New(spec.Options{KeepPast: true, Journal: true})
-		for i := range h {
-			addIfUnknownGrant(s, &h[i])
-		}
 		want := linearize.Violation
 		if bruteForceLeases(h, make([]bool, len(h)), s) {
 			want = linearize.Linearizable
@@ -77,6 +89,112 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 		results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
 	if results[linearize.Violation] < 100 || results[linearize.Undecided] > 40 {
 		t.Error(results)
+	}
+}
+
+// grantHistory returns a random history of concurrent requests on two leases, with many timed-out grants. Its responses
+// are random too.
+func grantHistory(choose kvtest.Chooser) (h linearize.History) {
+	revision := kv.Revision(1)
+	for i := range 3 + choose(6) {
+		id, header := kv.LeaseID(1+choose(4)/3), kvtest.Header(revision)
+		op := kvtest.Completed(i, int64(10*i-choose(12)+20), int64(10*i+choose(12)+20), nil, nil)
+		switch kind := choose(9); {
+		case i == 0 || kind == 0:
+			op = kvtest.Unknown(i, op.Call, kv.LeaseGrantRequest{ID: id * kv.LeaseID(min(1, choose(3))), TTL: 5})
+		case kind == 1:
+			op.Request, op.Response = kv.LeaseGrantRequest{ID: id, TTL: 5}, kv.LeaseGrantResponse{Header: header, ID: id, TTL: 5}
+		case kind == 2:
+			op.Request, op.Response = kv.LeaseRevokeRequest{ID: id}, kv.LeaseRevokeResponse{Header: header}
+		case kind < 6:
+			op.Request = kv.LeaseKeepAliveRequest{ID: id}
+			op.Response = kv.LeaseKeepAliveResponse{Header: header, ID: id, TTL: []kv.TTL{0, 0, 5, 5, 5, 6}[choose(6)]}
+		default: // a put without a lease detaches the key
+			revision++
+			op.Request, op.Response = kv.PutRequest{Key: "a", Lease: id * kv.LeaseID(kind/8)}, kvtest.PutOK(revision)
+			if choose(4) == 0 {
+				op = kvtest.Unknown(i, op.Call, op.Request)
+			}
+		}
+		h = append(h, op)
+	}
+	return sortedByCall(h)
+}
+
+// A timed-out grant creates its lease at most once, and the checker must not use it up where another order needs none.
+func TestUnknownGrantsAgainstBruteForce(t *testing.T) {
+	results := [3]int{}
+	for seed := range uint64(3000) {
+		h, want := grantHistory(kvtest.Seeded(seed)), linearize.Violation
+		if bruteForceLeases(h, make([]bool, len(h)), spec.New(spec.Options{Journal: true})) {
+			want = linearize.Linearizable
+		}
+		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+		v := Check(h, linearize.Options{})
+		streamed, err := checkAsStream(h, 2)
+		for _, got := range []linearize.Verdict{v, streamed} {
+			if err != nil || got.Result != want && got.Result != linearize.Undecided {
+				t.Fatalf("seed %d: brute force says %v, the check %v, %v\n%s", seed, want, got, err, kvtest.Format(h))
+			}
+		}
+		results[v.Result]++
+	}
+	if min(results[linearize.Linearizable], results[linearize.Violation]) < 500 || results[linearize.Undecided] > 100 {
+		t.Error(results)
+	}
+}
+
+// Each appearance of a lease needs a timed-out grant of its own. One without an ID can create any lease.
+func TestUnknownGrantTakesEffectOnce(t *testing.T) {
+	type renewal struct {
+		id  kv.LeaseID
+		ttl kv.TTL
+	}
+	for _, test := range []struct {
+		grants   []kv.LeaseID
+		renewals []renewal
+		want     linearize.Result
+	}{
+		{[]kv.LeaseID{1}, []renewal{{1, 0}, {1, 5}, {1, 5}, {1, 0}}, linearize.Linearizable},
+		{[]kv.LeaseID{1}, []renewal{{1, 5}, {1, 0}, {1, 5}}, linearize.Violation},
+		{[]kv.LeaseID{1, 2}, []renewal{{1, 5}, {1, 0}, {1, 5}}, linearize.Violation},
+		{[]kv.LeaseID{1, 1}, []renewal{{1, 5}, {1, 0}, {1, 5}}, linearize.Linearizable},
+		{[]kv.LeaseID{1}, []renewal{{1, 5}, {1, 6}}, linearize.Violation},
+		{[]kv.LeaseID{1, 1}, []renewal{{1, 5}, {1, 6}}, linearize.Linearizable},
+		{[]kv.LeaseID{1, 1}, []renewal{{1, 5}, {1, 6}, {1, 7}}, linearize.Violation},
+		{[]kv.LeaseID{0}, []renewal{{1, 5}, {2, 5}}, linearize.Violation},
+		{[]kv.LeaseID{0, 1}, []renewal{{1, 5}, {2, 5}}, linearize.Linearizable},
+		{[]kv.LeaseID{1, 0}, []renewal{{1, 5}, {2, 5}}, linearize.Linearizable},
+	} {
+		var h linearize.History
+		for i, id := range test.grants {
+			h = append(h, kvtest.Unknown(1+i, 1, kv.LeaseGrantRequest{ID: id, TTL: 5}))
+		}
+		for i, r := range test.renewals {
+			h = append(h, kvtest.Completed(0, int64(2*i+2), int64(2*i+3), kv.LeaseKeepAliveRequest{ID: r.id},
+				kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: r.id, TTL: r.ttl}))
+		}
+		for _, v := range []linearize.Verdict{Check(h, linearize.Options{}), CheckValues(h, linearize.Options{})} {
+			if v.Result != test.want {
+				t.Errorf("%v, want %v\n%s", v, test.want, kvtest.Format(h))
+			}
+		}
+	}
+}
+
+// Only if the first renewal follows the concurrent one can it use the grant of its own ID, and leave the other.
+func TestUnknownGrantOfAnyIDIsSaved(t *testing.T) {
+	renewed := func(client int, call, returned int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
+		return kvtest.Completed(client, call, returned, kv.LeaseKeepAliveRequest{ID: id},
+			kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: id, TTL: ttl})
+	}
+	h := linearize.History{
+		kvtest.Unknown(1, 1, kv.LeaseGrantRequest{TTL: 5}), renewed(2, 2, 6, 1, 5), renewed(3, 3, 4, 3, 0),
+		kvtest.Unknown(4, 5, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		kvtest.Completed(2, 7, 8, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
+	}
+	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
+		t.Error(v)
 	}
 }
 
@@ -158,6 +276,33 @@ func TestRegrantWithUnknownOutcome(t *testing.T) {
 	h[1] = kvtest.Completed(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
+	}
+}
+
+// A lease may be granted again, with another TTL, only before it gets a key. The TTL may show much later.
+func TestRegrantBeforeAttach(t *testing.T) {
+	for _, test := range []struct {
+		call int64
+		ttls []kv.TTL
+		want linearize.Result
+	}{
+		{3, []kv.TTL{7, 7}, linearize.Linearizable},
+		{3, []kv.TTL{5, 5}, linearize.Linearizable},
+		{3, []kv.TTL{5, 7}, linearize.Violation},
+		{6, []kv.TTL{7}, linearize.Violation},
+	} {
+		h := linearize.History{
+			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Unknown(2, test.call, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
+			kvtest.Completed(1, 4, 5, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
+		}
+		for i, ttl := range test.ttls {
+			h = append(h, kvtest.Completed(1, int64(7+2*i), int64(8+2*i), kv.LeaseKeepAliveRequest{ID: 1},
+				kv.LeaseKeepAliveResponse{Header: kvtest.Header(2), ID: 1, TTL: ttl}))
+		}
+		wantFromPorcupine(t, crosscheck.ForStore, h, test.want)
+		if v := Check(h, linearize.Options{}); v.Result != test.want {
+			t.Errorf("%v, want %v\n%s", v, test.want, kvtest.Format(h))
+		}
 	}
 }
 

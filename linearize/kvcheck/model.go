@@ -59,10 +59,6 @@ func (n *stateNode) String() string {
 func newStateTree(h linearize.History, opts spec.Options) *stateTree {
 	opts.Journal, opts.Digest = true, true
 	tree := &stateTree{history: h, store: spec.New(opts), valuesOnly: opts.ValuesOnly}
-	for i := range h {
-		addIfUnknownGrant(tree.store, &h[i])
-	}
-	tree.store.SetGrantDeadline(math.MaxInt64)
 	tree.path = []*stateNode{{tree: tree, op: -1, revision: 1, compacted: -1}}
 	tree.marks = []int{0}
 	return tree

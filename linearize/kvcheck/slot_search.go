@@ -28,7 +28,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	if rp.firstReturn != nil {
 		until = rp.firstReturn[to]
 	}
-	g := &slotSearch{replayer: rp, remaining: ops, bestScore: -1, nextReturn: until}
+	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: until}
 	slices.SortStableFunc(g.remaining, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
 	})
@@ -70,6 +70,7 @@ func (rp *replayer) logIndex(i int32) uint64 {
 
 // slotSearch is a depth-first search for an order of the reads, compactions and lease requests at one revision. It
 // prefers the order that leaves the most leases alive, because a lease can still expire later, but can't come back.
+// It is better still to leave a timed-out grant unused, because that can create its lease whenever it is needed.
 type slotSearch struct {
 	*replayer
 	remaining, order []int32
@@ -78,9 +79,9 @@ type slotSearch struct {
 	// best is the best valid order of operations found so far. Orders are ranked by the leases that they leave alive,
 	// because later responses may need those leases.
 	best []int32
-	// bestScore is the highest weighted count of live leases that any order of operations has reached so far. The
-	// search can stop when bestScore reaches its upper bound, maxScore.
-	bestScore, maxScore int
+	// bestScore is the highest leaseScore that any order of operations has reached so far. The search can stop when
+	// bestScore reaches its upper bound, maxScore.
+	bestScore, maxScore int64
 	// needed holds the leases that later responses show to be alive.
 	needed map[kv.LeaseID]bool
 	// ordersFound counts the valid orders of operations found so far, to bound the search.
@@ -134,32 +135,34 @@ func (g *slotSearch) run() bool {
 	return false
 }
 
-// maxLeaseScore returns an upper bound on the weighted count of leases that any order of ops (history indices) leaves
-// alive. The search stops early when an order reaches the bound. A lease that ops only observe also counts, because a
-// timed-out grant may have created it.
-func (g *slotSearch) maxLeaseScore(ops []int32) int {
-	mayBeAlive, granted := map[kv.LeaseID]bool{}, map[kv.LeaseID]bool{}
+// maxLeaseScore returns an upper bound on the leaseScore of any order of ops (history indices). An order that reaches
+// it is at least as good as any other for all later responses.
+func (g *slotSearch) maxLeaseScore(ops []int32) int64 {
+	// mayBeAlive ignores timed-out grants that no order must use.
+	mayBeAlive, usedGrants := map[kv.LeaseID]bool{}, g.store.UsedGrants()
 	for id := range g.store.LiveLeases() {
 		mayBeAlive[id] = true
 	}
+	granted := map[kv.LeaseID]bool{}
 	for _, i := range ops {
-		eachObservedLease(&g.history[i], func(id kv.LeaseID, exists bool) { mayBeAlive[id] = mayBeAlive[id] || exists })
 		if resp, ok := g.history[i].Response.(kv.LeaseGrantResponse); ok {
 			mayBeAlive[resp.ID], granted[resp.ID] = true, true
 		}
 	}
-	lastReturn := int64(0)
 	for _, i := range ops {
-		lastReturn = max(lastReturn, g.history[i].Return)
+		eachObservedLease(&g.history[i], func(id kv.LeaseID, exists bool) {
+			if exists && !mayBeAlive[id] {
+				mayBeAlive[id] = true
+				usedGrants++
+			}
+		})
 	}
-	g.store.SetGrantDeadline(lastReturn)
 	for _, i := range ops {
-		revoke, ok := g.history[i].Request.(kv.LeaseRevokeRequest)
-		if ok && !granted[revoke.ID] && !g.store.MayGrant(revoke.ID) {
+		if revoke, ok := g.history[i].Request.(kv.LeaseRevokeRequest); ok && !granted[revoke.ID] {
 			mayBeAlive[revoke.ID] = false
 		}
 	}
-	n := 0
+	n := -g.grantCost(usedGrants)
 	//castaway:unordered the loop computes a sum, which does not depend on iteration order
 	for id, exists := range mayBeAlive {
 		if exists {
@@ -184,10 +187,10 @@ func (g *slotSearch) hasConflictingTTLs(ops []int32) bool {
 	return false
 }
 
-// leaseScore rates the order of operations being tried by a weighted count of the leases that it leaves alive. Higher
-// is better, because later responses may need those leases.
-func (g *slotSearch) leaseScore() int {
-	n := 0
+// leaseScore rates the order of operations being tried by a weighted count of the leases that it leaves alive, less the
+// timed-out grants that it uses up. Higher is better, because later responses may need those leases and grants.
+func (g *slotSearch) leaseScore() int64 {
+	n := -g.grantCost(g.store.UsedGrants())
 	for id := range g.store.LiveLeases() {
 		n += g.leaseWeight(id)
 	}
@@ -196,12 +199,15 @@ func (g *slotSearch) leaseScore() int {
 
 // leaseWeight returns how desirable it is to keep lease id alive. A lease that a later response shows to be alive
 // outweighs all other leases together.
-func (g *slotSearch) leaseWeight(id kv.LeaseID) int {
+func (g *slotSearch) leaseWeight(id kv.LeaseID) int64 {
 	if g.needed[id] {
-		return len(g.history) + 1
+		return int64(len(g.history)) + 1
 	}
 	return 1
 }
+
+// grantCost returns the penalty for using n timed-out grants. Each outweighs the lease that it creates.
+func (g *slotSearch) grantCost(n int) int64 { return int64(n) * int64(len(g.history)+2) }
 
 // leaseLookahead is the number of upcoming responses that are scanned to find out which leases must stay alive.
 const leaseLookahead = 256

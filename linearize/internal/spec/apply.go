@@ -33,7 +33,7 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 		return s.Apply(r)
 	}
 	grant, grants := r.(kv.LeaseGrantRequest)
-	if l := s.leases[grant.ID]; grants && l != nil && l.state == leaseAlive {
+	if l := s.leases[grant.ID]; grants && l != nil && l.state != leaseAbsent {
 		return kv.ErrLeaseExists
 	}
 	if !s.ApplyLease(r, nil) {
@@ -79,7 +79,7 @@ func (s *Store) execute(r kv.Request) error {
 
 // checkPut returns an error if r's lease can't exist, or if r keeps the value or lease of a missing key.
 func (s *Store) checkPut(r *kv.PutRequest) error {
-	if r.Lease != 0 && !s.observeAlive(r.Lease) {
+	if r.Lease != 0 && !s.observeAttach(r.Lease) {
 		return kv.ErrLeaseNotFound
 	}
 	if r.IgnoreValue || r.IgnoreLease {

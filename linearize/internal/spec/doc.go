@@ -20,5 +20,5 @@
 // expiry of a lease with keys creates a revision, and the checker must choose it explicitly with [Store.Expire]. A
 // lease without keys expires invisibly, so the Store ends it lazily, when a response shows that it is gone.
 // Likewise, a grant with an unknown outcome ([Store.AddUnknownGrant]) takes effect when another request needs the
-// lease.
+// lease, and at most once.
 package spec

@@ -17,6 +17,8 @@ type undoRecord struct {
 	lease *lease
 	state leaseState
 	ttl   kv.TTL
+	// grant is the timed-out grant that the change to the lease has used up, or nil.
+	grant *unknownGrant
 	// revision and compacted are the store's current and compaction revisions to restore. They are set only in a
 	// record that marks the start of a request.
 	revision, compacted kv.Revision
@@ -54,6 +56,9 @@ func (s *Store) Undo(mark int) {
 			}
 		case last.lease != nil:
 			last.lease.state, last.lease.ttl = last.state, last.ttl
+			if last.grant != nil {
+				last.grant.used = false
+			}
 		default:
 			s.revision, s.compacted, s.digest = last.revision, last.compacted, last.digest
 		}

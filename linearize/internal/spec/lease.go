@@ -25,6 +25,9 @@ const (
 	// leaseAbsent means that the lease was never granted, or has ended.
 	leaseAbsent leaseState = iota
 	leaseAlive
+	// leaseMaybeRegranted is like leaseAlive, but the TTL is in doubt: just before the lease got its keys, it may have
+	// expired, and a timed-out grant may have created it again.
+	leaseMaybeRegranted
 )
 
 // ensureLease returns the record for lease id. If there is none, it creates one in state leaseAbsent.
@@ -50,11 +53,11 @@ func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 
 // toggleLeaseDigest XORs the hash of l, if it is alive, into the store's digest. A second call removes it again.
 func (s *Store) toggleLeaseDigest(l *lease) {
-	if s.digesting && l.state == leaseAlive {
+	if s.digesting && l.state != leaseAbsent {
 		var h mix.Hash
 		h.Word(uint64(l.id))
 		h.Word(uint64(l.ttl))
-		h.Word(7)
+		h.Word(uint64(l.state))
 		s.digest.a ^= h.Sum()
 		s.digest.b ^= mix.Bits(h.Sum())
 	}
@@ -83,12 +86,14 @@ func (s *Store) detachFromLease(c *KeyState) {
 type unknownGrant struct {
 	id   kv.LeaseID
 	call int64
+	// used is set once the grant has created a lease, which it can do only once.
+	used bool
 }
 
 // AddUnknownGrant records the lease grant r, which was sent at callTime and has an unknown outcome. The store creates
 // the lease lazily, when another request needs it.
 func (s *Store) AddUnknownGrant(r kv.LeaseGrantRequest, callTime int64) {
-	s.unknownGrants = append(s.unknownGrants, unknownGrant{r.ID, callTime})
+	s.unknownGrants = append(s.unknownGrants, &unknownGrant{id: r.ID, call: callTime})
 }
 
 // SetGrantDeadline limits which timed-out lease grants can explain a lease that later requests use. Only grants that
@@ -103,7 +108,7 @@ func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
 		//castaway:unordered callers only build sets and sums, which do not depend on iteration order
 		for id, l := range s.leases {
-			if l.state == leaseAlive && !yield(id) {
+			if l.state != leaseAbsent && !yield(id) {
 				return
 			}
 		}
@@ -126,35 +131,75 @@ func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
 // it creates the lease.
 func (s *Store) observeAlive(id kv.LeaseID) bool {
 	l := s.leases[id]
-	if l != nil && l.state == leaseAlive {
-		return true
+	return l != nil && l.state != leaseAbsent || s.useUnknownGrant(id, 0)
+}
+
+// findUnknownGrant returns the index of an unused timed-out grant that was called by the deadline and can create lease
+// id, or −1. It prefers a grant of this ID to one that could create any lease. The choice does not matter otherwise,
+// because a grant that is early enough now remains so for all later requests.
+func (s *Store) findUnknownGrant(id kv.LeaseID) int {
+	for _, requested := range [...]kv.LeaseID{id, 0} {
+		for i, grant := range s.unknownGrants {
+			if grant.id == requested && !grant.used && grant.call <= s.grantDeadline {
+				return i
+			}
+		}
 	}
-	if !s.MayGrant(id) {
+	return -1
+}
+
+// useUnknownGrant creates lease id with a timed-out grant, and reports whether there is one.
+func (s *Store) useUnknownGrant(id kv.LeaseID, ttl kv.TTL) bool {
+	i := s.findUnknownGrant(id)
+	if i < 0 {
 		return false
 	}
-	s.setLease(s.ensureLease(id), leaseAlive, 0)
+	s.setLease(s.ensureLease(id), leaseAlive, ttl)
+	s.unknownGrants[i].used = true
+	if s.journaling {
+		s.journal[len(s.journal)-1].grant = s.unknownGrants[i]
+	}
+	if s.digesting {
+		s.digest.a ^= mix.Bits(uint64(2*i + 1))
+		s.digest.b ^= mix.Bits(uint64(2*i + 2))
+	}
 	return true
 }
 
-// MayGrant reports whether a timed-out grant request can have created lease id. Only requests sent by the time last
-// passed to SetGrantDeadline count.
-func (s *Store) MayGrant(id kv.LeaseID) bool {
+// UsedGrants returns how many timed-out grants have created a lease. One that left the ID to the store counts twice,
+// because it could have created any other lease instead.
+func (s *Store) UsedGrants() (n int) {
 	for _, grant := range s.unknownGrants {
-		if (grant.id == id || grant.id == 0) && grant.call <= s.grantDeadline {
-			return true
+		switch {
+		case grant.used && grant.id == 0:
+			n += 2
+		case grant.used:
+			n++
 		}
 	}
-	return false
+	return n
+}
+
+// observeAttach reports whether a key can be attached to lease id now.
+func (s *Store) observeAttach(id kv.LeaseID) bool {
+	if !s.observeAlive(id) {
+		return false
+	}
+	if l := s.leases[id]; len(l.keys) == 0 && l.ttl != 0 && s.findUnknownGrant(id) >= 0 {
+		s.setLease(l, leaseMaybeRegranted, l.ttl)
+	}
+	return true
 }
 
 // observeTTL reports whether lease id can have been granted with ttl, and if so records that TTL. Any TTL is possible
-// if none is known yet, or if the lease has no keys and a grant with an unknown outcome may have recreated it.
+// if none is known yet, or if a timed-out grant may have recreated the lease while it had no keys.
 func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
-	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.MayGrant(id) {
+	inDoubt := l.state == leaseMaybeRegranted
+	if l.ttl == 0 || l.ttl == ttl && inDoubt {
 		s.setLease(l, leaseAlive, ttl)
 	}
-	return l.ttl == ttl
+	return l.ttl == ttl || (len(l.keys) == 0 || inDoubt) && s.useUnknownGrant(id, ttl)
 }
 
 // observeGone reports whether a response may claim that lease id does not exist. It may if the lease is absent, or has
@@ -175,7 +220,7 @@ func (s *Store) observeGone(id kv.LeaseID) bool {
 // alive and has keys.
 func (s *Store) Expire(id kv.LeaseID) bool {
 	l := s.leases[id]
-	if l == nil || l.state != leaseAlive || len(l.keys) == 0 {
+	if l == nil || l.state == leaseAbsent || len(l.keys) == 0 {
 		return false
 	}
 	s.beginRequest()
@@ -314,7 +359,7 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 	}
 	listed := slices.Sorted(slices.Values(resp.Leases))
 	for _, id := range s.leaseIDs() {
-		if _, ok := slices.BinarySearch(listed, id); s.leases[id].state == leaseAlive && !ok && !s.observeGone(id) {
+		if _, ok := slices.BinarySearch(listed, id); s.leases[id].state != leaseAbsent && !ok && !s.observeGone(id) {
 			return false
 		}
 	}

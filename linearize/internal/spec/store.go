@@ -36,7 +36,7 @@ type Store struct {
 	// grantDeadline is a cutoff time. A timed-out lease grant can have taken effect only if it was sent by then.
 	grantDeadline int64
 	// unknownGrants holds the lease grant requests whose outcome the client never learned.
-	unknownGrants []unknownGrant
+	unknownGrants []*unknownGrant
 
 	// keepPast is set if earlier versions of keys are kept, for reads at explicit revisions.
 	keepPast bool
@@ -113,7 +113,7 @@ func (s *Store) Revision() kv.Revision { return s.revision }
 // Compacted returns the revision of the last compaction, or −1 if there was none.
 func (s *Store) Compacted() kv.Revision { return s.compacted }
 
-// Digest returns a hash of the keys and leases. It does not cover Revision and Compacted.
+// Digest returns a hash of the keys, leases and used timed-out grants. It does not cover Revision and Compacted.
 func (s *Store) Digest() Digest { return s.digest }
 
 // Lookup returns the state of a key. It may return nil if the key has never existed.
