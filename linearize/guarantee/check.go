@@ -22,7 +22,7 @@ const (
 	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
 	// Compaction guarantees that compacted revisions do not reappear, and members report equal hashes.
 	Compaction linearize.PropertyName = "Compaction"
-	// Durability guarantees that every acknowledged write is in the final log.
+	// Durability guarantees that every acknowledged write, lease grant, revoke and compaction is in the final log.
 	Durability linearize.PropertyName = "Durability"
 	// Honesty guarantees that a request that failed with a definite error had no effect.
 	Honesty linearize.PropertyName = "Honesty"

@@ -2,6 +2,7 @@ package guarantee
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -379,35 +380,139 @@ func TestWatchEndedByCompaction(t *testing.T) {
 	}
 }
 
-// A watch may miss the first of two changes of a key in one revision only if that revision was compacted.
-func TestWatchOfCompactedRevision(t *testing.T) {
-	txn := kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "k"}, kv.DeleteRangeRequest{Span: kv.Prefix("")}}}
-	applied := []linearize.AppliedEntry{
-		{Index: 1, Revision: 2, Op: -1, Request: txn, Changed: true},
-		{Index: 2, Revision: 2, Op: -1, Request: kv.CompactRequest{Revision: 2}},
+// watchResults reports whether Check, and an Incremental, accept w. If w is drained, the Incremental gets a progress
+// notification instead.
+func watchResults(applied []linearize.AppliedEntry, w Watch) (batch, incremental bool) {
+	inc := NewIncremental()
+	for _, a := range applied {
+		a.Op = int(a.Index)
+		inc.Call(a.Op, 0)
+		inc.Apply(&a)
 	}
-	put := kv.Event{KV: kv.KeyValue{Key: "k", CreateRevision: 2, ModRevision: 2, Version: 1}}
-	deletion := kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: "k", ModRevision: 2}}
+	inc.Watch(1, w)
+	for _, b := range w.Batches {
+		inc.Receive(1, &b)
+	}
+	if w.Drained {
+		inc.Receive(1, &Batch{Revision: inc.store.Revision(), Progress: true})
+	}
+	return linearize.FirstViolated(Check(&Record{Applied: applied, Watches: []Watch{w}})) == nil, inc.SuspectedViolation() == ""
+}
+
+// logOf returns the log of the requests, which names no operations.
+func logOf(requests ...kv.Request) (log []linearize.AppliedEntry) {
+	s := spec.New(spec.Options{})
+	for k, r := range requests {
+		before := s.Revision()
+		_ = s.ApplyLogged(r) // a log also has the requests that failed
+		log = append(log, linearize.AppliedEntry{
+			Index: uint64(k + 1), Revision: s.Revision(), Op: -1, Request: r, Changed: s.Revision() != before,
+		})
+	}
+	return log
+}
+
+// Of a revision that changes keys repeatedly, a watch gets all events or, if exactly that revision was compacted, the
+// last one of each key. This tries every subset of the events, with every filter and several kinds of responses.
+func TestWatchOfCompactedRevision(t *testing.T) {
+	deleteAll, put := kvtest.Delete("a", "\x00"), func(key string) kv.Request { return kvtest.Put(key, "") }
 	for _, test := range []struct {
-		applied []linearize.AppliedEntry
-		events  []kv.Event
-		want    linearize.PropertyResult
+		txn kv.TxnRequest
+		// kept has a bit for each event that a compaction keeps.
+		kept int
 	}{
-		{applied, []kv.Event{put, deletion}, linearize.Holds},
-		{applied, []kv.Event{deletion}, linearize.Holds},
-		{applied, []kv.Event{put}, linearize.Violated},
-		{applied[:1], []kv.Event{deletion}, linearize.Violated},
-		{[]linearize.AppliedEntry{
-			applied[0],
-			{Index: 2, Revision: 3, Op: -1, Request: kv.PutRequest{Key: "other"}, Changed: true},
-			{Index: 3, Revision: 3, Op: -1, Request: kv.CompactRequest{Revision: 3}},
-		}, []kv.Event{deletion}, linearize.Violated},
+		{kvtest.Txn(put("a"), deleteAll), 0b10},
+		{kvtest.Txn(deleteAll, put("a")), 0b10},
+		{kvtest.Txn(deleteAll, put("a"), deleteAll), 0b100},
+		{kvtest.Txn(put("0"), deleteAll, put("a"), put("b")), 0b1101},
+		{kvtest.Txn(put("a"), put("b"), deleteAll, put("1")), 0b11100},
 	} {
-		watch := Watch{Name: "w", Span: kv.Span{Key: "k"}, From: 2, Batches: []Batch{{Revision: 2, Events: test.events}}}
-		for _, p := range Check(&Record{Applied: test.applied, Watches: []Watch{watch}}) {
-			if p.Name == WatchIsComplete && p.Result != test.want {
-				t.Errorf("%v after %d entries: %v", test.events, len(test.applied), p)
+		for variant := range 3 * 4 * 2 {
+			filter, compactions := variant%3, [][]kv.Revision{nil, {3}, {3, 4}, {2, 4}}[variant/3%4]
+			requests := []kv.Request{put("a"), test.txn, put("z"), kvtest.Delete("z", "")}
+			for _, r := range compactions {
+				requests = append(requests, kv.CompactRequest{Revision: r})
 			}
+			applied := logOf(requests...)
+			w := Watch{Span: kv.Prefix(""), From: 3, PrevKV: true, NoPut: filter == 1, NoDelete: filter == 2, Drained: true}
+			log := newReplayedLog(applied, nil)
+			c := watchChecker{Watch: &w, replayedLog: log}
+			later := slices.Concat(c.matchingEvents(4), c.matchingEvents(5))
+			if variant >= 3*4 { // nothing follows
+				applied, later = slices.Delete(applied, 2, 4), nil
+			}
+			subset := func(bits int) (events []kv.Event) {
+				for i, e := range log.eventsOf(3) {
+					if bits>>i&1 == 1 && c.matches(&e) {
+						events = append(events, e)
+					}
+				}
+				return events
+			}
+			for bits := range 1 << len(log.eventsOf(3)) {
+				got := subset(bits)
+				want := reflect.DeepEqual(got, subset(-1)) ||
+					slices.Contains(compactions, 3) && reflect.DeepEqual(got, subset(test.kept))
+				all := slices.Concat(got, later)
+				var fragments []Batch
+				for i := range all {
+					fragments = append(fragments, Batch{Events: all[i : i+1], Fragment: i < len(all)-1})
+				}
+				for _, w.Batches = range [][]Batch{
+					{{Events: all}}, {{Events: got}, {Events: later}}, fragments,
+					{{Events: got}, {Revision: 3, Progress: true}, {Events: later}},
+				} {
+					if batch, incremental := watchResults(applied, w); batch != want || incremental != want {
+						t.Fatalf("%v, compacted at %v: Check accepts %v, Incremental %v, want %v:\n%+v",
+							test.txn, compactions, batch, incremental, want, w)
+					}
+				}
+			}
+		}
+	}
+}
+
+// Each acknowledged grant, revoke and compaction needs an entry of its own, although it need not create a revision.
+func TestDurabilityWithoutRevision(t *testing.T) {
+	type requests = []kv.Request
+	grant, revoke, compact := kv.LeaseGrantRequest{ID: 7, TTL: 5}, kv.LeaseRevokeRequest{ID: 7}, kv.CompactRequest{Revision: 1}
+	anyID, put := kv.LeaseGrantRequest{TTL: 5}, kvtest.Put("a", "")
+	granted := kvtest.Granted(1, 1, 2, 7, 5)
+	grantedAnyID := kvtest.Completed(1, 1, 2, anyID, granted.Response)
+	revoked := func(at kv.Revision) linearize.Operation {
+		return kvtest.Completed(1, 1, 2, revoke, kv.LeaseRevokeResponse{Header: kvtest.Header(at)})
+	}
+	compacted := kvtest.Completed(1, 1, 2, compact, kv.CompactResponse{Header: kvtest.Header(1)})
+	for name, test := range map[string]struct {
+		h   linearize.History
+		log requests
+		// ops has the operations of the first entries. The others name none.
+		ops  []int
+		want linearize.PropertyResult
+	}{
+		"all there":           {linearize.History{granted, revoked(1), compacted}, requests{grant, revoke, compact}, []int{0, 1, 2}, linearize.Holds},
+		"no operations named": {linearize.History{granted, revoked(1), compacted}, requests{grant, revoke, compact}, nil, linearize.Holds},
+		"ID chosen by member": {linearize.History{grantedAnyID}, requests{grant}, nil, linearize.Holds},
+		"ID only in response": {linearize.History{grantedAnyID}, requests{anyID}, []int{0}, linearize.Holds},
+		"TTL raised":          {linearize.History{granted}, requests{kv.LeaseGrantRequest{ID: 7, TTL: 6}}, []int{0}, linearize.Holds},
+		"ID reused":           {linearize.History{revoked(2), revoked(1)}, requests{grant, revoke, put, grant, revoke}, nil, linearize.Holds},
+		"keys revoked":        {linearize.History{revoked(3)}, requests{grant, kv.PutRequest{Key: "a", Lease: 7}, revoke}, nil, linearize.Holds},
+		"timed out":           {linearize.History{kvtest.Unknown(1, 1, grant)}, requests{put}, nil, linearize.NotChecked},
+		"grant lost":          {linearize.History{granted}, requests{put}, nil, linearize.Violated},
+		"revoke lost":         {linearize.History{granted, revoked(1)}, requests{grant}, []int{0}, linearize.Violated},
+		"compaction lost":     {linearize.History{compacted}, requests{put, kv.CompactRequest{Revision: 2}}, []int{-1, 0}, linearize.Violated},
+		"another ID":          {linearize.History{grantedAnyID}, requests{kv.LeaseGrantRequest{ID: 8}}, []int{0}, linearize.Violated},
+		"entry of another":    {linearize.History{granted, kvtest.Unknown(2, 1, grant)}, requests{grant}, []int{1}, linearize.Violated},
+		"one entry for two":   {linearize.History{granted, granted}, requests{grant}, nil, linearize.Violated},
+		"expired only later":  {linearize.History{revoked(1)}, requests{grant, put, revoke}, nil, linearize.Violated},
+		"revoked only once":   {linearize.History{revoked(1), revoked(1)}, requests{grant, revoke, put, grant, revoke}, nil, linearize.Violated},
+	} {
+		r := &Record{History: test.h, Applied: logOf(test.log...)}
+		for k, op := range test.ops {
+			r.Applied[k].Op = op
+		}
+		if p := checkDurability(r, newReplayedLog(r.Applied, nil)); p.Result != test.want {
+			t.Errorf("%s: %v, want %v", name, p, test.want)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -32,8 +31,6 @@ type Incremental struct {
 	baseRevision kv.Revision
 	// forgottenAt is the number of entries at which old versions of keys were last dropped.
 	forgottenAt int
-	// compactions lists the latest compactions in the log, oldest first.
-	compactions []compaction
 	// grants has the TTL of each lease that exists, or has ended within recent.
 	grants leaseGrants
 	// archive has the revisions before baseRevision, and staleArchives those that were compacted long ago, by member.
@@ -55,6 +52,7 @@ type Incremental struct {
 	// serializableReads holds the recent serializable reads of each member incarnation, sorted by revision.
 	serializableReads map[Process][]serializableRead
 
+	// watchLog has the events of the entries in recent, and the latest compactions.
 	watchLog    replayedLog
 	watches     map[int]*watchChecker
 	watchResult result
@@ -69,13 +67,6 @@ type recentEntry struct {
 	revision kv.Revision
 	// succeeded is set if the request was not refused.
 	succeeded bool
-}
-
-// compaction is a successful compaction up to revision. It is log entry number entry, and was applied while the store
-// was at storeRevision.
-type compaction struct {
-	entry                   int
-	storeRevision, revision kv.Revision
 }
 
 // position is a linearization point: 2k is log entry k, and 2k+1 is a read between entries k and k+1.
@@ -117,7 +108,7 @@ type serializableRead struct {
 // store to check a response against an earlier state.
 const minRecentEntries = 1024
 
-// maxCompactions bounds Incremental.compactions. A member that has missed more may serve any revision unnoticed.
+// maxCompactions is how many compactions are kept. A member that has missed more may serve any revision unnoticed.
 const maxCompactions = 1 << 14
 
 // NewIncremental returns a checker for a run that starts with an empty store. Set Log before using it.
@@ -170,9 +161,9 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 			a.Index, a.Revision, formatNewRevision(changed, inc.store.Revision()))
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		inc.watchLog.compactions = []appliedCompaction{{inc.entries, c.Revision}}
-		inc.compactions = append(inc.compactions, compaction{inc.entries, before, c.Revision})
-		inc.compactions = inc.compactions[max(0, len(inc.compactions)-maxCompactions):]
+		list := inc.watchLog.compactions
+		list = append(list, compaction{inc.entries - 1, before, c.Revision})
+		inc.watchLog.compactions = list[max(0, len(list)-maxCompactions):]
 	}
 	if changed {
 		inc.watchLog.events = append(inc.watchLog.events, inc.store.EventsSince(mark))
@@ -358,7 +349,7 @@ func (inc *Incremental) findPosition(callRecord *inFlightOp, o *linearize.Operat
 	if spec.IsLeaseRequest(o.Request) {
 		return inc.findLeasePosition(k, o)
 	}
-	compacted := inc.compactedBefore(func(c compaction) bool { return c.entry > k })
+	compacted := inc.watchLog.compactedBefore(func(c compaction) bool { return c.entry >= k })
 	if inc.store.MatchesAt(r, compacted, o.Request, o.Response) {
 		return position(2*k + 1)
 	}
@@ -387,14 +378,6 @@ func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at pos
 	}
 }
 
-// compactedBefore returns the revision of the last compaction for which isLater is false, or −1 if there is none.
-func (inc *Incremental) compactedBefore(isLater func(compaction) bool) kv.Revision {
-	if n := sort.Search(len(inc.compactions), func(i int) bool { return isLater(inc.compactions[i]) }); n > 0 {
-		return inc.compactions[n-1].revision
-	}
-	return -1
-}
-
 // entriesToReach returns how many of the retained log entries, inc.recent, must be applied for the store to reach
 // revision r.
 func (inc *Incremental) entriesToReach(r kv.Revision) int {
@@ -418,7 +401,7 @@ func (inc *Incremental) revisionAfter(k int) kv.Revision {
 // matchesStaleRead reports whether the serializable read o matches the store at the revision in its response header.
 func (inc *Incremental) matchesStaleRead(o *linearize.Operation) bool {
 	r := o.Response.At()
-	compacted := inc.compactedBefore(func(c compaction) bool { return c.storeRevision >= r })
+	compacted := inc.watchLog.compactedBefore(func(c compaction) bool { return c.storeRevision >= r })
 	return r >= 1 && r <= inc.store.Revision() && inc.store.MatchesAt(r, compacted, o.Request, o.Response)
 }
 

@@ -2,6 +2,7 @@ package guarantee
 
 import (
 	"fmt"
+	"sort"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -21,8 +22,8 @@ type replayedLog struct {
 	firstRevision kv.Revision
 	// events[i] holds the watch events of revision firstRevision+i.
 	events [][]kv.Event
-	// compactions lists the compactions that succeeded.
-	compactions []appliedCompaction
+	// compactions lists the compactions that succeeded, oldest first. Their revisions increase.
+	compactions []compaction
 	// effective lists the indices in replayedLog.applied of the entries that changed keys or leases, or compacted.
 	effective []int
 	mismatch  *result // the first entry that disagrees with the specification, or nil
@@ -32,10 +33,11 @@ type replayedLog struct {
 	poll    func()
 }
 
-// appliedCompaction is a successful compaction at revision. entry is its position in the applied log.
-type appliedCompaction struct {
-	entry    int
-	revision kv.Revision
+// compaction is a successful compaction up to revision, which was applied while the store was at storeRevision. entry
+// is its index in the applied log.
+type compaction struct {
+	entry                   int
+	storeRevision, revision kv.Revision
 }
 
 // newReplayedLog replays appliedLog on the reference store, and indexes its revisions, events and compactions. If poll
@@ -79,7 +81,7 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, prevRevision kv.Revisio
 		log.effective = append(log.effective, k)
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		log.compactions = append(log.compactions, appliedCompaction{k, c.Revision})
+		log.compactions = append(log.compactions, compaction{k, prevRevision, c.Revision})
 	}
 	if log.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
 		log.mismatch = &result{}
@@ -135,4 +137,12 @@ func (log *replayedLog) eventsOf(r kv.Revision) []kv.Event {
 		return nil
 	}
 	return log.events[r-log.firstRevision]
+}
+
+// compactedBefore returns the revision of the last compaction for which isLater is false, or −1 if there is none.
+func (log *replayedLog) compactedBefore(isLater func(compaction) bool) kv.Revision {
+	if n := sort.Search(len(log.compactions), func(i int) bool { return isLater(log.compactions[i]) }); n > 0 {
+		return log.compactions[n-1].revision
+	}
+	return -1
 }

@@ -1,6 +1,8 @@
 package guarantee
 
 import (
+	"slices"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -46,12 +48,14 @@ func checkCompaction(r *Record) linearize.Property {
 	return p.finish("")
 }
 
-// checkDurability checks that every acknowledged write is in the final log, at the acknowledged revision.
+// checkDurability checks that every acknowledged change is in the final log: a write of keys at the acknowledged
+// revision, and a grant, revoke or compaction in an entry of its own.
 func checkDurability(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: Durability}
+	unclaimed := log.revisionlessEntries()
 	for i := range r.History {
 		op := &r.History[i]
-		if op.Outcome != linearize.Completed || !kv.Wrote(op.Response) {
+		if op.Outcome != linearize.Completed || !kv.Wrote(op.Response) && revisionlessChange(op.Request) == nil {
 			continue
 		}
 		p.Checked++
@@ -59,6 +63,12 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 			continue
 		}
 		at := op.Response.At()
+		if !kv.Wrote(op.Response) {
+			if !unclaimed.claim(i, op) {
+				p.violatef([]int{i}, at, "%s was acknowledged, but is not in the log", r.History.Describe(i))
+			}
+			continue
+		}
 		if at < 2 || at > log.lastRevision() {
 			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
 				r.History.Describe(i), log.lastRevision())
@@ -75,6 +85,64 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 		return p.finish("")
 	}
 	return p.finish(log.missingInput())
+}
+
+// revisionlessChange returns r without its options if it is a grant, revoke or compaction, and otherwise nil.
+func revisionlessChange(r kv.Request) kv.Request {
+	switch r := r.(type) {
+	case kv.LeaseGrantRequest:
+		return kv.LeaseGrantRequest{ID: r.ID}
+	case kv.LeaseRevokeRequest:
+		return r
+	case kv.CompactRequest:
+		return kv.CompactRequest{Revision: r.Revision}
+	}
+	return nil
+}
+
+// entryKey is the operation of a log entry, or −1 if the log names none, and the entry's revisionlessChange.
+type entryKey struct {
+	op     int
+	change kv.Request
+}
+
+// entryIndex holds the store's revision after each grant, revoke and compaction in a log, in ascending order.
+type entryIndex map[entryKey][]kv.Revision
+
+// revisionlessEntries indexes the log's grants, revokes and compactions.
+func (log *replayedLog) revisionlessEntries() entryIndex {
+	index, revision := entryIndex{}, kv.Revision(1)
+	for k := range log.applied {
+		if revision < log.lastRevision() && log.entryOfRevision[revision-1] == k {
+			revision++
+		}
+		key := entryKey{max(-1, log.applied[k].Op), revisionlessChange(log.applied[k].Request)}
+		if key.change != nil {
+			index[key] = append(index[key], revision)
+		}
+	}
+	return index
+}
+
+// claim reports whether there is an entry for op, which is completed and has history index i. An entry that names no
+// operation counts only once, and not if it follows the revision in the response, like a later expiry of the lease.
+func (index entryIndex) claim(i int, op *linearize.Operation) bool {
+	requested := revisionlessChange(op.Request)
+	done := requested
+	if granted, ok := op.Response.(kv.LeaseGrantResponse); ok {
+		done = kv.LeaseGrantRequest{ID: granted.ID} // the member may have chosen the ID
+	}
+	if index[entryKey{i, requested}] != nil || index[entryKey{i, done}] != nil {
+		return true
+	}
+	for _, key := range []entryKey{{-1, done}, {-1, requested}} {
+		// Taking the latest leaves the earlier entries to the operations that can't have any other.
+		if n, _ := slices.BinarySearch(index[key], op.Response.At()+1); n > 0 {
+			index[key] = slices.Delete(index[key], n-1, n)
+			return true
+		}
+	}
+	return false
 }
 
 // checkHonesty checks that every request that the cluster reported as definitely failed left the store unchanged.

@@ -76,7 +76,8 @@ type watchChecker struct {
 	// next is the revision of the next expected event, and offset is that event's position within the revision.
 	next   kv.Revision
 	offset int
-	// wanted holds the matching events of revision next, while offset is not 0.
+	// wanted holds the matching events of revision next, while offset is not 0. If the watch has skipped some that a
+	// compaction has discarded, it holds only the others.
 	wanted []kv.Event
 	// progress is the revision of the last progress notification. deliveredThrough is the last revision that the
 	// client knows to be complete.
@@ -100,7 +101,7 @@ func (w *watchChecker) run() {
 			return
 		}
 	}
-	w.skipUnmatched(w.lastRevision())
+	w.skipComplete(w.lastRevision())
 	if w.Drained && w.next <= w.lastRevision() {
 		w.violatef(w.next, "watch %s never got revision %d, although it had time to catch up", w.Name, w.next)
 	}
@@ -122,11 +123,11 @@ func (w *watchChecker) checkStart() bool {
 // checkBatch checks the watch's next response b. It returns false after a violation, or if b cancels the watch.
 func (w *watchChecker) checkBatch(b *Batch) bool {
 	for n := range b.Events {
-		if !w.checkEvent(b, n) {
+		if !w.checkEvent(&b.Events[n]) {
 			return false
 		}
 	}
-	if w.offset > 0 && !b.Fragment {
+	if w.offset > 0 && !b.Fragment && !w.finishIfCompacted() {
 		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
 		return false
 	}
@@ -179,32 +180,62 @@ func (w *watchChecker) skipUnmatched(last kv.Revision) {
 	}
 }
 
-// lastChanges returns the last of each key's events. A compaction keeps only those of its own revision.
-func lastChanges(events []kv.Event) (kept []kv.Event) {
-	last := map[string]int{}
+// skipComplete is like skipUnmatched, but also passes a revision whose remaining events a compaction has discarded.
+// The watch may still get those, so call it only when its responses have left revision last behind.
+func (w *watchChecker) skipComplete(last kv.Revision) {
+	last = min(last, w.lastRevision())
+	for w.skipUnmatched(last); w.next <= last && w.finishIfCompacted(); {
+		w.skipUnmatched(last)
+	}
+}
+
+// finishIfCompacted finishes revision w.next if the watch has received just what a compaction has kept of it.
+func (w *watchChecker) finishIfCompacted() bool {
+	kept, ok := w.keptEvents()
+	if ok = ok && len(kept) == w.offset; ok {
+		w.finishRevision()
+	}
+	return ok
+}
+
+// finishRevision records that the watch has received all of revision w.next.
+func (w *watchChecker) finishRevision() {
+	w.next, w.offset, w.wanted, w.deliveredThrough = w.next+1, 0, nil, w.next
+}
+
+// keptEvents returns the matching events of revision w.next that survive a compaction at that revision: the last one of
+// each key. It returns false if there was no such compaction, or if the watch has already received other events. A
+// later compaction is no excuse, because it would have canceled the watch.
+func (w *watchChecker) keptEvents() (kept []kv.Event, ok bool) {
+	if w.compactedBefore(func(c compaction) bool { return c.revision > w.next }) != w.next {
+		return nil, false
+	}
+	events, last := w.allEvents(w.next), map[string]int{}
 	for i := range events {
 		last[events[i].KV.Key] = i
 	}
 	for i := range events {
-		if last[events[i].KV.Key] == i {
+		if last[events[i].KV.Key] == i && w.matches(&events[i]) {
 			kept = append(kept, events[i])
 		}
 	}
-	return kept
+	return kept, len(kept) >= w.offset && slices.EqualFunc(kept[:w.offset], w.wanted[:w.offset], sameChange)
 }
 
-// checkEvent reports whether event n of b is the next that the watch should receive, and records a violation if not.
-func (w *watchChecker) checkEvent(b *Batch, n int) bool {
-	w.skipUnmatched(w.lastRevision())
-	e := &b.Events[n]
+// sameChange reports whether two events are equal, apart from their previous key-value pairs.
+func sameChange(a, b kv.Event) bool { return a.Kind == b.Kind && a.KV == b.KV }
+
+// checkEvent reports whether e is the next event that the watch should receive, and records a violation if not.
+func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	r := e.KV.ModRevision
+	w.skipComplete(r - 1)
+	w.skipUnmatched(w.lastRevision())
 	if w.offset == 0 {
 		w.wanted = w.matchingEvents(w.next)
-		got := b.Events[n:min(n+max(1, len(w.wanted)), len(b.Events))]
-		isShort := len(got) < len(w.wanted) && !b.Fragment || got[len(got)-1].KV.ModRevision != r
-		// A later compaction can't have thinned r out for this watch: it would have canceled it.
-		if isShort && slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision == r }) {
-			w.wanted = slices.DeleteFunc(lastChanges(w.allEvents(r)), func(e kv.Event) bool { return !w.matches(&e) })
+	}
+	if len(w.wanted) > 0 && !sameChange(*e, w.wanted[w.offset]) {
+		if kept, ok := w.keptEvents(); ok && len(kept) > w.offset {
+			w.wanted = kept
 		}
 	}
 	wanted := w.wanted
@@ -222,7 +253,7 @@ func (w *watchChecker) checkEvent(b *Batch, n int) bool {
 		return false
 	}
 	want := wanted[w.offset]
-	if e.Kind != want.Kind || e.KV != want.KV {
+	if !sameChange(*e, want) {
 		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s",
 			w.Name, r, formatEvent(e), formatEvent(&want))
 		return false
@@ -233,7 +264,7 @@ func (w *watchChecker) checkEvent(b *Batch, n int) bool {
 	}
 	w.offset++
 	if w.offset == len(wanted) {
-		w.next, w.offset, w.wanted, w.deliveredThrough = w.next+1, 0, nil, r
+		w.finishRevision()
 	}
 	return true
 }
@@ -269,13 +300,13 @@ func (w *watchChecker) prevKVMatches(e, want *kv.Event) bool {
 
 // isCompacted reports whether revision r has been compacted.
 func (w *watchChecker) isCompacted(r kv.Revision) bool {
-	return slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision > r })
+	return len(w.compactions) > 0 && w.compactions[len(w.compactions)-1].revision > r
 }
 
 // checkProgress reports whether all events up to revision r were delivered before a progress notification for r, and
 // records a violation if not.
 func (w *watchChecker) checkProgress(r kv.Revision) bool {
-	w.skipUnmatched(min(r, w.lastRevision()))
+	w.skipComplete(r)
 	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
 	if w.next <= min(r, w.lastRevision()) {
 		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d",

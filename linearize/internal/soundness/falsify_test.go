@@ -249,11 +249,15 @@ func falsifyEntry(r *record, i int) (list []falsification) {
 	if k >= 0 {
 		add("entry's effect", guarantee.AppliedLog, func(r *record) { r.Applied[k].Changed = !r.Applied[k].Changed })
 	}
+	if k >= 0 && hasEffect(&r.History[i]) {
+		add(fmt.Sprintf("log truncated at %T", r.History[i].Request), guarantee.Durability, func(r *record) {
+			r.Applied = r.Applied[:k]
+		})
+	}
 	if k < 0 || !r.Applied[k].Changed || !kv.Wrote(r.History[i].Response) {
 		return list
 	}
 	add("entry's revision", guarantee.AppliedLog, func(r *record) { r.Applied[k].Revision++ })
-	add("log truncated", guarantee.Durability, func(r *record) { r.Applied = r.Applied[:k] })
 	add("entry lost", guarantee.Durability, func(r *record) { r.Applied = slices.Delete(r.Applied, k, k+1) })
 	add("entry replaced", guarantee.Durability, func(r *record) { r.Applied[k].Request = kv.PutRequest{Key: "?"} })
 	if put, ok := r.History[i].Request.(kv.PutRequest); ok && k == len(r.Applied)-1 {

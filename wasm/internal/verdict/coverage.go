@@ -32,7 +32,12 @@ func (c *coverage) add(op *record.Op) {
 	outOfRange := errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)
 	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (succeeded || outOfRange))
 	c.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
-	c.markExercised(guarantee.Durability, op.Return, succeeded && kv.Wrote(op.Response))
+	changed := kv.Wrote(op.Response)
+	switch op.Request.(type) {
+	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.CompactRequest:
+		changed = true
+	}
+	c.markExercised(guarantee.Durability, op.Return, succeeded && changed)
 }
 
 // markExercised records logicalTime as the first time that an operation tested the named guarantee. It does nothing if
