@@ -54,11 +54,11 @@ const settleCheckInterval = 50 * unit.Millisecond
 // data. Such a cluster may rightly stay leaderless, so waiting longer would prove nothing.
 const quorumTimeout = 5 * unit.Second
 
-// endMemberFaults repairs member h's disk and clock rate, and resumes or restarts h. If h can never start again, a new
+// endMemberFaults repairs member h's disk and clock, and resumes or restarts h. If h can never start again, a new
 // member replaces it.
 func (w *World) endMemberFaults(h *host) {
 	w.repairDisk(h)
-	h.clock.SetRate(w.now, 0)
+	h.clock.Repair(w.now)
 	switch {
 	case h.paused:
 		w.resumeMember(h)
@@ -160,8 +160,8 @@ func (w *World) whyNotSettled() string {
 		return "the configuration is still changing"
 	}
 	for i := range w.clients {
-		if c := &w.clients[i]; c.op >= 0 {
-			return fmt.Sprintf("client %s has no response", w.config.Clients[i].Name)
+		if c := &w.config.Clients[i]; w.clients[i].op >= 0 {
+			return fmt.Sprintf("client %s has no response, and its timeout of %v has not passed", c.Name, c.Timeout)
 		}
 	}
 	if pending := w.responses.pending; len(pending) > 0 {

@@ -21,6 +21,9 @@ func checkSilence(w *raftsim.World) error {
 	if c.Core != nil || w.Excuse() != "" || !faultsHaveEnded(c.Schedule, w.Now()) {
 		return nil
 	}
+	var silent []uint64
+	var longest unit.Time
+	watchers := w.Watchers()
 	for id := uint64(1); id <= uint64(w.Record().Streams().Len()); id++ {
 		s := w.Record().Stream(id)
 		// A client may take this long to process the responses that it has, before it grants the next.
@@ -30,22 +33,26 @@ func checkSilence(w *raftsim.World) error {
 			window = max(window, unit.Time(client.Watch.Window))
 		}
 		patience := window*client.Think.Max + 4*c.Network.Latency.Max
-		if s.Closed != 0 || patience > maxSilence || !isOwedEvents(w, &s) {
-			continue
+		if s.Closed == 0 && patience <= maxSilence && isOwedEvents(w, watchers, &s) {
+			silent, longest = append(silent, id), max(longest, patience)
 		}
-		seen := w.Record().Deliveries().Len()
-		isSilent := func(w *raftsim.World) bool {
-			for ; seen < w.Record().Deliveries().Len(); seen++ {
-				if d := w.Record().Deliveries().At(seen); d.Stream == id && len(d.Response.Events) > 0 {
-					return false
-				}
+	}
+	seen := w.Record().Deliveries().Len()
+	isAnySilent := func(w *raftsim.World) bool {
+		for ; seen < w.Record().Deliveries().Len(); seen++ {
+			if d := w.Record().Deliveries().At(seen); len(d.Response.Events) > 0 {
+				silent = slices.DeleteFunc(silent, func(id uint64) bool { return id == d.Stream })
 			}
-			return w.Record().Stream(id).Closed == 0 && w.Violation() == nil
 		}
-		if w.Clone().RunWhile(isSilent, patience+maxSilence) {
-			return fmt.Errorf("all faults have ended, but %s does not send its events to watch %s",
-				raft.Name(s.Member), s.Name)
+		for len(silent) > 0 && w.Record().Stream(silent[0]).Closed != 0 {
+			silent = silent[1:]
 		}
+		return len(silent) > 0 && w.Violation() == nil
+	}
+	if len(silent) > 0 && w.Clone().RunWhile(isAnySilent, longest+maxSilence) {
+		s := w.Record().Stream(silent[0])
+		return fmt.Errorf("all faults have ended, but %s does not send its events to watch %s",
+			raft.Name(s.Member), s.Name)
 	}
 	return nil
 }
@@ -63,8 +70,7 @@ func faultsHaveEnded(schedule []action.Scheduled, now unit.Time) bool {
 }
 
 // isOwedEvents reports whether the member of the open stream s has an event that the client has not received.
-func isOwedEvents(w *raftsim.World, s *record.WatchStream) bool {
-	watchers := w.Watchers()
+func isOwedEvents(w *raftsim.World, watchers []raftsim.WatcherView, s *record.WatchStream) bool {
 	i := slices.IndexFunc(watchers, func(x raftsim.WatcherView) bool { return x.Name == s.Name })
 	if i < 0 || watchers[i].Next == 0 || !w.IsResponsive(s.Member) {
 		return false

@@ -90,6 +90,7 @@ func (t Topic) labels() map[string]string {
 		for _, k := range trace.Kinds() {
 			labels[k.String()] = k.String()
 		}
+		delete(labels, trace.PropertyViolated.String()) // its absence is no gap
 	case Causes:
 		for _, cause := range trace.Causes()[1:] {
 			labels[cause.Name()] = cause.Describe("the member")

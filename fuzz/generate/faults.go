@@ -261,7 +261,11 @@ func randomClockFault(s *scheduleBuilder) action.Action {
 		return action.SetWallClock{Member: s.randomTarget(), By: s.rng.Millis("by", -5000, 5000)}
 	}
 	if s.rng.CoinFlip("jump") {
-		return action.ClockJump{Member: s.randomTarget(), By: s.rng.Millis("by", -500, 500)}
+		by := s.rng.Millis("by", -500, 500)
+		if s.rng("far", 8) == 7 {
+			by *= 500
+		}
+		return action.ClockJump{Member: s.randomTarget(), By: by}
 	}
 	return action.ClockRate{Member: s.randomTarget(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
 }

@@ -69,6 +69,9 @@ func (c *Clock) SetRate(now unit.Time, rate int64) {
 	c.reading, c.since, c.rate = c.RawReading(now), now, rate
 }
 
+// Repair makes the clock run at the right rate from now on, also if it stands still after a backward jump.
+func (c *Clock) Repair(now unit.Time) { c.reading, c.since, c.rate = unit.Time(c.Peek(now)), now, 0 }
+
 // Jump steps the clock by delta, which may be negative, at simulation time now.
 func (c *Clock) Jump(now, delta unit.Time) {
 	c.reading, c.since = c.RawReading(now)+delta, now
