@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"testing"
 
@@ -130,22 +129,15 @@ func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok boo
 // readRecords parses the named file, in which a worker process has written its results as JSON lines. It ignores an
 // incomplete last line, which a killed worker may leave.
 func readRecords(name string) (list []workerRecord, err error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = file.Close() }()
-	lines := json.NewDecoder(file)
-	for {
+	text, err := os.ReadFile(name)
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
 		var l workerRecord
-		if err := lines.Decode(&l); err != nil {
-			if err == io.EOF || err == io.ErrUnexpectedEOF { //nolint:errorlint // the decoder does not wrap them
-				return list, nil
-			}
+		if err := json.Unmarshal(line, &l); err != nil {
 			return list, err
 		}
 		list = append(list, l)
 	}
+	return list, err
 }
 
 // workerResults summarizes the runs of one child process.

@@ -117,19 +117,13 @@ func runAndCapture(cmd *exec.Cmd) ([]byte, error) {
 	return output.Bytes(), err
 }
 
-// makeTempDir creates a temporary directory. remove deletes it, ignoring errors.
-func makeTempDir() (dir string, remove func(), err error) {
-	dir, err = os.MkdirTemp("", "castaway-grade-")
-	return dir, func() { _ = os.RemoveAll(dir) }, err
-}
-
 // checkToolchain builds rafttest alone, so that no submission is blamed for a faulty setup.
 func checkToolchain(ctx context.Context) error {
-	dir, remove, err := makeTempDir()
+	dir, err := os.MkdirTemp("", "castaway-grade-")
 	if err != nil {
 		return err
 	}
-	defer remove()
+	defer func() { _ = os.RemoveAll(dir) }()
 	work, err := writeWorkspace(dir)
 	if err != nil {
 		return err

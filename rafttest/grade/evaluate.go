@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -86,12 +85,8 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
 	cmd.Env = []string{
-		"GOMAXPROCS=1",
-		"GOTRACEBACK=crash",
-		"PATH=" + os.Getenv("PATH"),
-		"HOME=" + temp,
-		"TMPDIR=" + temp,
-		"TMP=" + temp,
+		"GOMAXPROCS=1", "GOTRACEBACK=crash", "PATH=" + os.Getenv("PATH"),
+		"HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp,
 	}
 	output, failed := runAndCapture(cmd)
 	if cmd.Process == nil {
@@ -117,14 +112,9 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 // only the last test can have failed.
 func readResult(name string) (all trace.Result, err error) {
 	text, err := os.ReadFile(name)
-	if err != nil {
-		return all, err
-	}
-	for lines := json.NewDecoder(bytes.NewReader(text)); ; {
+	for line := range bytes.Lines(text) {
 		var r trace.Result
-		if err := lines.Decode(&r); err == io.EOF {
-			return all, nil
-		} else if err != nil {
+		if err := json.Unmarshal(line, &r); err != nil {
 			return all, err
 		}
 		all.Runs += r.Runs
@@ -132,6 +122,7 @@ func readResult(name string) (all trace.Result, err error) {
 		all.Warnings = append(all.Warnings, r.Warnings...)
 		all.Failure, all.SetupError, all.Untestable = r.Failure, r.SetupError, r.Untestable
 	}
+	return all, err
 }
 
 // passRow converts r, in which no run has failed, to a row of results.csv.

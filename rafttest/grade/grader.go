@@ -81,11 +81,11 @@ func (g *grader) printf(format string, args ...any) { _, _ = fmt.Fprintf(g.stdou
 // gradeOne tests a submission and records the result. total is the number of submissions, for the progress line.
 func (g *grader) gradeOne(ctx context.Context, s submission, total int) error {
 	began := time.Now()
-	dir, remove, err := makeTempDir()
+	dir, err := os.MkdirTemp("", "castaway-grade-")
 	if err != nil {
 		return err
 	}
-	defer remove()
+	defer func() { _ = os.RemoveAll(dir) }()
 	limited, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
 	o, err := g.evaluate(limited, s, dir)

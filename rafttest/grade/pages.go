@@ -14,15 +14,13 @@ import (
 
 // formatResultCounts formats the number of submissions with each result: "passed: 131, failed: 48, incomplete: 2".
 func formatResultCounts(rows []row) string {
+	counts := map[string]int{}
+	for _, r := range rows {
+		counts[r.Result]++
+	}
 	var parts []string
 	for _, result := range []string{resultPassed, resultFailed, resultIncomplete, resultUntestable} {
-		n := 0
-		for _, r := range rows {
-			if r.Result == result {
-				n++
-			}
-		}
-		if n > 0 {
+		if n := counts[result]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%s: %d", result, n))
 		}
 	}

@@ -45,16 +45,8 @@ var columns = []string{
 // fields returns r as a CSV record, in the order of columns.
 func (r *row) fields() []string {
 	return []string{
-		r.ID,
-		r.Result,
-		r.Property,
-		sanitizeCell(r.Mistake),
-		sanitizeCell(r.Sentence),
-		r.Seed,
-		r.Faults,
-		strconv.Itoa(r.Runs),
-		fmt.Sprintf("%.1f", r.Seconds), r.Page,
-		sanitizeCell(r.Remark),
+		r.ID, r.Result, r.Property, sanitizeCell(r.Mistake), sanitizeCell(r.Sentence), r.Seed, r.Faults,
+		strconv.Itoa(r.Runs), fmt.Sprintf("%.1f", r.Seconds), r.Page, sanitizeCell(r.Remark),
 	}
 }
 
@@ -111,11 +103,8 @@ func openTable(name string) (*table, error) {
 	if len(lines) > 0 && !slices.Equal(lines[0], columns) {
 		return nil, fmt.Errorf("%s has unexpected columns: choose another directory with -out", name)
 	}
-	for i, line := range lines {
-		if i == 0 {
-			continue
-		}
-		r, err := parseRow(line)
+	for i := 1; i < len(lines); i++ {
+		r, err := parseRow(lines[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: row %d: %w", name, i+1, err)
 		}
@@ -143,16 +132,9 @@ func (t *table) add(r row) error {
 	return t.write(r.fields())
 }
 
-// write appends one CSV record with a single write.
+// write appends one CSV record.
 func (t *table) write(fields []string) error {
-	var line bytes.Buffer
-	w := csv.NewWriter(&line)
-	if err := w.Write(fields); err != nil {
-		return err
-	}
-	w.Flush()
-	_, err := t.file.Write(line.Bytes())
-	return err
+	return csv.NewWriter(t.file).WriteAll([][]string{fields})
 }
 
 // close closes results.csv.
