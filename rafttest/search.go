@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -25,6 +26,9 @@ import (
 // seedsPerWorker is the number of seeds that one child process runs. It is small because goroutines leaked by the Raft
 // under test accumulate in the process.
 const seedsPerWorker = 20
+
+// maxStalledReruns ends shrinking, because recognizing a busy loop takes many seconds each time.
+const maxStalledReruns = 3
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -47,6 +51,10 @@ type seedSearch struct {
 	program string
 	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
 	untestable string
+	// stalledReruns counts the reruns in which virtual time has stalled.
+	stalledReruns int
+	// lastProgress is when the search began, or last logged its progress.
+	lastProgress time.Time
 }
 
 // newSeedSearch prepares a search for a failing seed among the seeds that s selects.
@@ -54,6 +62,7 @@ func newSeedSearch(t *testing.T, s settings) *seedSearch {
 	t.Helper()
 	search := &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
 	search.program, search.coverage.Unexplored = rebuild(t)
+	search.lastProgress = time.Now()
 	return search
 }
 
@@ -146,6 +155,7 @@ func (s *seedSearch) conclude() *trace.Run {
 
 // spawnWorker runs a task in a child process and returns its results.
 func (s *seedSearch) spawnWorker(t workerTask) workerResults {
+	s.logProgress()
 	t.Test, t.Members, t.NoCrashes = s.t.Name(), s.settings.members, s.settings.noCrashes
 	t.ResultFile = filepath.Join(s.dir, fmt.Sprint(s.fileCount.Add(1)))
 	text, err := json.Marshal(t)
@@ -166,12 +176,25 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	return collectResults(t, lines, output.Bytes())
 }
 
+// logProgress shows with -v, at most every ten seconds, that the search continues.
+func (s *seedSearch) logProgress() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if testing.Verbose() && time.Since(s.lastProgress) > 10*time.Second {
+		logf(s.t, "Searching. Runs so far: %d.", s.runs)
+		s.lastProgress = time.Now()
+	}
+}
+
 // shrink repeats failedRun with fewer and fewer faults, and returns the smallest run with the same finding. That run
 // has happened twice with exactly the faults that it lists, or else it is failedRun, marked as unrepeatable.
 func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 	best := s.repeat(failedRun)
 	if best != nil {
 		fails := func(list []faults.Fault) bool {
+			if s.stalledReruns >= maxStalledReruns {
+				return false
+			}
 			run := s.rerun(failedRun, list)
 			same := run != nil && sameFinding(best, run)
 			if same {
@@ -189,7 +212,9 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		failedRun.Unrepeatable = true
 		return failedRun
 	}
-	check.ExplainByFaults(best, s.injectedFaults(best))
+	if s.stalledReruns < maxStalledReruns { // otherwise it may not need its faults
+		check.ExplainByFaults(best, s.injectedFaults(best))
+	}
 	return best
 }
 
@@ -222,6 +247,9 @@ func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
 		Stream: run.Hash == "", Pauses: true,
 	})
+	if r.stall != "" {
+		s.stalledReruns++
+	}
 	if len(r.failures) == 0 {
 		return nil
 	}

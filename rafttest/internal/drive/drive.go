@@ -86,6 +86,9 @@ func Start[S, M, R any](
 	return d
 }
 
+// maxReadies limits one step, because HasReady may never become false. The rest waits for the next step.
+const maxReadies = 8
+
 // step calls f, and processes the core's output. It returns the first response to request instead of sending it.
 func (d *Driver[M, R]) step(request any, f func()) (response *M) {
 	d.lock <- struct{}{}
@@ -94,7 +97,8 @@ func (d *Driver[M, R]) step(request any, f func()) (response *M) {
 		return nil
 	}
 	d.proposed = nil
-	for f(); d.core.HasReady(); {
+	f()
+	for i := 0; i < maxReadies && d.core.HasReady(); i++ {
 		ready := d.core.Ready()
 		d.core.Advance(ready)
 		v := reflect.ValueOf(ready)
