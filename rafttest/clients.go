@@ -91,10 +91,8 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 // then only reads. rng returns numbers in [0, 1).
 func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *clients.Operation {
 	o := &clients.Operation{
-		Client: client.node.id - len(c.members),
-		Member: -1,
-		Call:   c.now(),
-		Key:    clientKeys[int(rng()*float64(len(clientKeys)))],
+		Client: client.node.id - len(c.members), Member: -1, Call: c.now(),
+		Key: clientKeys[int(rng()*float64(len(clientKeys)))],
 	}
 	write := rng() < 0.55
 	if c.recovery.start > 0 {
@@ -134,12 +132,8 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	}
 	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version,
 		o.Response.VersionMismatch))
-	c.record(trace.Event{
-		Kind:   trace.ClientResponse,
-		Member: o.Member,
-		Peer:   -1,
-		Text:   fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult()),
-	})
+	text := fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult())
+	c.note(trace.ClientResponse, o.Member, text, trace.Event{})
 	c.leaderSeen() // in case no message can be read
 	for _, m := range c.members {
 		c.countSnapshot(m)
@@ -223,9 +217,7 @@ func (c *cluster) explainStuckClient(f *trace.Finding, stuckCall *rpcCall, arriv
 	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
 		name, (c.now() - c.recovery.start).Seconds())
 	f.Steps = []trace.Step{{
-		At:     arrivalTime,
-		Member: stuckCall.to,
-		Kind:   trace.ClientRequest,
+		At: arrivalTime, Member: stuckCall.to, Kind: trace.ClientRequest,
 		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
 			name, stuckCall.receiverTerm, stuckCall.operation),
 	}}

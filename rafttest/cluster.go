@@ -73,6 +73,8 @@ type cluster struct {
 	// armedFaults holds the faults whose start time has passed, but which still wait for the Raft event that triggers
 	// them, such as a vote.
 	armedFaults []faults.Fault
+	// lateReplies holds the functions that deliver delayed replies, by the event after which they arrive early.
+	lateReplies map[triggerEvent][]func()
 	// lastCampaign is when a member last became a candidate.
 	lastCampaign time.Duration
 	// lastSaveSender is the sender of the last request that guessElection has seen.
@@ -108,6 +110,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		checker:       check.New(plan.Members),
 		wake:          make(chan struct{}, 1),
 		pauseEnds:     map[time.Duration]trace.Step{},
+		lateReplies:   map[triggerEvent][]func(){},
 		appliedHashes: map[int]uint64{},
 	}
 	c.network.seedHash.Word(seed)

@@ -66,6 +66,11 @@ func (c *cluster) electionTimeout() time.Duration {
 
 // fireTrigger injects the faults that are waiting for this kind of protocol event, such as a granted vote.
 func (c *cluster) fireTrigger(event triggerEvent) {
+	key := triggerEvent{event.kind, event.member, -1}
+	for _, arrive := range c.lateReplies[key] {
+		c.after(1, arrive)
+	}
+	delete(c.lateReplies, key)
 	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
 		if f.When != event.kind {
 			return false
@@ -103,26 +108,15 @@ func (c *cluster) observeRequest(call *rpcCall) {
 	}
 	switch r.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{
-			Kind:   trace.BecameCandidate,
-			Member: call.from,
-			Peer:   -1,
-			Term:   r.Term,
-			Text:   fmt.Sprintf("becomes a candidate in term %d", r.Term),
-		})
+		c.note(trace.BecameCandidate, call.from, fmt.Sprintf("becomes a candidate in term %d", r.Term),
+			trace.Event{Term: r.Term})
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
 	case trace.AppendEntries, trace.Heartbeat, trace.InstallSnapshot:
 		if r.Term < c.checker.Term(call.from) {
 			return
 		}
-		c.record(trace.Event{
-			Kind:   trace.BecameLeader,
-			Member: call.from,
-			Peer:   -1,
-			Term:   r.Term,
-			Text:   fmt.Sprintf("leads term %d", r.Term),
-		})
+		c.note(trace.BecameLeader, call.from, fmt.Sprintf("leads term %d", r.Term), trace.Event{Term: r.Term})
 		c.leaderSeen()
 		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
 	case trace.OtherRPC:
@@ -142,15 +136,15 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	switch call.request.Class {
 	case trace.RequestVote:
 		c.record(trace.Event{
-			Kind:   trace.Voted,
-			Member: call.to,
-			Peer:   call.from,
-			Term:   call.request.Term,
-			Text:   fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term),
+			Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term,
+			Text: fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term),
 		})
 		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
 	case trace.AppendEntries:
 		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
+		if c.checker.HasOverwritten(call.to) {
+			c.fireTrigger(triggerEvent{faults.OnOverwrite, call.to, call.from})
+		}
 	case trace.Heartbeat, trace.InstallSnapshot, trace.OtherRPC:
 	}
 }
@@ -168,7 +162,7 @@ func (c *cluster) guessElection(call *rpcCall) {
 
 // inject starts fault f and schedules its end. The triggering event determines which members f affects.
 func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
-	if c.recovery.start > 0 {
+	if c.recovery.start > 0 || f.Action == faults.Burst && len(c.clients) > 0 { // a service proposes by itself
 		return
 	}
 	if c.noCrashes && (f.Action == faults.Crash || f.Action == faults.CrashAll) {
@@ -193,6 +187,10 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 				c.after(startDelay(i), func() { c.boot(c.members[id]) })
 			}
 		}
+	case faults.Burst:
+		for i := range int(f.Strength) {
+			c.after(startDelay(i)/4, func() { c.propose(c.members[targets[0]]) })
+		}
 	default:
 		c.network.activeFaults = append(c.network.activeFaults, a)
 		for _, m := range c.members {
@@ -207,13 +205,7 @@ func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	}
 	c.after(c.electionTimeouts(f.For), func() {
 		if c.recovery.start == 0 {
-			c.record(trace.Event{
-				Kind:   trace.FaultEnded,
-				Member: targets[0],
-				Peer:   -1,
-				RPC:    f.Number,
-				Text:   "ends: " + recorded.Text,
-			})
+			c.note(trace.FaultEnded, targets[0], "ends: "+recorded.Text, trace.Event{RPC: f.Number})
 			end()
 		}
 	})
@@ -253,32 +245,22 @@ func (a *activeFault) String() string {
 	if len(a.members) == 2 {
 		who, is = fmt.Sprintf("members %d and %d", a.members[0], a.members[1]), " are"
 	}
-	switch a.Action {
-	case faults.Isolate:
-		return who + is + " isolated"
-	case faults.IsolateOutbound:
-		return "a one-way partition blocks messages from " + who
-	case faults.IsolateInbound:
-		return "a one-way partition blocks messages to " + who
-	case faults.IsolateExceptOne:
-		return fmt.Sprintf("member %d is partitioned from all but member %d", a.members[0], a.members[1])
-	case faults.Crash:
-		return who + is + " down"
-	case faults.CrashAll:
-		return "all members are down"
-	case faults.DelayRequests:
-		return "requests are delayed"
-	case faults.DelayReplies:
-		return "replies are delayed"
-	case faults.DelayVoteRequests:
-		return "vote requests are delayed"
-	case faults.Drop:
-		return fmt.Sprintf("%d%% of messages are dropped", int(a.dropRate()*100))
-	case faults.Duplicate:
-		return "requests are duplicated"
-	default:
-		panic(fmt.Sprintf("rafttest: unknown action %d", a.Action))
-	}
+	last := a.members[len(a.members)-1]
+	return map[faults.Action]string{
+		faults.Isolate:           who + is + " isolated",
+		faults.IsolateOutbound:   "a one-way partition blocks messages from " + who,
+		faults.IsolateInbound:    "a one-way partition blocks messages to " + who,
+		faults.IsolateExceptOne:  fmt.Sprintf("member %d is partitioned from all but member %d", a.members[0], last),
+		faults.Crash:             who + is + " down",
+		faults.CrashAll:          "all members are down",
+		faults.DelayRequests:     "requests are delayed",
+		faults.DelayReplies:      "replies are delayed",
+		faults.DelayVoteRequests: "vote requests are delayed",
+		faults.Drop:              fmt.Sprintf("%d%% of messages are dropped", int(a.dropRate()*100)),
+		faults.Duplicate:         "requests are duplicated",
+		faults.Favor:             "vote requests are dropped, except those of " + who,
+		faults.Burst:             fmt.Sprintf("%s gets a burst of commands (%.0f)", who, a.Strength),
+	}[a.Action]
 }
 
 // dropRate returns the probability with which a Drop fault loses each message.
@@ -326,6 +308,8 @@ func (c *cluster) route(call *rpcCall, isReply bool, rng func() float64) (delay 
 			if rng() < 0.7 {
 				delay += time.Duration(rng() * a.Strength * float64(c.electionTimeout()))
 			}
+		case a.Action == faults.Favor && vote && !a.isolates(call.from):
+			dropped = true
 		case a.Action == faults.Drop:
 			dropped = dropped || rng() < a.dropRate()
 		}

@@ -107,14 +107,8 @@ func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 
 // entryApplied records and checks that n has applied command at index. hash covers all commands up to index.
 func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) {
-	c.record(trace.Event{
-		Kind:    trace.Applied,
-		Member:  n.id,
-		Peer:    -1,
-		Index:   index,
-		Command: command,
-		Text:    fmt.Sprintf("applies entry %d: “%s”", index, command),
-	})
+	c.note(trace.Applied, n.id, fmt.Sprintf("applies entry %d: “%s”", index, command),
+		trace.Event{Index: index, Command: command})
 	c.checker.Applied(n.id, index, command)
 	if _, ok := c.appliedHashes[index]; !ok {
 		c.appliedHashes[index] = hash
@@ -127,25 +121,15 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
 	c.countSnapshot(c.members[n.id])
-	c.record(trace.Event{
-		Kind:   trace.SnapshotTaken,
-		Member: n.id,
-		Peer:   -1,
-		Index:  index,
-		Text:   fmt.Sprintf("takes a snapshot of entries up to %d", index),
-	})
+	c.note(trace.SnapshotTaken, n.id, fmt.Sprintf("takes a snapshot of entries up to %d", index),
+		trace.Event{Index: index})
 }
 
 // snapshotApplied records and checks that n has installed a snapshot ending at index. hash is the snapshot's hash of
 // all commands up to index.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
-	c.record(trace.Event{
-		Kind:   trace.SnapshotApplied,
-		Member: n.id,
-		Peer:   -1,
-		Index:  index,
-		Text:   fmt.Sprintf("applies a snapshot of entries up to %d", index),
-	})
+	c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
+		trace.Event{Index: index})
 	c.checker.SnapshotApplied(n.id, index)
 	if index > n.restoredIndex { // some Rafts apply their own snapshot after a restart
 		c.coverage.SnapshotsInstalled++

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -225,7 +226,7 @@ func (c *cluster) sendReply(h handledCall) {
 		return
 	}
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
-	c.after(delay, func() {
+	arrive := sync.OnceFunc(func() {
 		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
 			c.recordMessage(call, trace.ReplyLost)
 			c.failCall(call)
@@ -235,6 +236,14 @@ func (c *cluster) sendReply(h handledCall) {
 		c.checker.ReplyArrived(call.from, call.to, &call.request, &reply)
 		call.result <- rpcResult{h.reply, true}
 	})
+	c.after(delay, arrive)
+	if delay > c.electionTimeout() { // a late reply does the most harm when its receiver is in the same role again
+		again := triggerEvent{faults.OnElected, call.from, -1}
+		if call.request.Class == trace.RequestVote {
+			again.kind = faults.OnCampaign
+		}
+		c.lateReplies[again] = append(c.lateReplies[again], arrive)
+	}
 }
 
 // abortUnreachableCalls fails the calls that n is handling, if n has crashed or is partitioned from the caller.

@@ -40,6 +40,12 @@ func (c *cluster) record(e trace.Event) {
 	c.recorder.addEvent(recordedEvent{Event: e})
 }
 
+// note records an event that involves no second member. The other fields of the event are those of e.
+func (c *cluster) note(kind trace.Kind, member int, text string, e trace.Event) {
+	e.Kind, e.Member, e.Peer, e.Text = kind, member, -1, text
+	c.record(e)
+}
+
 // addEvent appends an event to the trace.
 func (s *recorder) addEvent(t recordedEvent) {
 	s.events = append(s.events, t)
@@ -79,10 +85,8 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 	if node.crashed {
 		return
 	}
-	c.record(trace.Event{
-		Kind: trace.Proposed, Member: node.id, Peer: -1, Term: term, Index: index, Command: fmt.Sprint(command),
-		Text: fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
-	})
+	c.note(trace.Proposed, node.id, fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
+		trace.Event{Term: term, Index: index, Command: fmt.Sprint(command)})
 	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
 	c.leaderSeen()
 	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
@@ -91,12 +95,8 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 // buildTrace returns the trace of the finished run.
 func (c *cluster) buildTrace() *trace.Run {
 	run := &trace.Run{
-		Seed:    c.seed,
-		Members: len(c.members),
-		Length:  c.now(),
-		Hash:    fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)),
-		Faults:  c.recorder.faults,
-		Finding: c.recorder.finding,
+		Seed: c.seed, Members: len(c.members), Length: c.now(), Faults: c.recorder.faults, Finding: c.recorder.finding,
+		Hash: fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1)),
 	}
 	if run.Finding == nil && c.recorder.stream != nil {
 		return run // a worker does not report its events, and formatting them is expensive

@@ -151,28 +151,34 @@ func (c *cluster) proposeCommands() {
 	rng := c.network.newRNG(link{from: -1, to: -1})
 	everywhere := c.recovery.start > 0 || rng() < 0.2
 	for _, m := range c.members {
-		if m.raft == nil || !everywhere && !c.checker.IsLeader(m.id) {
-			continue
+		if everywhere || c.checker.IsLeader(m.id) {
+			c.propose(m)
 		}
-		c.lastCommand++
-		command, raft := c.lastCommand, m.raft
-		node := m.node
-		go func() {
-			node.goroutines.Enter()
-			index, term, ok, began := -1, 0, true, c.now()
-			if testedPart > trace.Elections {
-				index, term, ok = raft.Propose(command)
-			}
-			if ok && index < 0 {
-				if term, ok = raft.State(); ok {
-					c.post(m.id, func() { c.leadershipClaimed(node, term) })
-				}
-			} else if ok && (c.now() == began || !isAdapter(raft)) {
-				c.post(m.id, func() { c.proposalAccepted(node, index, term, command) })
-			}
-		}()
 	}
 	c.after(time.Duration((0.1+0.5*rng())*float64(c.electionTimeout())), c.proposeCommands)
+}
+
+// propose proposes the next command to m, unless m is down.
+func (c *cluster) propose(m *member) {
+	if m.raft == nil {
+		return
+	}
+	c.lastCommand++
+	command, raft, node := c.lastCommand, m.raft, m.node
+	go func() {
+		node.goroutines.Enter()
+		index, term, ok, began := -1, 0, true, c.now()
+		if testedPart > trace.Elections {
+			index, term, ok = raft.Propose(command)
+		}
+		if ok && index < 0 {
+			if term, ok = raft.State(); ok {
+				c.post(m.id, func() { c.leadershipClaimed(node, term) })
+			}
+		} else if ok && (c.now() == began || !isAdapter(raft)) {
+			c.post(m.id, func() { c.proposalAccepted(node, index, term, command) })
+		}
+	}()
 }
 
 // leadershipClaimed handles a member that claims to lead term but assigns no index to commands. A Raft behaves like
@@ -280,10 +286,8 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 	case pending != nil:
 		f.Summary = fmt.Sprintf("Member %d has stopped replying.", pending.to)
 		f.Steps = []trace.Step{{
-			At:     at,
-			Member: pending.to,
-			Kind:   trace.RequestArrived,
-			Text:   fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
+			At: at, Member: pending.to, Kind: trace.RequestArrived,
+			Text: fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
 		}}
 		if c.members[pending.to].node.appliesInFlight.Load() > 0 {
 			check.BlockedByApply.Explain(f)

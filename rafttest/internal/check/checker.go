@@ -143,13 +143,9 @@ func New(members int) *Checker {
 		proposals: map[string]*proposal{}, assigned: map[position]*proposal{},
 	}
 	for id := range members {
-		m := &memberModel{
-			id:              id,
-			votes:           map[int]vote{},
-			pendingRequests: map[*message.Message]time.Duration{},
-			log:             newLog(),
-		}
-		c.members = append(c.members, m)
+		c.members = append(c.members, &memberModel{
+			id: id, votes: map[int]vote{}, pendingRequests: map[*message.Message]time.Duration{}, log: newLog(),
+		})
 	}
 	return c
 }
@@ -188,6 +184,9 @@ func (c *Checker) Elections() int { return len(c.leaders) }
 
 // IsLeader reports whether member id acts as the leader of its current term.
 func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
+
+// HasOverwritten reports whether member id has just replaced entries that it wrote as leader.
+func (c *Checker) HasOverwritten(id int) bool { return c.members[id].log.overwritten == c.now }
 
 // Restarted records the restart of member id. If hasSnapshot is set, its state machine resumes after snapshotIndex.
 func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {

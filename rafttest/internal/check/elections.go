@@ -61,6 +61,10 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 		switch l := &m.log; {
 		case m.restart.at > had.At && c.HasDeviation(LogNotSaved):
 			c.deviate(LogNotSaved, missing, "A member has forgotten entries.", had, m.restartStep(), vote)
+		case m.lastApply.kind == trace.SnapshotApplied && m.lastApply.at > had.At && l.snapshotIndex < l.last &&
+			r.Index >= l.snapshotIndex && !c.HasDeviation(LogsNotCompared): // right if the log ends with the snapshot
+			c.deviate(EntriesLost, missing, "A member has lost entries of its log.",
+				had, m.lastApply.step("applies a snapshot that ends before that entry"), vote)
 		case l.shortAppend.at > had.At && l.shortAppendEnd < missing.entries.from && r.Index < l.last &&
 			!c.HasDeviation(LogsNotCompared): // the vote is right if the log ends where that request did
 			c.deviate(TruncateAlways, missing, "A member has deleted entries without a conflict.",

@@ -13,6 +13,8 @@ type logModel struct {
 	discardedLast int
 	// writeCount counts the entries ever added to the log, to detect whether a request has changed it.
 	writeCount int
+	// overwritten is when an entry that the member wrote as leader was last replaced.
+	overwritten event
 	// shortAppend is when the member last accepted an AppendEntries that ended before the end of its log.
 	shortAppend event
 	// shortAppendEnd is the last index of the latest AppendEntries that ended before the end of the member's log. A
@@ -49,6 +51,9 @@ func (l *logModel) set(index int, e logEntry) {
 			return
 		}
 		l.truncate(index)
+		if old.writtenAsLeader {
+			l.overwritten = e.event
+		}
 	}
 	l.writeCount++
 	l.entries[index] = e

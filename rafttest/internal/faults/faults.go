@@ -14,7 +14,7 @@ type Fault struct {
 	Target Target
 	// For is the fault's duration, in election timeouts.
 	For float64
-	// Strength scales the drop rate or the maximum delay of messages.
+	// Strength scales the drop rate or the maximum delay of messages, unless the action gives it another meaning.
 	Strength float64
 }
 
@@ -38,6 +38,8 @@ const (
 	OnApply
 	// OnSnapshot triggers a fault when a member has handled a snapshot from a leader.
 	OnSnapshot
+	// OnOverwrite triggers a fault when a former leader has replaced its own entries by those of its successor.
+	OnOverwrite
 	// OnDeviation triggers a fault Fault.After election timeouts after a member first deviates from Figure 2.
 	OnDeviation
 )
@@ -59,7 +61,7 @@ const (
 	// CrashAll stops all members.
 	CrashAll
 	// DelayRequests, DelayReplies and DelayVoteRequests each delay one kind of message throughout the network. They
-	// ignore Fault.Target.
+	// ignore Fault.Target. A long delay of a reply ends early if its receiver campaigns or leads again.
 	DelayRequests
 	DelayReplies
 	DelayVoteRequests
@@ -67,6 +69,10 @@ const (
 	Drop
 	// Duplicate makes the network deliver some requests a second time, later.
 	Duplicate
+	// Favor drops the vote requests of all but the affected members, so that one of these is elected if it can be.
+	Favor
+	// Burst proposes Fault.Strength commands to a member in quick succession.
+	Burst
 	// Snapshots makes state machines take a snapshot every Fault.Strength entries. It and the actions below are
 	// settings for a whole run. They count as faults so that minimizing a failing run can remove them.
 	Snapshots

@@ -46,7 +46,7 @@ func TestGenerateCoversAllKinds(t *testing.T) {
 			t.Errorf("action %d never occurs", a)
 		}
 	}
-	for m := Immediately; m <= OnApply; m++ {
+	for m := Immediately; m <= OnOverwrite; m++ {
 		if !triggers[m] {
 			t.Errorf("trigger %d never occurs", m)
 		}

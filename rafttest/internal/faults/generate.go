@@ -27,7 +27,7 @@ func Generate(seed uint64, members int) Plan {
 			p.Members = 5
 		}
 	}
-	if every := 1 + r.IntN(8); r.oneIn(2) {
+	if every := 1 + r.IntN(8); r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
 	}
 	if r.oneIn(4) {
@@ -37,7 +37,7 @@ func Generate(seed uint64, members int) Plan {
 		p.Faults = append(p.Faults, Fault{Action: StopLeader}, Fault{Action: ReplayStale})
 	}
 	count := 1 + r.IntN(2)
-	if generate, ok := sequences[BaseSeed(seed)%16]; ok {
+	if generate, ok := sequences[BaseSeed(seed)%32]; ok {
 		p.Members, p.Faults, count = cmp.Or(members, 3), append(p.Faults, generate(r)...), 0
 	}
 	for range count {
@@ -100,9 +100,6 @@ var strategies = []struct {
 	{returningLeaders, true},
 }
 
-// sequences lists, by the seed modulo 16, generators for three members whose faults other faults would disturb.
-var sequences = map[uint64]func(*rng) []Fault{7: twoWinners, 15: lateVotes}
-
 // rng adds helpers to a seeded random source.
 type rng struct{ *rand.Rand }
 
@@ -142,44 +139,13 @@ func crashAfterAck(r *rng) []Fault {
 	for at := r.Float64(); at < PhaseLength; at += 0.8 + 2*r.Float64() {
 		list = append(list,
 			Fault{
-				After:  at,
-				When:   pick(r, Immediately, Immediately, OnAppend, OnApply),
-				Action: pick(r, Isolate, Crash),
-				Target: Self,
-				For:    1 + 2*r.Float64(),
+				After: at, When: pick(r, Immediately, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash),
+				For: 1 + 2*r.Float64(),
 			},
 			Fault{
-				After:  at + 0.01,
-				When:   pick(r, OnVote, OnVote, OnVote, OnAppend),
-				Action: Crash,
-				Target: Self,
-				For:    r.skewedBetween(0.01, 0.2),
+				After: at + 0.01, When: pick(r, OnVote, OnVote, OnVote, OnAppend), Action: Crash,
+				For: r.skewedBetween(0.01, 0.2),
 			})
-	}
-	return list
-}
-
-// twoWinners generates faults that hide an election from one of three members, and restart the voter. If that has
-// lost its vote, it elects the third member in the same term.
-func twoWinners(r *rng) (list []Fault) {
-	for at := r.Float64(); at < PhaseLength-1; at += 4 + r.Float64() {
-		list = append(list,
-			Fault{After: at, Action: CrashAll, For: 0.05},
-			Fault{After: at, When: OnCampaign, Action: IsolateExceptOne, For: 0.3},
-			Fault{After: at, When: OnVote, Action: Crash, For: 0.02},
-			Fault{After: at, When: OnElected, Action: Isolate, For: 2})
-	}
-	return list
-}
-
-// lateVotes generates faults that delay a candidate's votes until its next election, which nobody hears of. If it
-// counts them, it leads a term that another member can win.
-func lateVotes(r *rng) (list []Fault) {
-	for at := r.Float64(); at < PhaseLength-1; at += 3.5 {
-		list = append(list,
-			Fault{After: at, Action: CrashAll, For: 0.05},
-			Fault{After: at, When: OnCampaign, Action: DelayReplies, For: 0.05, Strength: 1.5 + r.Float64()},
-			Fault{After: at, When: OnVote, Action: IsolateOutbound, Target: Peer, For: 2})
 	}
 	return list
 }
@@ -189,11 +155,9 @@ func staleLeaders(r *rng) (list []Fault) {
 	length := r.skewedBetween(1, 5)
 	for at := r.Float64(); at < PhaseLength; at += 0.5 + r.Float64()*length {
 		list = append(list, Fault{
-			After:  at,
-			When:   pick(r, OnElected, OnPropose, OnAppend, OnApply),
+			After: at, When: pick(r, OnElected, OnPropose, OnAppend, OnApply),
 			Action: pick(r, Isolate, Isolate, Isolate, IsolateExceptOne, IsolateInbound, IsolateOutbound),
-			Target: pick(r, Self, Self, Self, Minority),
-			For:    length * (0.5 + r.Float64()),
+			Target: pick(r, Self, Self, Self, Minority), For: length * (0.5 + r.Float64()),
 		})
 		if r.oneIn(3) { // a deposed leader then campaigns with whatever the snapshot has left of its log
 			list = append(list, Fault{After: at, When: OnSnapshot, Action: Isolate, For: 2.5})
@@ -205,40 +169,17 @@ func staleLeaders(r *rng) (list []Fault) {
 	return list
 }
 
-// returningLeaders generates faults that let a leader replicate to only one member while the rest elect a new leader.
-// The old leader may later be reelected, after its log has been truncated.
-func returningLeaders(r *rng) (list []Fault) {
-	for at := r.Float64(); at < PhaseLength; {
-		alone := 1.5 + 1.5*r.Float64()
-		list = append(list, Fault{After: at, When: pick(r, OnElected, OnPropose), Action: IsolateExceptOne, For: alone})
-		if r.oneIn(3) { // its replies may arrive when it leads again
-			list = append(list, Fault{After: at, When: OnAppend, Action: DelayReplies, For: alone / 2, Strength: 10})
-		}
-		for at += alone + 0.3; r.IntN(3) > 0; at += 1.2 {
-			list = append(list, Fault{
-				After: at, When: pick(r, Immediately, OnPropose), Action: Isolate, For: 1 + r.Float64(),
-			})
-		}
-	}
-	return list
-}
-
 // figure8 generates faults that crash or isolate leaders whose entries are only partly replicated, as in Figure 8 of
 // the Raft paper.
 func figure8(r *rng) (list []Fault) {
 	fails := pick(r, Crash, Isolate)
 	for at := r.Float64(); at < PhaseLength; at += 0.6 + 1.2*r.Float64() {
 		if r.oneIn(2) {
-			list = append(list, Fault{
-				After: at, When: OnElected, Action: IsolateExceptOne, Target: Self, For: 0.5 + r.Float64(),
-			})
+			list = append(list, Fault{After: at, When: OnElected, Action: IsolateExceptOne, For: 0.5 + r.Float64()})
 		}
 		list = append(list, Fault{
-			After:  at,
-			When:   pick(r, OnPropose, OnPropose, OnAppend, OnElected),
-			Action: fails,
-			Target: pick(r, Self, Self, Self, Peer),
-			For:    0.8 + 2.5*r.Float64(),
+			After: at, When: pick(r, OnPropose, OnPropose, OnAppend, OnElected), Action: fails,
+			Target: pick(r, Self, Self, Self, Peer), For: 0.8 + 2.5*r.Float64(),
 		})
 	}
 	return list
@@ -249,19 +190,14 @@ func reorderedMessages(r *rng) (list []Fault) {
 	late := r.skewedBetween(0.3, 4)
 	for range 1 + r.IntN(3) {
 		list = append(list, Fault{
-			After:    r.Float64() * 2,
-			Action:   pick(r, DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests),
-			For:      PhaseLength,
-			Strength: late,
+			After: r.Float64() * 2, For: PhaseLength, Strength: late,
+			Action: pick(r, DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests),
 		})
 	}
 	for at := 1 + r.Float64(); at < PhaseLength; at += 1 + 3*r.Float64() {
 		list = append(list, Fault{
-			After:  at,
-			When:   pick(r, Immediately, OnAppend, OnApply, OnElected),
-			Action: pick(r, Crash, Isolate),
-			Target: pick(r, Self, Self, Other),
-			For:    0.5 + 2*r.Float64(),
+			After: at, When: pick(r, Immediately, OnAppend, OnApply, OnElected), Action: pick(r, Crash, Isolate),
+			Target: pick(r, Self, Self, Other), For: 0.5 + 2*r.Float64(),
 		})
 	}
 	return list
@@ -277,11 +213,8 @@ func laggingFollower(r *rng) (list []Fault) {
 		list = append(list,
 			Fault{After: at, Action: pick(r, Isolate, Crash), Target: Other, For: away},
 			Fault{
-				After:  at + away - 0.1,
-				When:   pick(r, Immediately, OnAppend, OnApply),
-				Action: pick(r, Isolate, Crash),
-				Target: Self,
-				For:    1 + 2*r.Float64(),
+				After: at + away - 0.1, When: pick(r, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash),
+				For: 1 + 2*r.Float64(),
 			})
 	}
 	return list
