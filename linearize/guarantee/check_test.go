@@ -81,6 +81,8 @@ func validRecord(seed uint64) *Record {
 			Index: uint64(len(r.Applied) + 1), Revision: s.Revision(), Op: i, Request: req, Changed: s.Revision() != before,
 		})
 	}
+	lagging := kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: s.Revision(), Serializable: true}
+	add(lagging, Process{3, 2}, linearize.Refused, nil, kv.ErrFutureRevision)
 	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
 	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, Drained: true}, choose)
 	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, Drained: true}, choose)
@@ -178,7 +180,7 @@ var corruptions = []corruption{
 	{"a member that goes back", SerializableReads, "went back to an older revision without a restart", func(r *Record) bool {
 		last := -1
 		for i := range r.History {
-			if !spec.IsSerializable(r.History[i].Request) {
+			if !spec.IsSerializable(r.History[i].Request) || r.History[i].Outcome != linearize.Completed {
 				continue
 			}
 			if last >= 0 && r.History[last].Response.At() > r.History[i].Response.At() {

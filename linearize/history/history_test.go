@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -244,15 +245,18 @@ func anyText(t *rapid.T) string {
 	return rapid.SampledFrom([]string{"", "x", "ключ", "\xff\x00", "a b"}).Draw(t, "text")
 }
 
+// numKinds is the number of kinds of requests. The last is a transaction.
+const numKinds = 10
+
 func anyRequest(t *rapid.T, depth int) kv.Request {
+	return requestOfKind(t, rapid.IntRange(0, numKinds-2+min(1, depth)).Draw(t, "kind"), depth)
+}
+
+func requestOfKind(t *rapid.T, kind, depth int) kv.Request {
 	span := kv.Span{Key: anyText(t), End: anyText(t)}
 	n := rapid.Int64Range(-3, 9).Draw(t, "n")
 	yes := rapid.Bool().Draw(t, "yes")
-	kinds := 9
-	if depth > 0 {
-		kinds = 10
-	}
-	switch rapid.IntRange(0, kinds-1).Draw(t, "kind") {
+	switch kind {
 	case 0:
 		return kv.RangeRequest{Span: span, Revision: kv.Revision(n), Limit: n, Order: kv.SortDescend, Target: kv.SortByMod, KeysOnly: yes, MinModRevision: 3, Serializable: !yes}
 	case 1:
@@ -302,8 +306,8 @@ func anyResponse(t *rapid.T, r kv.Request) kv.Response {
 	case kv.LeaseListRequest:
 		return kv.LeaseListResponse{Header: h, Leases: []kv.LeaseID{1, 2}}
 	case kv.TxnRequest:
-		resp := kv.TxnResponse{Header: h}
-		for _, op := range r.Failure {
+		resp := kv.TxnResponse{Header: h, Succeeded: rapid.Bool().Draw(t, "succeeded")}
+		for _, op := range map[bool][]kv.Request{true: r.Success, false: r.Failure}[resp.Succeeded] {
 			resp.Responses = append(resp.Responses, anyResponse(t, op))
 		}
 		return resp
@@ -311,34 +315,78 @@ func anyResponse(t *rapid.T, r kv.Request) kv.Response {
 	return kv.PutResponse{Header: h, PrevKV: &p}
 }
 
-// Operations survive writing and reading, even if keys or values are not UTF-8.
+// anyOperations returns an operation of each kind.
+func anyOperations(t *rapid.T) (ops []linearize.Operation) {
+	for i := range numKinds {
+		op := linearize.Operation{Client: i, Call: int64(i), Return: int64(i + 9), Request: requestOfKind(t, i, 2), Outcome: linearize.Unknown}
+		switch rapid.IntRange(0, 3).Draw(t, "outcome") {
+		case 0, 1:
+			op.Outcome, op.Response = linearize.Completed, anyResponse(t, op.Request)
+		case 2:
+			op.Outcome, op.Err = linearize.Refused, errors.New("no")
+		}
+		ops = append(ops, op)
+	}
+	return ops
+}
+
+// Operations and applied entries survive writing and reading, even if keys or values are not UTF-8. An alarm is skipped.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var ops []linearize.Operation
-		for i := range rapid.IntRange(1, 5).Draw(t, "operations") {
-			op := linearize.Operation{Client: i, Call: int64(i), Return: int64(i + 9), Request: anyRequest(t, 2), Outcome: linearize.Unknown}
-			switch rapid.IntRange(0, 2).Draw(t, "outcome") {
-			case 0:
-				op.Outcome, op.Response = linearize.Completed, anyResponse(t, op.Request)
-			case 1:
-				op.Outcome, op.Err = linearize.Refused, errors.New("no")
-			}
-			ops = append(ops, op)
-		}
+		ops := anyOperations(t)
 		var out bytes.Buffer
 		w := history.NewWriter(&out)
-		for _, op := range ops {
-			if err := w.Write(&history.Entry{Operation: op, Name: fmt.Sprint(op.Client)}); err != nil {
-				t.Fatal(err)
-			}
+		var err error
+		alarm := rapid.IntRange(0, len(ops)).Draw(t, "alarm")
+		for _, op := range slices.Insert(slices.Clone(ops), alarm, linearize.Operation{Request: kv.AlarmRequest{}}) {
+			err = errors.Join(err, w.Write(&history.Entry{Operation: op, Name: fmt.Sprint(op.Client)}))
 		}
-		entries, _, err := readAll(out.String(), history.Options{})
-		if err != nil || len(entries) != len(ops) {
+		var applied []history.AppliedEntry
+		for i := -1; i < len(ops); i++ {
+			a := linearize.AppliedEntry{Index: uint64(i + 2), Revision: 7, Op: i, Request: ops[max(0, i)].Request, Changed: i%2 == 0}
+			applied = append(applied, history.AppliedEntry{Line: len(ops) + i + 3, Op: i, Index: a.Index, Request: a.Request})
+			if a.Changed {
+				applied[i+1].Revision = a.Revision
+			}
+			if i >= alarm {
+				a.Op++
+			}
+			err = errors.Join(err, w.WriteApplied(&a))
+		}
+		entries, r, readErr := readAll(out.String(), history.Options{})
+		if err := errors.Join(err, readErr); err != nil || len(entries) != len(ops) {
 			t.Fatalf("%v: %d entries of %d\n%s", err, len(entries), len(ops), &out)
 		}
 		for i := range ops {
 			if !reflect.DeepEqual(entries[i].Operation, ops[i]) {
 				t.Fatalf("%+v\nread back\n%+v\n%s", ops[i], entries[i].Operation, &out)
+			}
+		}
+		if !reflect.DeepEqual(r.Applied(), applied) {
+			t.Fatalf("%+v\nread back\n%+v\n%s", applied, r.Applied(), &out)
+		}
+	})
+}
+
+// Calls and returns on separate lines keep their outcomes, responses and order.
+func TestRoundTripOfEvents(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		ops := anyOperations(t)
+		var out bytes.Buffer
+		w := history.NewWriter(&out)
+		var err error
+		for _, op := range ops {
+			name := fmt.Sprint(op.Client)
+			err = errors.Join(err, w.Call(name, op.Request), w.Return(name, op.Response, op.Outcome, op.Err))
+		}
+		entries, _, readErr := readAll(out.String(), history.Options{})
+		if err := errors.Join(err, readErr); err != nil || len(entries) != len(ops) {
+			t.Fatalf("%v: %d entries of %d\n%s", err, len(entries), len(ops), &out)
+		}
+		for i, e := range entries {
+			same := e.Outcome == ops[i].Outcome && reflect.DeepEqual([]any{e.Request, e.Response}, []any{ops[i].Request, ops[i].Response})
+			if !same || i > 0 && entries[i-1].Return >= e.Call {
+				t.Fatalf("%+v\nread back\n%+v\n%s", ops[i], e.Operation, &out)
 			}
 		}
 	})

@@ -341,3 +341,34 @@ func TestLogIsOnlyAHint(t *testing.T) {
 		}
 	}
 }
+
+// A comparison of mod revisions is the only evidence of the order of three timed-out writes.
+func TestComparisonNarrowsTheSearch(t *testing.T) {
+	for mod := range int64(6) {
+		txn := kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: kv.TargetMod, Operator: kv.Equal, Number: mod}}}
+		h := linearize.History{
+			kvtest.Unknown(1, 1, kvtest.Put("a", "")), kvtest.Unknown(2, 1, kvtest.Put("b", "")), kvtest.Unknown(3, 1, kvtest.Put("a", "2")),
+			kvtest.Completed(4, 2, 3, txn, kv.TxnResponse{Header: kvtest.Header(4), Succeeded: true}),
+		}
+		want := linearize.Violation
+		if mod == 3 || mod == 4 {
+			want = linearize.Linearizable
+		}
+		if v := Check(h, linearize.Options{}); v.Result != want {
+			t.Errorf("mod revision %d: %v, want %v", mod, v, want)
+		}
+	}
+}
+
+// Without any revision, Check still compares the values.
+func TestHistoryWithoutRevisions(t *testing.T) {
+	for value, want := range map[string]linearize.Result{"1": linearize.Linearizable, "2": linearize.Violation} {
+		h := linearize.History{
+			kvtest.Completed(1, 1, 2, kvtest.Put("a", "1"), kvtest.PutOK(0)),
+			kvtest.Completed(1, 3, 4, kvtest.Get("a"), kvtest.Found(0, "a", value, 0, 1)),
+		}
+		if v := Check(h, linearize.Options{}); v.Result != want || !v.ValuesOnly {
+			t.Errorf("%s: %v, want %v", value, v, want)
+		}
+	}
+}

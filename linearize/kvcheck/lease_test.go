@@ -409,3 +409,35 @@ func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
 		t.Error(v)
 	}
 }
+
+// Concurrent requests can leave either lease alive, but not both. The next use of a lease decides, not a later one.
+func TestLaterResponsesChooseTheSurvivingLease(t *testing.T) {
+	list := func(client int, call int64, r kv.Revision, ids ...kv.LeaseID) linearize.Operation {
+		return kvtest.Completed(client, call, call+1, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(r), Leases: ids})
+	}
+	for id := kv.LeaseID(1); id <= 2; id++ {
+		h := linearize.History{
+			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Granted(2, 1, 2, 2, 5), list(3, 1, 1, 1), list(4, 1, 1, 2),
+			kvtest.Completed(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)),
+			list(1, 5, 2, id),
+			kvtest.Completed(1, 7, 8, kv.LeaseKeepAliveRequest{ID: id}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(2), ID: id}),
+		}
+		if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
+			t.Errorf("lease %d survives: %v", id, v)
+		}
+	}
+}
+
+// Either of two concurrent grants of one ID can be the last, whose TTL remains.
+func TestConcurrentGrantsAreNoViolation(t *testing.T) {
+	for _, ttl := range []kv.TTL{5, 9} {
+		h := linearize.History{
+			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Granted(2, 1, 2, 1, 9), kvtest.Completed(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)),
+			kvtest.Completed(1, 5, 6, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(2), ID: 1, TTL: ttl}),
+		}
+		streamed, err := checkAsStream(h, 1)
+		if v := Check(h, linearize.Options{}); v.Result == linearize.Violation || streamed.Result == linearize.Violation || err != nil {
+			t.Errorf("TTL %d: %v; as a stream %v, %v", ttl, v, streamed, err)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package kvcheck
 
 import (
 	"errors"
+	"math"
 	"runtime"
 	"slices"
 	"testing"
@@ -74,6 +75,22 @@ func TestStreamRemembersCheckedWrites(t *testing.T) {
 			if want := map[bool]linearize.Result{true: linearize.Violation, false: linearize.Linearizable}[r < last]; err != nil || v.Result != want {
 				t.Errorf("threshold %d, read at revision %d: %v, %v", threshold, r, v, err)
 			}
+		}
+	}
+}
+
+// A stream that lacks the steps, or the past versions, to check a stale read must not pass it.
+func TestStreamIsUndecidedAtItsLimits(t *testing.T) {
+	for _, opts := range []linearize.Options{{Steps: 1}, {}} {
+		s := NewStream(opts)
+		for i := range int64(3) {
+			_, _ = s.Add(kvtest.Completed(1, 2*i, 2*i+1, kvtest.Put("x", ""), kvtest.PutOK(kv.Revision(i+2))))
+		}
+		s.checkBelow(math.MaxUint64)
+		s.store.LimitPast(0)
+		_, err := s.Add(kvtest.Completed(1, 8, 9, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 3}, kvtest.NotFound(4)))
+		if v := s.Finish(); err != nil || v.Result != linearize.Undecided || v.Reason == "" {
+			t.Errorf("%d steps: %v, %v", opts.Steps, v, err)
 		}
 	}
 }

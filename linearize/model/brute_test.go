@@ -80,6 +80,13 @@ func randomRegister(r *rand.Rand) (string, any) {
 	return "read", nil
 }
 
+func randomReadOrWrite(r *rand.Rand) (string, any) {
+	if r.IntN(2) == 0 {
+		return "write", int64(r.IntN(9))
+	}
+	return "read", nil
+}
+
 // applyTxn runs a transaction on two registers, x and y.
 func applyTxn(s []any, e *history.Entry) ([]any, any, bool) {
 	s = slices.Clone(s)
@@ -145,7 +152,7 @@ func randomCounter(r *rand.Rand) (string, any) {
 	if f == "read" {
 		return f, nil
 	}
-	return f, int64(1 + r.IntN(2))
+	return f, []int64{1, 1, 2, -1, -2}[r.IntN(5)]
 }
 
 // applySet keeps the elements in order.
@@ -204,6 +211,14 @@ func randomCollectionOp(put, take string) func(*rand.Rand) (string, any) {
 	}
 }
 
+// randomUniqueQueueOp enqueues each value only once, which lets the model prune its search.
+func randomUniqueQueueOp(r *rand.Rand) (string, any) {
+	if r.IntN(5) < 2 {
+		return "dequeue", nil
+	}
+	return "enqueue", r.Int64()
+}
+
 // applyPermits implements locks and semaphores. The state lists the holder of each acquired permit. If owned is set,
 // all permits must have the same holder.
 func applyPermits(maxPermits int, owned bool) func([]any, *history.Entry) ([]any, any, bool) {
@@ -217,6 +232,20 @@ func applyPermits(maxPermits int, owned bool) func([]any, *history.Entry) ([]any
 		}
 		return slices.Delete(slices.Clone(s), i, i+1), nil, true
 	}
+}
+
+// applyManyPermits implements a semaphore with three permits, of which an operation can name several.
+func applyManyPermits(s []any, e *history.Entry) (_ []any, _ any, ok bool) {
+	for range e.Value.(int64) {
+		if s, _, ok = applyPermits(3, false)(s, e); !ok {
+			break
+		}
+	}
+	return s, nil, ok
+}
+
+func randomPermits(r *rand.Rand) (string, any) {
+	return []string{"acquire", "release"}[r.IntN(2)], int64(1 + r.IntN(2))
 }
 
 func randomLock(r *rand.Rand) (string, any) { return []string{"acquire", "release"}[r.IntN(2)], nil }
@@ -251,6 +280,7 @@ var (
 )
 
 var naiveModels = []naiveModel{
+	{"register", nil, singles(nil), randomReadOrWrite, applyRegister},
 	{"cas-register", nil, singles(nil), randomRegister, applyRegister},
 	{"cas-register", []string{"1"}, singles(int64(1)), randomRegister, applyRegister},
 	{"cas-register", []string{"observed"}, singles(small...), randomRegister, applyRegister},
@@ -269,12 +299,15 @@ var naiveModels = []naiveModel{
 	{"set", []string{"observed"}, subsets, randomSet("read", "add", "remove", "contains", "contains"), withRead(applySet)},
 	{"queue", nil, [][]any{nil}, randomCollectionOp("enqueue", "dequeue"), applyCollection},
 	{"queue", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomCollectionOp("enqueue", "dequeue"), applyCollection},
+	{"queue", nil, [][]any{nil}, randomUniqueQueueOp, applyCollection},
+	{"queue", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomUniqueQueueOp, applyCollection},
 	{"stack", nil, [][]any{nil}, randomCollectionOp("push", "pop"), applyCollection},
 	{"stack", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomCollectionOp("push", "pop"), applyCollection},
 	{"mutex", nil, [][]any{nil}, randomLock, applyMutex},
 	{"lock", nil, [][]any{nil}, randomLock, applyPermits(1, true)},
 	{"reentrant-lock", nil, [][]any{nil}, randomLock, applyPermits(100, true)},
 	{"semaphore", []string{"2"}, [][]any{nil}, randomLock, applyPermits(2, false)},
+	{"semaphore", []string{"3"}, [][]any{nil}, randomPermits, applyManyPermits},
 	{"bank", nil, product(fromTo(0, 10, -10)...), randomBank, applyBank},
 }
 
@@ -283,7 +316,7 @@ var naiveModels = []naiveModel{
 func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 	var h []history.Entry
 	state := p.starts[r.IntN(min(8, len(p.starts)))]
-	responses := map[string][]any{}
+	responses, unreliable := map[string][]any{}, r.IntN(4) == 0
 	for i := range 2 + r.IntN(6) {
 		moment := int64(10 * (i + 3))
 		e := history.Entry{Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)]}
@@ -291,7 +324,11 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 		e.F, e.Value = p.random(r)
 		next, response, ok := p.apply(state, &e)
 		responses[e.F] = append(responses[e.F], response)
-		switch choice := r.IntN(16); {
+		choice := r.IntN(16)
+		if unreliable && r.IntN(3) == 0 {
+			choice = r.IntN(2)
+		}
+		switch {
 		case !ok && choice > 3:
 			e.Outcome, e.Err = linearize.Refused, errors.New("no")
 		case choice < 3: // no response, and perhaps no effect
@@ -310,6 +347,56 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 		h = append(h, e)
 	}
 	return h
+}
+
+// respell returns h with some operations in another notation of model m, which has the same meaning.
+func respell(r *rand.Rand, m model.Named, h []history.Entry) []history.Entry {
+	h = slices.Clone(h)
+	synonyms := map[string]string{
+		"read": "get", "get": "read", "write": "put", "put": "write", "acquire": "lock", "release": "unlock",
+	}
+	for i := range h {
+		e := &h[i]
+		txn, _ := e.Value.([]any)
+		switch {
+		case r.IntN(2) == 0:
+		case slices.Contains(m.Functions, synonyms[e.F]):
+			e.F = synonyms[e.F]
+		case m.Name == "counter" && e.F == "add":
+			n := e.Value.(int64)
+			if e.F, e.Value = "increment", n; n < 0 {
+				e.F, e.Value = "decrement", -n
+			}
+			if e.Value == int64(1) {
+				e.Value = nil
+			}
+		case e.F == "txn" && len(txn) == 1:
+			op := txn[0].([]any)
+			e.F, e.Key, e.Value = map[any]string{"r": "read", "w": "write"}[op[0]], op[1].(string), op[2]
+			if result, ok := e.Result.([]any); ok {
+				e.Result = result[0].([]any)[2]
+			}
+		}
+	}
+	return h
+}
+
+// checkAsStream returns the verdict of m's streaming checker, which gets the second half of h one by one.
+func checkAsStream(t *testing.T, m model.Named, h []history.Entry, initial model.Initial) linearize.Verdict {
+	h = slices.SortedStableFunc(slices.Values(h), func(a, b history.Entry) int { return cmp.Compare(a.Call, b.Call) })
+	prepared, err := m.Prepare(h[:len(h)/2], model.Options{Initial: initial})
+	if err != nil {
+		return linearize.Verdict{} // the initial values name a key of the second half
+	}
+	s, err := prepared.Stream(linearize.Options{})
+	for i, more := len(h)/2, true; err == nil && more && i < len(h); i++ {
+		more, err = s.Add(&h[i])
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, _ := s.Finish()
+	return v
 }
 
 // isLinearizable tries every order that real time allows, with every subset of the
@@ -350,6 +437,11 @@ func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
 // On small random histories, each model agrees with brute force on its naive version, and its cores are
 // contradictions.
 func TestModelsAgainstBruteForce(t *testing.T) {
+	for _, m := range model.All {
+		if !slices.ContainsFunc(naiveModels, func(p naiveModel) bool { return p.name == m.Name }) {
+			t.Errorf("add the model %s to naiveModels", m.Name)
+		}
+	}
 	for _, p := range naiveModels {
 		t.Run(p.name, func(t *testing.T) {
 			initial, err := model.ParseInitial(p.initial)
@@ -357,10 +449,12 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				t.Fatal(err)
 			}
 			m, _ := model.Find(p.name)
-			results := map[linearize.Result]int{}
+			results, streamed := map[linearize.Result]int{}, 0
 			for seed := range uint64(1000) {
-				h := p.randomHistory(rand.New(rand.NewPCG(seed, 1)))
-				prepared, err := m.Prepare(h, model.Options{Initial: initial})
+				r := rand.New(rand.NewPCG(seed, 1))
+				h := p.randomHistory(r)
+				spelled := respell(r, m, h)
+				prepared, err := m.Prepare(spelled, model.Options{Initial: initial})
 				if err != nil && strings.Contains(err.Error(), "no operation has the key") {
 					continue
 				}
@@ -371,6 +465,13 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				results[v.Result]++
 				if want := p.isLinearizable(h); want != (v.Result == linearize.Linearizable) || v.Result == linearize.Undecided {
 					t.Fatalf("seed %d, initial %q: %v, the plain model explains it: %v\n%s", seed, p.initial, v, want, formatHistory(prepared, h))
+				}
+				switch s := checkAsStream(t, m, spelled, initial); s.Result {
+				case v.Result:
+					streamed++
+				case linearize.Undecided:
+				default:
+					t.Fatalf("seed %d, initial %q: %v, but as a stream %v\n%s", seed, p.initial, v, s, formatHistory(prepared, h))
 				}
 				if v.Result != linearize.Violation {
 					continue
@@ -386,8 +487,8 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 					t.Fatalf("seed %d, initial %q: the core %v is no contradiction\n%s", seed, p.initial, core, formatHistory(prepared, h))
 				}
 			}
-			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 {
-				t.Errorf("initial %q: %v: the histories test little", p.initial, results)
+			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 || streamed < 300 {
+				t.Errorf("initial %q: %v, %d streamed: the histories test little", p.initial, results, streamed)
 			}
 		})
 	}

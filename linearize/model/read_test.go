@@ -1,6 +1,7 @@
 package model_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -140,6 +141,8 @@ func TestInvalidEntries(t *testing.T) {
 		_, err := m.Prepare(parseEntries(t, c.history), model.Options{Initial: initial})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s, %s: %v, want %q", c.model, c.history, err, c.want)
+		} else if _, hasLine := errors.AsType[*history.Error](err); !hasLine && !strings.HasPrefix(err.Error(), "--initial") {
+			t.Errorf("%s, %s: %v names no line", c.model, c.history, err)
 		}
 	}
 }
@@ -179,6 +182,17 @@ func TestVerdictsAndHints(t *testing.T) {
 			1| release 2 => ok {:client "a" :fence 0 :uid 2}
 			2| acquire 3 => ok {:client "b" :fence 4 :uid 3}`, linearize.Violation, ""},
 		{"a permit too many", "semaphore", "2", "1| acquire => ok\n 2| acquire => ok\n 3| acquire => ok", linearize.Violation, ""},
+		{"permits of named owners", "semaphore", "1", `1| acquire 7 => ok {:client "a"}
+			2| release 8 => ok {:client "a"}
+			2| acquire 9 => info
+			3| acquire 5 => ok {:client "b"}
+			3| acquire 6 => ok {:client "b"}`, linearize.Violation, ""},
+		{"an account that is missing", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, ""},
+		{
+			"a timed-out dequeue that explains the next", "queue", "", "1| enqueue 1 => info\n enqueue 2 => ok\n enqueue 3 => ok\n 2| dequeue => info\n dequeue => ok 3",
+			linearize.Linearizable, "",
+		},
+		{"a word as the beginning", "register", "", "read => ok az-AZ_09", linearize.Violation, `it would be linearizable if the initial value were the text "az-AZ_09": --initial az-AZ_09`},
 		{"a lost element", "set", "", "add 1 => ok\n add 2 => ok\n read => ok [2]", linearize.Violation, ""},
 		{"out of order", "queue", "", "enqueue 1 => ok\n enqueue 2 => ok\n dequeue => ok 2", linearize.Violation, ""},
 		{"in order, for a stack", "stack", "", "push 1 => ok\n push 2 => ok\n pop => ok 2", linearize.Linearizable, ""},
