@@ -311,13 +311,13 @@ var naiveModels = []naiveModel{
 	{"bank", nil, product(fromTo(0, 10, -10)...), randomBank, applyBank},
 }
 
-// randomHistory returns a random history that is usually linearizable. Occasionally an effect is lost, or a result is
-// replaced by an earlier one.
-func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
+// randomHistory returns a random linearizable history of n operations. If corrupt is set, occasionally an effect is
+// lost, or a result is replaced by an earlier one.
+func (p *naiveModel) randomHistory(r *rand.Rand, n int, corrupt bool) []history.Entry {
 	var h []history.Entry
 	state := p.starts[r.IntN(min(8, len(p.starts)))]
 	responses, unreliable := map[string][]any{}, r.IntN(4) == 0
-	for i := range 2 + r.IntN(6) {
+	for i := range n {
 		moment := int64(10 * (i + 3))
 		e := history.Entry{Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)]}
 		e.Client, e.Call, e.Return, e.Outcome = i, moment-int64(r.IntN(16)), moment+int64(r.IntN(16)), linearize.Completed
@@ -327,6 +327,8 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 		choice := r.IntN(16)
 		if unreliable && r.IntN(3) == 0 {
 			choice = r.IntN(2)
+		} else if choice == 3 && !corrupt {
+			choice++
 		}
 		switch {
 		case !ok && choice > 3:
@@ -341,7 +343,7 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 		default:
 			e.Result, state = response, next
 		}
-		if e.Outcome == linearize.Completed && r.IntN(6) == 0 && e.F != "txn" {
+		if corrupt && e.Outcome == linearize.Completed && r.IntN(6) == 0 && e.F != "txn" {
 			e.Result = responses[e.F][r.IntN(len(responses[e.F]))]
 		}
 		h = append(h, e)
@@ -452,7 +454,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 			results, streamed := map[linearize.Result]int{}, 0
 			for seed := range uint64(1000) {
 				r := rand.New(rand.NewPCG(seed, 1))
-				h := p.randomHistory(r)
+				h := p.randomHistory(r, 2+r.IntN(6), true)
 				spelled := respell(r, m, h)
 				prepared, err := m.Prepare(spelled, model.Options{Initial: initial})
 				if err != nil && strings.Contains(err.Error(), "no operation has the key") {
@@ -491,6 +493,24 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 				t.Errorf("initial %q: %v, %d streamed: the histories test little", p.initial, results, streamed)
 			}
 		})
+	}
+}
+
+// Some rules that prune the search apply only to histories that are too long for brute force. They must keep a valid one.
+func TestLongerValidHistories(t *testing.T) {
+	for _, p := range naiveModels {
+		initial, _ := model.ParseInitial(p.initial)
+		m, _ := model.Find(p.name)
+		for seed := range uint64(150) {
+			h := p.randomHistory(rand.New(rand.NewPCG(seed, 2)), 20, false)
+			prepared, err := m.Prepare(h, model.Options{Initial: initial})
+			if err != nil {
+				t.Fatalf("%s, seed %d: %v", p.name, seed, err)
+			}
+			if v := prepared.Check(linearize.Options{}); v.Result != linearize.Linearizable {
+				t.Fatalf("%s, seed %d, initial %q: %v\n%s", p.name, seed, p.initial, v, formatHistory(prepared, h))
+			}
+		}
 	}
 }
 
