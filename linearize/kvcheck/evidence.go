@@ -18,6 +18,9 @@ type keyFacts struct {
 	puts, deletes []kv.Revision
 	// absentAt lists the revisions at which clients saw that the key did not exist.
 	absentAt []kv.Revision
+	// mayChangeTwice is set if a transaction may both put and delete the key. Then a watch event need not show the
+	// key's state after its revision, and the key may have existed just before its create revision.
+	mayChangeTwice bool
 }
 
 // observedVersion is a version of a key that clients saw: its mod revision, the last revision at which it is known to
@@ -66,8 +69,17 @@ type gapEvidence struct {
 // acknowledged write created (gaps).
 func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 	e := &gapEvidence{gaps: p.gaps, facts: map[string]*keyFacts{}, requiredWrites: map[kv.Revision][]requiredWrite{}}
+	for i := range p.history {
+		if txn, ok := p.history[i].Request.(kv.TxnRequest); ok {
+			e.noteRepeatedChanges(txn.Success)
+			e.noteRepeatedChanges(txn.Failure)
+		}
+	}
+	last := p.slots[len(p.slots)-1].revision() // p does not show which writes can have created later revisions
 	for i := range watchEvents {
-		e.addWatchEvent(&watchEvents[i])
+		if event := &watchEvents[i]; event.KV.ModRevision <= last && !e.factsFor(event.KV.Key).mayChangeTwice {
+			e.addWatchEvent(event)
+		}
 	}
 	for k, i := range p.order {
 		e.addResponse(&p.history[i], p.slots[k])
@@ -83,6 +95,21 @@ func newGapEvidence(p *replayPlan, watchEvents []kv.Event) *gapEvidence {
 	}
 	slices.SortStableFunc(e.constraints, func(a, b gapConstraint) int { return cmp.Compare(a.to, b.to) })
 	return e
+}
+
+// noteRepeatedChanges marks the keys that a transaction's branch may both put and delete. etcd allows that if the
+// deleted range has no upper bound, and between nested transactions.
+func (e *gapEvidence) noteRepeatedChanges(branch []kv.Request) {
+	all := kv.TxnRequest{Success: branch}
+	spec.EachOp(all, func(op kv.Request) {
+		if del, ok := op.(kv.DeleteRangeRequest); ok {
+			spec.EachOp(all, func(op kv.Request) {
+				if put, ok := op.(kv.PutRequest); ok && spec.SpanContains(del.Span, put.Key) {
+					e.factsFor(put.Key).mayChangeTwice = true
+				}
+			})
+		}
+	})
 }
 
 // factsFor returns the observations recorded for key, and creates an empty record on first use.
@@ -206,7 +233,7 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 		f.mergeVersions()
 	}
 	for _, s := range f.versions {
-		if s.pair != nil && s.pair.CreateRevision > 1 {
+		if s.pair != nil && s.pair.CreateRevision > 1 && !f.mayChangeTwice {
 			f.absentAt = append(f.absentAt, s.pair.CreateRevision-1)
 		}
 	}

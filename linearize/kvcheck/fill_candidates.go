@@ -79,7 +79,8 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	required := f.requiredWrites[fr.gap]
 	// If a client saw a put at this revision, only matching requests need to be tried. That does not hold for a
 	// deletion, which may also come from a lease expiry.
-	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
+	put := slices.IndexFunc(required, func(w requiredWrite) bool { return !w.deleted })
+	fr.hasRequiredPut = put >= 0
 	for k := fr.pos; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
 		_, isRevoke := op.Request.(kv.LeaseRevokeRequest)
@@ -87,14 +88,14 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
 		}
 	}
-	if len(required) > 0 && required[0].deleted {
+	if len(required) > 0 && !fr.hasRequiredPut {
 		f.addCandidates(fr, f.byDelete[required[0].key])
 		f.addCandidates(fr, f.unindexed)
 		return
 	}
 	if fr.hasRequiredPut {
-		list := f.byKey[required[0].key]
-		if p := required[0].pair; p != nil {
+		list := f.byKey[required[put].key]
+		if p := required[put].pair; p != nil {
 			list = f.byPut[kv.KeyValue{Key: p.Key, Value: p.Value}]
 		}
 		f.addCandidates(fr, list)

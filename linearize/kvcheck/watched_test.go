@@ -68,3 +68,32 @@ func TestWatchedEventsChangeNoVerdict(t *testing.T) {
 		}
 	}
 }
+
+// Watch events can be ahead of all responses, and a transaction can both put and delete, even the same key.
+func TestUnusualEvidence(t *testing.T) {
+	put, deleteAll := kvtest.Put("a", ""), kvtest.Delete("a", "\x00")
+	created := func(r kv.Revision) kv.Event {
+		return kv.Event{KV: kv.KeyValue{Key: "a", CreateRevision: r, ModRevision: r, Version: 1}}
+	}
+	deleted := func(r kv.Revision) kv.Event {
+		return kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: "a", ModRevision: r}}
+	}
+	for name, test := range map[string]struct {
+		second kv.Request
+		events []kv.Event
+		read   kv.Response
+	}{
+		"deleted after the last response": {kvtest.Delete("a", ""), []kv.Event{deleted(3)}, kvtest.Found(2, "a", "", 2, 1)},
+		"recreated":                       {kvtest.Txn(deleteAll, put), nil, kvtest.Found(3, "a", "", 3, 1)},
+		"recreated, with events":          {kvtest.Txn(deleteAll, put), []kv.Event{deleted(3), created(3)}, kvtest.Found(3, "a", "", 3, 1)},
+		"one key deleted, another put": {kvtest.Txn(kvtest.Delete("a", ""), kvtest.Put("b", "")), []kv.Event{
+			deleted(3), {KV: kv.KeyValue{Key: "b", CreateRevision: 3, ModRevision: 3, Version: 1}},
+		}, kvtest.NotFound(3)},
+		"put and deleted": {kvtest.Txn(put, deleteAll), []kv.Event{created(2), deleted(2)}, kvtest.NotFound(2)},
+	} {
+		h := linearize.History{kvtest.Unknown(1, 1, put), kvtest.Unknown(2, 1, test.second), kvtest.Completed(3, 2, 3, kvtest.Get("a"), test.read)}
+		if v := Check(h, linearize.Options{WatchEvents: test.events}); v.Result != linearize.Linearizable {
+			t.Errorf("%s: %v", name, v)
+		}
+	}
+}

@@ -9,8 +9,10 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 )
 
 // generator generates requests on keys with all their options, some of them invalid.
@@ -106,5 +108,43 @@ func TestSpecificationAgreesWithStore(t *testing.T) {
 				t.Fatalf("seed %d: %v:\nthe store has the events %v\nthe specification %v", seed, r, events, got)
 			}
 		}
+	}
+}
+
+// The search for timed-out writes draws conclusions from requests, responses and watch events. They must hold for all
+// options of a request, and for events that no response has caught up with.
+func TestTimedOutRequestsWithAllOptions(t *testing.T) {
+	undecided := 0
+	for seed := range 60 * *runs {
+		g, store := generator{choose: kvtest.Seeded(seed), keys: 2 + int(seed%2)}, mvcc.New()
+		h := linearize.History{kvtest.Granted(1, 1, 2, 1, 5), kvtest.Granted(1, 3, 4, 2, 5)}
+		opts := linearize.Options{Steps: maxSteps}
+		for i := range int64(30) {
+			g.revision = store.Revision()
+			r := g.request(2)
+			if g.choose(10) == 0 { // only a deletion without an upper bound lets a transaction change a key twice
+				ops := []kv.Request{kvtest.Delete(g.key(), "\x00"), kvtest.Put(g.key(), "a"), kvtest.Delete(g.key(), "\x00")}
+				r = kvtest.Txn(ops[g.choose(2) : 2+g.choose(2)]...)
+			}
+			response, err := store.Execute(r, twoLeases{})
+			if store.Revision() > g.revision && seed%4 < 2 {
+				opts.WatchEvents = append(opts.WatchEvents, store.LatestEvents()...)
+			}
+			if op := kvtest.Completed(1, 2*i+5, 2*i+6, r, response); g.choose(3) == 0 {
+				h = append(h, kvtest.Unknown(1, op.Call, r))
+			} else if err == nil {
+				h = append(h, op)
+			}
+		}
+		v := kvcheck.Check(h, opts)
+		if v.Result == linearize.Violation || v.Err != nil {
+			t.Fatalf("seed %d: %v\n%s", seed, v, kvtest.Format(h))
+		}
+		if v.Result == linearize.Undecided {
+			undecided++
+		}
+	}
+	if undecided > int(*runs) {
+		t.Errorf("%d histories are undecided", undecided)
 	}
 }
