@@ -234,6 +234,17 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
+// The limit on the size of an EDN value is exact, and does not apply to the file.
+func TestLongestEDNValue(t *testing.T) {
+	const call, end = "{:process 0 :type :invoke :f :read}", "{:process 0 :type :ok :f :read :value 1"
+	for extra := range 2 {
+		text := call + end + strings.Repeat(" ", history.MaxLine-len(end)-1+extra) + "}"
+		if _, _, err := readAll(text, history.Options{Format: history.EDN}); (err != nil) != (extra > 0) {
+			t.Errorf("%d bytes above the limit: %v", extra, err)
+		}
+	}
+}
+
 func TestIndependentNeedsPairs(t *testing.T) {
 	_, _, err := readAll("{:process 0, :type :invoke, :f :read, :value 3}", history.Options{Independent: true})
 	if err == nil || !strings.Contains(err.Error(), "pairs [key value]") {

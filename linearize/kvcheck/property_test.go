@@ -2,6 +2,7 @@ package kvcheck
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -54,6 +55,12 @@ func verifyFaultFreeHistory(t *rapid.T) {
 		UnknownPercent: rapid.SampledFrom([]int{0, 10, 25}).Draw(t, "unknown"),
 		PastReads:      true,
 	})
+	if rapid.Bool().Draw(t, "reversed") { // the order of a history has no meaning
+		slices.Reverse(h)
+		for i := range h {
+			h[i].Client = i
+		}
+	}
 	v := Check(h, linearize.Options{})
 	if v.Result == linearize.Undecided && countUnknownWrites(h) > 8 {
 		return // acceptable, because there are many ways to fill the gaps

@@ -99,3 +99,24 @@ func stripRevisions(resp kv.Response) kv.Response {
 	}
 	return resp
 }
+
+// A request that depends on revisions gets no verdict by values alone, from either checker.
+func TestValuesRefuseRevisions(t *testing.T) {
+	span := kv.Span{Key: "a"}
+	requests := []kv.Request{
+		kv.RangeRequest{Span: span, Revision: 1}, kv.RangeRequest{Span: span, MinModRevision: 1}, kv.RangeRequest{Span: span, Target: kv.SortByMod},
+	}
+	for _, target := range []kv.Target{kv.TargetCreate, kv.TargetMod, kv.TargetVersion} {
+		requests = append(requests, kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: target, Number: 2}}})
+	}
+	for _, r := range requests {
+		for _, r := range []kv.Request{r, kvtest.Txn(r), kv.TxnRequest{Failure: []kv.Request{r}}} {
+			h := linearize.History{kvtest.Unknown(1, 1, r)}
+			for _, v := range []linearize.Verdict{CheckValues(h, linearize.Options{}), crosscheck.ForValues(h).Check(linearize.Options{})} {
+				if v.Result != linearize.Undecided || v.Err == nil {
+					t.Errorf("%v: %v", r, v)
+				}
+			}
+		}
+	}
+}

@@ -124,6 +124,7 @@ func TestInvalidEntries(t *testing.T) {
 		{"queue", "", "enqueue => ok", "enqueue needs a value"},
 		{"queue", "observed", "dequeue => ok", "can't show the initial state"},
 		{"mutex", "", "acquire => ok false", "acquire returned false"},
+		{"mutex", "observed", "acquire => ok", "free at first"},
 		{"mutex", "1", "acquire => ok", "free at first"},
 		{"lock", "", "acquire a => ok\n release a => ok\n release => ok", "names no owner"},
 		{"semaphore", "", "acquire => ok", "give the number of permits"},
