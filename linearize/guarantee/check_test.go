@@ -461,7 +461,9 @@ func TestWatchOfCompactedRevision(t *testing.T) {
 					fragments = append(fragments, Batch{Events: all[i : i+1], Fragment: i < len(all)-1})
 				}
 				for _, w.Batches = range [][]Batch{
-					{{Events: all}}, {{Events: got}, {Events: later}}, fragments,
+					{{Events: all}},
+					{{Events: got}, {Events: later}},
+					fragments,
 					{{Events: got}, {Revision: 3, Progress: true}, {Events: later}},
 				} {
 					if batch, incremental := watchResults(applied, w); batch != want || incremental != want {
