@@ -108,6 +108,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 		decode:        func(message any) any { return message },
 		startTime:     time.Now(),
 		checker:       check.New(plan.Members),
+		network:       network{linkCounts: map[link]uint64{}, rejections: map[[5]int]int{}},
 		wake:          make(chan struct{}, 1),
 		pauseEnds:     map[time.Duration]trace.Step{},
 		lateReplies:   map[triggerEvent][]func(){},

@@ -16,3 +16,6 @@ func TraceOf(t *testing.T, start Start, seed uint64) *trace.Run {
 	}
 	return run
 }
+
+// EncodeSnapshot returns the snapshot of a state machine.
+var EncodeSnapshot = encodeSnapshot

@@ -61,19 +61,22 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 		return
 	}
 	c.post(n.id, func() {
-		if !ok || contained != index {
-			f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
-				"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
-			if ok {
-				check.WrongIndexAfterSnapshot.Explain(f)
-			} else {
-				f.Summary = fmt.Sprintf("Member %d has applied %d bytes that are no snapshot.", n.id, len(snapshot))
-				check.SnapshotNotSaved.Explain(f)
-			}
-			c.finish(f)
+		if ok && contained == index {
+			c.snapshotApplied(n, index, hash.Sum())
 			return
 		}
-		c.snapshotApplied(n, index, hash.Sum())
+		f := &trace.Finding{Property: "StateMachineSafety", Summary: fmt.Sprintf(
+			"Member %d has applied a snapshot of entries up to %d as one that ends at %d.", n.id, contained, index)}
+		switch {
+		case !ok:
+			f.Summary = fmt.Sprintf("Member %d has applied %d bytes that are no snapshot.", n.id, len(snapshot))
+			check.SnapshotNotSaved.Explain(f)
+		case c.coverage.Restarts == 0: // otherwise a crash may have split a save
+			check.WrongIndexAfterSnapshot.Explain(f)
+		case contained == n.restoredIndex:
+			f.Notes = []string{"It has restarted with this snapshot. Are the log and the snapshot saved in one call?"}
+		}
+		c.finish(f)
 	})
 }
 

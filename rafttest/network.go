@@ -64,6 +64,8 @@ type network struct {
 	// staleRequests holds the first request of each RPC type to each member, to be redelivered once its term has
 	// passed.
 	staleRequests []*rpcCall
+	// rejections counts equal rejections by their sender, receiver, term, log index and period of one election timeout.
+	rejections map[[5]int]int
 }
 
 // link is one direction between two nodes, for either requests or replies. Each link has its own random choices.
@@ -80,9 +82,6 @@ func compareCalls(a, b *rpcCall) int {
 
 // newRNG returns a generator of numbers in [0, 1) for the next message from l's sender to l's receiver.
 func (n *network) newRNG(l link) func() float64 {
-	if n.linkCounts == nil {
-		n.linkCounts = map[link]uint64{}
-	}
 	n.linkCounts[l]++
 	h := n.seedHash
 	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1) //nolint:gosec // node IDs are small
@@ -119,10 +118,10 @@ func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, 
 func (c *cluster) sendRequest(call *rpcCall) {
 	c.network.callCount++
 	call.number = c.network.callCount
-	const maxBytes, overhead = 50 << 20, 300
+	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
 		c.finished, c.recorder.events = true, nil
-		c.undecided = "the members send more than 50 MB. Do they repeat a request without waiting?"
+		c.undecided = "the members send more than 20 MB. Do they repeat a request without waiting?"
 	}
 	if call.caller.crashed {
 		c.failCall(call)
@@ -226,6 +225,7 @@ func (c *cluster) sendReply(h handledCall) {
 		return
 	}
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
+	dropped = dropped || c.isRedundant(call, &reply)
 	arrive := sync.OnceFunc(func() {
 		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
 			c.recordMessage(call, trace.ReplyLost)
@@ -244,6 +244,17 @@ func (c *cluster) sendReply(h handledCall) {
 		}
 		c.lateReplies[again] = append(c.lateReplies[again], arrive)
 	}
+}
+
+// isRedundant reports whether reply is a rejection that its receiver has just got many times. Dropping it withholds no
+// information, and slows down a member that retries at once, so that its run can reach a verdict.
+func (c *cluster) isRedundant(call *rpcCall, reply *message.Message) bool {
+	if !reply.Readable || reply.OK || reply.Class == trace.InstallSnapshot {
+		return false
+	}
+	key := [5]int{call.to, call.from, call.request.Term, call.request.Index, int(c.now() / c.electionTimeout())}
+	c.network.rejections[key]++
+	return c.network.rejections[key] > 10
 }
 
 // abortUnreachableCalls fails the calls that n is handling, if n has crashed or is partitioned from the caller.

@@ -155,7 +155,11 @@ func (c *cluster) proposeCommands() {
 			c.propose(m)
 		}
 	}
-	c.after(time.Duration((0.1+0.5*rng())*float64(c.electionTimeout())), c.proposeCommands)
+	period := c.electionTimeout()
+	if c.recovery.start > 0 { // in a cluster that is stuck, a growing log makes each request and save more expensive
+		period = max(period, (c.now()-c.recovery.start)/5)
+	}
+	c.after(time.Duration((0.1+0.5*rng())*float64(period)), c.proposeCommands)
 }
 
 // propose proposes the next command to m, unless m is down.

@@ -27,8 +27,9 @@ import (
 // under test accumulate in the process.
 const seedsPerWorker = 20
 
-// maxStalledReruns ends shrinking, because recognizing a busy loop takes many seconds each time.
-const maxStalledReruns = 3
+// maxUndecided is the number of runs without a verdict that ends the search, or the shrinking. Recognizing a busy loop
+// or a flood of messages takes seconds each time.
+const maxUndecided = 5
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -51,8 +52,8 @@ type seedSearch struct {
 	program string
 	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
 	untestable string
-	// stalledReruns counts the reruns in which virtual time has stalled.
-	stalledReruns int
+	// undecidedRuns and undecidedReruns count the runs without a verdict while searching and while shrinking.
+	undecidedRuns, undecidedReruns int
 	// lastProgress is when the search began, or last logged its progress.
 	lastProgress time.Time
 }
@@ -95,23 +96,22 @@ func (s *seedSearch) runBatch(t workerTask) {
 		s.mu.Lock()
 		s.runs += r.runs
 		s.coverage.Add(r.coverage)
-		s.untestable = cmp.Or(s.untestable, r.undecided)
 		for _, run := range r.failures {
 			s.addFailure(run)
 		}
-		if r.dataRace != nil && s.dataRace == nil {
-			s.dataRace = r.dataRace
-		}
+		s.dataRace = cmp.Or(s.dataRace, r.dataRace)
 		if r.setupError != "" && s.setupError == "" {
 			s.setupError = r.setupError
 			s.queue.StopAt(0)
 		}
 		t.From = max(r.nextSeed, t.From+1)
 		if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
-			s.coverage.Unexplored, t.From = "they stall the test. "+strings.TrimSuffix(r.stall, "."), r.nextSeed
-		} else if r.stall != "" {
-			s.untestable = r.stall
-			s.queue.StopAt(r.nextSeed)
+			s.coverage.Unexplored, t.From = "they stall the test. "+strings.TrimSuffix(r.stall, "."), t.From-1
+		} else if reason := cmp.Or(r.stall, r.undecided); reason != "" { // another seed may still show a violation
+			s.untestable = cmp.Or(s.untestable, reason)
+			if s.undecidedRuns++; s.undecidedRuns >= maxUndecided {
+				s.queue.StopAt(0)
+			}
 		}
 		s.mu.Unlock()
 	}
@@ -192,7 +192,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 	best := s.repeat(failedRun)
 	if best != nil {
 		fails := func(list []faults.Fault) bool {
-			if s.stalledReruns >= maxStalledReruns {
+			if s.undecidedReruns >= maxUndecided {
 				return false
 			}
 			run := s.rerun(failedRun, list)
@@ -212,7 +212,7 @@ func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
 		failedRun.Unrepeatable = true
 		return failedRun
 	}
-	if s.stalledReruns < maxStalledReruns { // otherwise it may not need its faults
+	if s.undecidedReruns < maxUndecided { // otherwise it may not need its faults
 		check.ExplainByFaults(best, s.injectedFaults(best))
 	}
 	return best
@@ -247,8 +247,8 @@ func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
 		Stream: run.Hash == "", Pauses: true,
 	})
-	if r.stall != "" {
-		s.stalledReruns++
+	if r.stall != "" || r.undecided != "" {
+		s.undecidedReruns++
 	}
 	if len(r.failures) == 0 {
 		return nil
@@ -279,14 +279,9 @@ func (s *seedSearch) writeJSON(failedRun *trace.Run) {
 		r.Warnings = append(r.Warnings, *run)
 		r.Warnings[len(r.Warnings)-1].Events = nil
 	}
-	line, err := json.Marshal(r)
-	if err != nil {
-		s.t.Fatal(err)
-	}
 	file, err := os.OpenFile(*jsonFlag, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
-		_, err = file.Write(append(line, '\n'))
-		err = errors.Join(err, file.Close())
+		err = errors.Join(json.NewEncoder(file).Encode(r), file.Close())
 	}
 	if err != nil {
 		s.t.Fatal(err)

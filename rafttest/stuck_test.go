@@ -84,21 +84,81 @@ type chattyRaft struct{ *peers.Raft }
 
 func (chattyRaft) Store([]byte, *bool) {}
 
-func TestFloodIsUndecided(t *testing.T) {
-	if os.Getenv("CASTAWAY_FLOOD") != "" {
+// Runs without a verdict end the search, but a single one does not.
+func TestFlood(t *testing.T) {
+	if flooded := os.Getenv("CASTAWAY_FLOOD"); flooded != "" {
 		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			if flooded == "five members" && n.Members() == 3 {
+				panic("three members")
+			}
 			go func() {
 				for {
 					n.Call(0, "Store", make([]byte, 1<<20), new(bool))
 				}
 			}()
 			return chattyRaft{peers.Start("")(n).(*peers.Raft)}
-		}, rafttest.Seeds(1))
+		}, rafttest.Seeds(100_000))
 		return
 	}
-	child := exec.Command(os.Args[0], "-test.run=^TestFloodIsUndecided$")
-	child.Env = append(os.Environ(), "CASTAWAY_FLOOD=1")
-	if output, err := child.CombinedOutput(); err == nil || !bytes.Contains(output, []byte("could not be tested. With seed 0")) {
-		t.Errorf("got the error %v and the output:\n%s", err, output)
+	for flooded, want := range map[string]string{
+		"all": "could not be tested. With seed", "five members": "panics: three members",
+	} {
+		child := exec.Command(os.Args[0], "-test.run=^TestFlood$", "-test.parallel=1")
+		child.Env = append(os.Environ(), "CASTAWAY_FLOOD="+flooded)
+		if output, err := child.CombinedOutput(); err == nil || !bytes.Contains(output, []byte(want)) {
+			t.Errorf("%s: got the error %v and the output:\n%s", flooded, err, output)
+		}
+	}
+}
+
+// rejectingRaft rejects all entries, but lets its leader lead.
+type rejectingRaft struct{ *peers.Raft }
+
+func (r rejectingRaft) AppendEntries(args peers.AppendEntriesArgs, reply *peers.AppendEntriesReply) {
+	_ = r.Raft.AppendEntries(args, reply)
+	reply.Success = false
+}
+
+// retryingClient repeats a rejected AppendEntries at once.
+type retryingClient struct{ peers.Client }
+
+func (c retryingClient) Call(method string, args, reply any) error {
+	for {
+		err := c.Client.Call(method, args, reply)
+		if r, ok := reply.(*peers.AppendEntriesReply); err != nil || !ok || r.Success {
+			return err
+		}
+	}
+}
+
+func TestEndlessRetriesGetAVerdict(t *testing.T) {
+	run := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
+		config := peers.Config{ID: n.ID(), Clients: make([]peers.Client, n.Members()), Save: n.Save, Apply: n.Apply}
+		config.Saved, _ = n.Saved()
+		for peer := range config.Clients {
+			config.Clients[peer] = retryingClient{n.Client(peer)}
+		}
+		if n.ID() == 0 {
+			return rejectingRaft{peers.New(config)}
+		}
+		return peers.New(config)
+	}, 1)
+	if f := run.Finding; f == nil || f.Property != "Liveness" {
+		t.Errorf("got %+v, want a violation of Liveness", f)
+	}
+}
+
+// After a crash, the wrong index of a snapshot need not be a wrong calculation.
+func TestSnapshotWithAnotherIndex(t *testing.T) {
+	for afterCrash, want := range map[bool]string{false: "indices are wrong after a snapshot", true: ""} {
+		f := rafttest.TraceOf(t, func(n *rafttest.Node) rafttest.Raft {
+			if saved, _ := n.Saved(); !afterCrash || saved != nil {
+				n.ApplySnapshot(4, rafttest.EncodeSnapshot(2, 0))
+			}
+			return peers.Start("")(n)
+		}, 7).Finding
+		if f == nil || f.Property != "StateMachineSafety" || f.Mistake != want {
+			t.Errorf("got %+v, want a violation with the mistake %q", f, want)
+		}
 	}
 }

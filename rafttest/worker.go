@@ -63,7 +63,8 @@ func taskFromEnv(test string) (workerTask, bool) {
 	return t, err == nil && t.Test == test
 }
 
-// runWorker is the body of a child process of Run. It tests the seeds of task, and stops at the first violation.
+// runWorker is the body of a child process of Run. It tests the seeds of task, and stops at the first run that has a
+// violation or no verdict.
 func runWorker(t *testing.T, start Start, task workerTask) {
 	t.Helper()
 	out, err := os.OpenFile(task.ResultFile, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
@@ -106,7 +107,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			l.Run = run
 		}
 		write(l)
-		return run.Finding, run.Finding == nil || run.Finding.DeviationOnly
+		return run.Finding, c.undecided == "" && (run.Finding == nil || run.Finding.DeviationOnly)
 	})
 }
 
@@ -153,7 +154,7 @@ type workerResults struct {
 	coverage   trace.Coverage
 	// undecided names a run without a verdict, and says why.
 	undecided string
-	// stall is set if virtual time stalled in the run of nextSeed, and says why.
+	// stall is set if virtual time stalled in or after the last run, and says why.
 	stall string
 	// dataRace is the first report of the race detector, or nil.
 	dataRace *trace.Finding
@@ -180,7 +181,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			run.Faults = append(run.Faults, *l.Fault)
 		case l.Stall != "":
 			if r.stall = l.Stall; run != nil { // the watchdog may also fire between runs
-				r.nextSeed, r.stall = faults.BaseSeed(run.Seed), fmt.Sprintf("%s The seed is %d.", l.Stall, run.Seed)
+				r.stall = fmt.Sprintf("%s The seed is %d.", l.Stall, run.Seed)
 			}
 			return r
 		default:

@@ -30,15 +30,19 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 		return
 	}
 	first := earlier.step("votes for member %d in term %d", earlier.candidate, term)
+	if earlier.candidate == m.id {
+		first = earlier.step("becomes a candidate in term %d", term)
+	}
 	second := c.now.step("votes for member %d in the same term", candidate)
 	switch s := electionScope(term); {
 	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
+	case m.restart.at > earlier.at && earlier.candidate == m.id:
+		c.deviate(OwnVoteLost, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case m.restart.at > earlier.at && m.heartbeatSaved < earlier.at && !c.HasDeviation(VotesTwice):
 		c.deviate(VoteNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case earlier.candidate == m.id:
-		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.",
-			earlier.step("becomes a candidate in term %d, and votes for itself", term), second)
+		c.hint(CandidateVotesForRival, s, "A candidate has given its vote to another one.", first, second)
 	default:
 		c.deviate(VotesTwice, s, "A member has voted twice in one term.", first, second)
 	}

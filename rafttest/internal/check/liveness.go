@@ -69,6 +69,8 @@ func (c *Checker) checkVoteRefused(m *memberModel, candidate int, r *message.Mes
 func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since time.Duration) bool {
 	first, r := m.rejection, &m.rejection.request
 	maxNoOps := len(c.members) // a rough allowance for no-ops, which need not be applied
+	last := &m.lastAppend.request
+	learned := min(last.Commit, last.Index+len(last.Entries)) // m.commit is only a bound on what m may know
 	switch leader := c.members[m.lastAppend.sender]; {
 	case m.lastAppend.at < since || !c.logIsKnown(m):
 		return false
@@ -79,12 +81,12 @@ func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since t
 		}
 		mistake.Explain(f, first.step("rejects entries that follow entry %d", r.Index),
 			m.lastAppend.step("still gets, and rejects, entries that follow entry %d", r.Index))
-	case m.lastApply.at < since && m.commit > c.logIndex(m.nextApply)+maxNoOps:
-		NotApplied.Explain(f, m.lastAppend.step("knows that entries up to %d are committed, but has not applied them",
-			m.commit))
-	case leader.lastApply.at < since && c.maxCommittable(leader) > m.lastAppend.request.Commit+maxNoOps:
+	case first.at == 0 && m.lastApply.at < since && learned > c.logIndex(m.nextApply)+maxNoOps:
+		NotApplied.Explain(f, m.lastAppend.step("learns that entries up to %d are committed, but does not apply them",
+			learned))
+	case leader.lastApply.at < since && c.maxCommittable(leader) > last.Commit+maxNoOps:
 		NotCommitted.Explain(f, m.lastAppend.step("is told that only entries up to %d are committed; "+
-			"a majority has those up to %d", m.lastAppend.request.Commit, c.maxCommittable(leader)))
+			"a majority has those up to %d", last.Commit, c.maxCommittable(leader)))
 	default:
 		return false
 	}

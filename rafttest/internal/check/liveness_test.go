@@ -35,6 +35,16 @@ func TestExplainNoProgress(t *testing.T) {
 		},
 		"nothing is applied":   {NotApplied, replicated, func(s script, _ int) { s.send(0, 1, log, 8, 8, 1) }},
 		"nothing is committed": {NotCommitted, replicated, func(s script, _ int) { s.send(0, 1, log, 8, 0, 1) }},
+		"a former leader is not told what it could have committed": {
+			NotCommitted,
+			func(s script) {
+				replicated(s)
+				s.restart(0)
+				s.elect(1, 2, log, 0, 2)
+				s.send(1, 2, log+" i2", 8, 0, 0, 2)
+			},
+			func(s script, _ int) { s.send(1, 2, log+" i2", 9, 0, 0) },
+		},
 		"there is no majority": {nil, func(s script) { s.replicate(log, 1) }, func(s script, _ int) { s.send(0, 1, log, 8, 0, 1) }},
 	} {
 		s := script{New(5)}

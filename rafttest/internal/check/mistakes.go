@@ -11,6 +11,13 @@ var (
 		Consequence: "After a restart it votes again in the same term. Then two candidates can both win.",
 		RelatedBug:  "vote-not-persisted",
 	}
+	OwnVoteLost = &trace.Mistake{ // the messages are the same in both cases
+		Name:        "the vote is not saved, or a candidate does not vote for itself",
+		Rule:        "A candidate sets votedFor to itself, and saves that before it requests votes.",
+		Source:      "Rules for servers, candidates; persistent state: votedFor",
+		Consequence: "It counts its own vote, and then gives it to another candidate. Both can win.",
+		RelatedBug:  "vote-not-persisted",
+	}
 	VotesTwice = &trace.Mistake{
 		Name:        "a second vote in the same term",
 		Rule:        "A member votes only if it has not yet voted for another candidate in this term.",

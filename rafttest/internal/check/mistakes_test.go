@@ -13,6 +13,10 @@ var mistakeScripts = map[*trace.Mistake]struct{ wrong, right func(script) }{
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.restart(1); s.elect(2, 2, "", 1) },
 	},
+	OwnVoteLost: {
+		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 1, "", 0) },
+		func(s script) { s.elect(0, 1, ""); s.restart(0); s.elect(1, 2, "", 0) },
+	},
 	VotesTwice: {
 		func(s script) { s.elect(0, 1, "", 1); s.elect(2, 1, "", 1) },
 		func(s script) { s.elect(0, 1, "", 1); s.elect(0, 1, "", 1) }, // the same request arrives again

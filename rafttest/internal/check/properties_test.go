@@ -55,7 +55,7 @@ func TestProperties(t *testing.T) {
 			func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1 -3", 1, 0) },
 		},
 		{
-			"LeaderAppendOnly", "a leader replaces its entry",
+			"Index", "two commands get one index",
 			func(s script) { s.replicate("a1", 1); s.propose(0, "b1") },
 			func(s script) { s.replicate("a1", 1); s.propose(0, "a1 b1") },
 		},

@@ -39,16 +39,16 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	}
 }
 
-// Proposed records that leader id has accepted command, and returned index and term for it. It checks that this
-// overwrites no committed entry and no entry of that term.
+// Proposed records that leader id has accepted command, and returned index and term for it. It checks that no
+// committed entry and no other command of that term has this index.
 func (c *Checker) Proposed(id, index, term int, command string) {
 	m := c.begin(id, trace.Proposed)
 	c.checkLeader(m, term)
 	p := &proposal{c.now, position{index, term}, command, noIndex}
 	if old := c.assigned[p.position]; old != nil {
-		c.violate("LeaderAppendOnly", termScope(term, term),
-			fmt.Sprintf("Member %d has replaced entry %d of its own term %d.", id, index, term),
-			old.step("accepts “%s” as entry %d", old.command, index), p.step("puts “%s” there", command))
+		c.violate("Index", termScope(term, term),
+			fmt.Sprintf("Member %d has returned index %d and term %d for two commands.", id, index, term),
+			old.step("accepts “%s” as entry %d", old.command, index), p.step("accepts “%s” there, too", command))
 	}
 	c.proposals[command], c.assigned[p.position] = p, p
 	if known, ok := c.applied[index]; ok && c.committedBefore(known, term) {

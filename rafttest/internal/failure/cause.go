@@ -87,7 +87,7 @@ func (b lockWait) explain() *trace.Finding {
 	e := deadlockTexts[b.cause]
 	return &trace.Finding{
 		Property:    "Liveness",
-		Summary:     fmt.Sprintf(e.summaryFormat, b.lines[0].displayName(), b.lines[2].displayName()),
+		Summary:     fmt.Sprintf(e.summaryFormat, displayName(b.lines[0]), displayName(b.lines[2])),
 		Mistake:     e.mistake,
 		Rule:        e.rule,
 		RuleSource:  e.ruleSource,

@@ -29,19 +29,19 @@ func Crash(output []byte) *trace.Finding {
 
 // explainPanic describes a panic by its message and the lines of the tested program that led to it.
 func explainPanic(message, dump string) *trace.Finding {
-	all := parseStacks([]byte(dump))
+	all := stacks.Parse([]byte(dump))
 	f := &trace.Finding{Property: "NoPanic", Summary: "The program panics: " + message + "."}
-	var lines []stackFrame
+	var lines []stacks.Frame
 	if len(all) > 0 {
-		lines = all[0].topUserFrames()
+		lines = topUserFrames(all[0])
 	}
 	if len(lines) > 0 {
-		f.Summary = fmt.Sprintf("%s panics: %s.", lines[0].displayName(), message)
+		f.Summary = fmt.Sprintf("%s panics: %s.", displayName(lines[0]), message)
 	}
 	source := ""
 	for _, l := range lines {
 		f.Locations = append(f.Locations, l.String())
-		source += l.funcName() + l.sourceText() + "\n"
+		source += l.FuncName() + sourceText(l) + "\n"
 	}
 	for _, h := range panicHints {
 		if h.pattern.MatchString(message + "\n" + source) {
@@ -55,11 +55,11 @@ func explainPanic(message, dump string) *trace.Finding {
 }
 
 // topUserFrames returns the three innermost frames of the code under test, without repetitions from recursion.
-func (g *goroutine) topUserFrames() []stackFrame {
-	var lines []stackFrame
+func topUserFrames(g stacks.Goroutine) []stacks.Frame {
+	var lines []stacks.Frame
 	for _, f := range g.Frames {
 		recursive := len(lines) > 0 && lines[len(lines)-1].String() == f.String()
-		if f.isUserCode() && !recursive && len(lines) < 3 {
+		if isUserCode(f) && !recursive && len(lines) < 3 {
 			lines = append(lines, f)
 		}
 	}
@@ -103,7 +103,7 @@ func explainDataRace(text string) *trace.Finding {
 			continue
 		}
 		if line, ok := firstRaceFrame(calls); ok {
-			sides = append(sides, fmt.Sprintf("%s %ss", line.displayName(), strings.ToLower(side[1])))
+			sides = append(sides, fmt.Sprintf("%s %ss", displayName(line), strings.ToLower(side[1])))
 			f.Locations = append(f.Locations, line.String())
 		}
 	}
@@ -114,12 +114,12 @@ func explainDataRace(text string) *trace.Finding {
 }
 
 // firstRaceFrame returns the innermost frame of the code under test in a stack from the race detector.
-func firstRaceFrame(calls string) (f stackFrame, ok bool) {
+func firstRaceFrame(calls string) (f stacks.Frame, ok bool) {
 	previous := ""
 	for line := range strings.Lines(calls) {
 		if strings.HasPrefix(line, "      ") {
-			if f, ok := stacks.ParseFrame(previous, line); ok && stackFrame(f).isUserCode() {
-				return stackFrame(f), true
+			if f, ok := stacks.ParseFrame(previous, line); ok && isUserCode(f) {
+				return f, true
 			}
 		}
 		previous = line

@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 )
 
 // crashCase is a program that terminates its process, with the expected finding.
@@ -90,6 +92,15 @@ var crashCases = map[string]crashCase{
 			a.mu.Unlock()
 		},
 		"NoPanic", "a lock is released twice", "a.mu.Unlock()",
+	},
+	"a deferred unlock during a panic": {
+		func(*student) {
+			var mu locks.Mutex
+			var log []int
+			defer mu.Unlock()
+			_ = log[len(log)-1]
+		},
+		"NoPanic", "an index lies before the first entry of the log", "log[len(log)-1]",
 	},
 	"recursion": {
 		func(rf *student) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -14,14 +15,14 @@ import (
 type lockWait struct {
 	cause deadlockCause
 	// lines are where the holder is blocked, where it took the lock, and where the waiter is blocked.
-	lines [3]stackFrame
+	lines [3]stacks.Frame
 }
 
 // Deadlock explains why the goroutines in waits don't get their locks, given the stacks of all goroutines. It returns
 // nil if no holder is known. certain is true if the holders wait for each other or have exited.
 func Deadlock(stackDump []byte, waits []locks.Wait) (f *trace.Finding, certain bool) {
-	goroutines, holders := map[int]*goroutine{}, map[int]*locks.Call{}
-	for _, g := range parseStacks(stackDump) {
+	goroutines, holders := map[int]*stacks.Goroutine{}, map[int]*locks.Call{}
+	for _, g := range stacks.Parse(stackDump) {
 		goroutines[g.ID] = &g
 	}
 	for _, w := range waits {
@@ -32,11 +33,11 @@ func Deadlock(stackDump []byte, waits []locks.Wait) (f *trace.Finding, certain b
 		if w.Holder == nil {
 			continue
 		}
-		taken := stackOf(w.Holder.Stack).userFrame()
-		b := lockWait{notReleased, [3]stackFrame{taken, taken, stackOf(w.Waiter.Stack).userFrame()}}
+		taken := userFrame(stackOf(w.Holder.Stack))
+		b := lockWait{notReleased, [3]stacks.Frame{taken, taken, userFrame(stackOf(w.Waiter.Stack))}}
 		holder := goroutines[w.Holder.Goroutine]
 		if holder != nil {
-			b.cause, b.lines[0] = holder.blockedOn(goroutines[w.Waiter.Goroutine]), holder.userFrame()
+			b.cause, b.lines[0] = blockedOn(holder, goroutines[w.Waiter.Goroutine]), userFrame(holder)
 		}
 		next := w.Holder
 		for range waits { // follow the wait-for graph, which may lead back to the waiter
@@ -47,7 +48,7 @@ func Deadlock(stackDump []byte, waits []locks.Wait) (f *trace.Finding, certain b
 		_, holderWaits := holders[w.Holder.Goroutine]
 		cycle := next != nil && next.Goroutine == w.Waiter.Goroutine
 		switch {
-		case cycle && holder.inApply() && !stackOf(w.Holder.Stack).inApply():
+		case cycle && inApply(holder) && !inApply(stackOf(w.Holder.Stack)):
 			b.cause = heldDuringApply
 		case w.Holder.Goroutine == w.Waiter.Goroutine:
 			b.cause = takenTwice
@@ -68,18 +69,18 @@ func Deadlock(stackDump []byte, waits []locks.Wait) (f *trace.Finding, certain b
 }
 
 // blockedOn returns what g does while it holds a lock that waiter wants.
-func (g *goroutine) blockedOn(waiter *goroutine) deadlockCause {
-	inCall := func(f stackFrame) bool { return !f.isUserCode() && strings.HasSuffix(f.Function, ").Call") }
+func blockedOn(g, waiter *stacks.Goroutine) deadlockCause {
+	inCall := func(f stacks.Frame) bool { return !isUserCode(f) && strings.HasSuffix(f.Function, ").Call") }
 	state, _, _ := strings.Cut(g.State, " (")
 	switch {
-	case inCall(g.Frames[max(0, slices.IndexFunc(g.Frames, stackFrame.isUserCode)-1)]):
+	case inCall(g.Frames[max(0, slices.IndexFunc(g.Frames, isUserCode)-1)]):
 		return heldDuringRPC
 	case state == "sleep":
 		return heldDuringSleep
 	case state == "sync.WaitGroup.Wait":
 		return heldDuringWaitGroup
-	case state == "chan send" && (waiter.inApply() ||
-		strings.Contains(strings.ToLower(g.userFrame().sourceText()), "apply")):
+	case state == "chan send" && (inApply(waiter) ||
+		strings.Contains(strings.ToLower(sourceText(userFrame(g))), "apply")):
 		return heldDuringApply
 	default:
 		return heldDuringChannelOp
@@ -87,8 +88,8 @@ func (g *goroutine) blockedOn(waiter *goroutine) deadlockCause {
 }
 
 // inApply reports whether g is in a call that the state machine made back into the Raft.
-func (g *goroutine) inApply() bool {
-	return slices.ContainsFunc(g.Frames, func(f stackFrame) bool {
+func inApply(g *stacks.Goroutine) bool {
+	return slices.ContainsFunc(g.Frames, func(f stacks.Frame) bool {
 		return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply")
 	})
 }
@@ -104,15 +105,15 @@ func (b lockWait) locations() (list []string) {
 }
 
 // CallingLine returns the innermost line of the code under test in stack: "raft.go:214 in (*Raft).ticker".
-func CallingLine(stack locks.Stack) string { return stackOf(stack).userFrame().String() }
+func CallingLine(stack locks.Stack) string { return userFrame(stackOf(stack)).String() }
 
 // stackOf resolves the program counters of stack.
-func stackOf(stack locks.Stack) *goroutine {
-	var g goroutine
+func stackOf(stack locks.Stack) *stacks.Goroutine {
+	var g stacks.Goroutine
 	for frames, more := runtime.CallersFrames(stack[:]), true; more; {
 		var f runtime.Frame
 		if f, more = frames.Next(); f.Function != "" {
-			g.Frames = append(g.Frames, stackFrame{Function: f.Function, File: f.File, Line: f.Line})
+			g.Frames = append(g.Frames, stacks.Frame{Function: f.Function, File: f.File, Line: f.Line})
 		}
 	}
 	return &g

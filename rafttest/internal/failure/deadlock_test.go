@@ -63,8 +63,8 @@ func checkLocations(t *testing.T, f *trace.Finding, parts []string) {
 		t.Fatalf("got the lines %q, want %q", f.Locations, parts)
 	}
 	for i, location := range f.Locations {
-		frame, ok := parseFrame("", strings.Fields(location)[0])
-		if text := frame.sourceText(); !ok || !strings.Contains(text, parts[i]) {
+		frame, ok := stacks.ParseFrame("", strings.Fields(location)[0])
+		if text := sourceText(frame); !ok || !strings.Contains(text, parts[i]) {
 			t.Errorf("line %d is %s: %q, want %q", i, location, text, parts[i])
 		}
 	}
@@ -82,9 +82,4 @@ func TestBusyLoop(t *testing.T) {
 	if !strings.Contains(strings.Join(found.Locations, "\n"), "in (*raft).busy") {
 		t.Errorf("the lines %q don't include the loop", found.Locations)
 	}
-}
-
-func parseFrame(call, location string) (stackFrame, bool) {
-	f, ok := stacks.ParseFrame(call, location)
-	return stackFrame(f), ok
 }

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/castaway-kv/castaway/internal/stacks"
 )
 
 func TestStacks(t *testing.T) {
-	var sender, waiter *goroutine
+	var sender, waiter *stacks.Goroutine
 	never := make(chan bool)
 	runInBubbleUntil(t, func() {
 		a, _ := newRafts()
@@ -17,8 +19,8 @@ func TestStacks(t *testing.T) {
 		synctest.Wait()
 		go a.GetState()
 		<-never
-	}, func(stacks []byte) bool {
-		all := parseStacks(stacks)
+	}, func(dump []byte) bool {
+		all := stacks.Parse(dump)
 		if all[0].State != "running" || all[0].Bubble != 0 {
 			t.Fatalf("the first goroutine is %+v, want the caller", all[0])
 		}
@@ -29,19 +31,19 @@ func TestStacks(t *testing.T) {
 		t.Errorf("got %+v and %+v", sender, waiter)
 	}
 	f := sender.Frames[0]
-	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(f.sourceText(), "rf.applyCh <- i") {
+	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(sourceText(f), "rf.applyCh <- i") {
 		t.Errorf("got the frame %+v", f)
 	}
-	if name := sender.Creator.funcName(); name != "TestStacks" {
+	if name := sender.Creator.FuncName(); name != "TestStacks" {
 		t.Errorf("%s has started it, want TestStacks", name)
 	}
 }
 
 // findGoroutine returns the goroutine of the newest bubble that is inside the given method, or nil.
-func findGoroutine(all []goroutine, method string) *goroutine {
+func findGoroutine(all []stacks.Goroutine, method string) *stacks.Goroutine {
 	all = inNewestBubble(all)
-	i := slices.IndexFunc(all, func(g goroutine) bool {
-		return slices.ContainsFunc(g.Frames, func(f stackFrame) bool { return f.funcName() == "(*raft)."+method })
+	i := slices.IndexFunc(all, func(g stacks.Goroutine) bool {
+		return slices.ContainsFunc(g.Frames, func(f stacks.Frame) bool { return f.FuncName() == "(*raft)."+method })
 	})
 	if i < 0 {
 		return nil
@@ -59,7 +61,7 @@ func TestNames(t *testing.T) {
 		"example.com/raft.(*Log[...]).Append-range1":                "(*Log[...]).Append",
 		"github.com/somebody/some.thing/raft.(*Raft).sendHeartbeat": "(*Raft).sendHeartbeat",
 	} {
-		if got := (stackFrame{Function: function}).funcName(); got != want {
+		if got := (stacks.Frame{Function: function}).FuncName(); got != want {
 			t.Errorf("%s is called %s, want %s", function, got, want)
 		}
 	}

@@ -4,14 +4,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
 // BusyLoop searches stackDump for code under test that is running, and so stalls virtual time. It returns nil if there
 // is none. Correct programs run too, so call it only after a long time without progress.
 func BusyLoop(stackDump []byte) *trace.Finding {
-	for _, g := range inNewestBubble(parseStacks(stackDump)) {
-		if lines := g.topUserFrames(); len(lines) > 0 && (g.State == "running" || g.State == "runnable") {
+	for _, g := range inNewestBubble(stacks.Parse(stackDump)) {
+		if lines := topUserFrames(g); len(lines) > 0 && (g.State == "running" || g.State == "runnable") {
 			f := &trace.Finding{
 				Summary:     "A goroutine runs without ever waiting.",
 				Mistake:     "a loop never waits",
@@ -30,14 +31,14 @@ func BusyLoop(stackDump []byte) *trace.Finding {
 // nil if there is none, or if any goroutine is running.
 func BlockedOnIO(stackDump []byte) *trace.Finding {
 	var found *trace.Finding
-	for _, g := range inNewestBubble(parseStacks(stackDump)) {
+	for _, g := range inNewestBubble(stacks.Parse(stackDump)) {
 		switch g.State {
 		case "running", "runnable":
 			return nil
 		case "IO wait", "syscall":
-			f := g.userFrame()
+			f := userFrame(&g)
 			found = &trace.Finding{
-				Summary:     f.displayName() + " waits for a network, a file or another process.",
+				Summary:     displayName(f) + " waits for a network, a file or another process.",
 				Consequence: "Virtual time passes only while all goroutines wait for each other.",
 				Locations:   []string{f.String()},
 			}
@@ -50,9 +51,9 @@ func BlockedOnIO(stackDump []byte) *trace.Finding {
 // other goroutines are blocked. It returns nil if there is none. In real time, the holder might well continue.
 func BlockedOnMutex(stackDump []byte) *trace.Finding {
 	var lines []string
-	for _, g := range inNewestBubble(parseStacks(stackDump)) {
+	for _, g := range inNewestBubble(stacks.Parse(stackDump)) {
 		if strings.HasPrefix(g.State, "sync.Mutex.") || strings.HasPrefix(g.State, "sync.RWMutex.") {
-			lines = append(lines, g.userFrame().String())
+			lines = append(lines, userFrame(&g).String())
 		} else if !strings.HasSuffix(g.State, "(durable)") {
 			return nil
 		}

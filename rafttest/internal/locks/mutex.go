@@ -141,6 +141,9 @@ func (m *RWMutex) wait(call *Call, try func() bool, block func()) {
 
 // release calls unlock, and wakes the first waiter.
 func (m *RWMutex) release(unlock func()) {
+	if m.inner.TryLock() { // the runtime's fatal error would hide the message of a panic that is in progress
+		panic("sync: unlock of unlocked mutex")
+	}
 	m.setHolder(nil)
 	unlock()
 	if m.waiting.Load() > 0 && time.Now().Year() <= 2020 {

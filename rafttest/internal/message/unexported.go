@@ -13,7 +13,7 @@ import (
 // UnexportedFields lists the unexported fields in the arguments and replies of receiver's RPC handlers, such as
 // "AppendEntriesArgs.term". gob does not transmit them.
 func UnexportedFields(receiver any) []string {
-	var s unexportedFieldSearch
+	s := unexportedFieldSearch{seen: map[reflect.Type]bool{}}
 	t := reflect.TypeOf(receiver)
 	for i := range t.NumMethod() {
 		if m := t.Method(i).Type; m.NumIn() == 3 && m.In(2).Kind() == reflect.Pointer {
@@ -53,9 +53,6 @@ type unexportedFieldSearch struct {
 func (s *unexportedFieldSearch) visit(t reflect.Type) {
 	if s.seen[t] || encodesItself(t) {
 		return
-	}
-	if s.seen == nil {
-		s.seen = map[reflect.Type]bool{}
 	}
 	s.seen[t] = true
 	switch t.Kind() {

@@ -90,7 +90,7 @@ func (c *Coverage) Unobserved() (list []string) {
 		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
 	}
 	if c.CommitsFollowed < c.Commits/2 {
-		list = append(list, "LogMatching, LeaderCompleteness and LeaderAppendOnly, because most logs could not be read")
+		list = append(list, "LogMatching and LeaderCompleteness, because most logs could not be read")
 	}
 	if c.Commits == 0 && c.Operations > 0 {
 		list = append(list, "the properties of the log, because a service hides it; test its Raft alone, too")
@@ -113,7 +113,7 @@ func (c *Coverage) Checked() []string {
 		}
 	}
 	add(c.Elections > 0, "ElectionSafety")
-	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness", "LeaderAppendOnly")
+	add(c.Commits > 0 && c.CommitsFollowed >= c.Commits/2, "LogMatching", "LeaderCompleteness")
 	add(c.Commits > 0, "StateMachineSafety", "ApplyOrder", "AppliedOnce", "Index")
 	add(c.Operations > 0, "Linearizability")
 	return list
