@@ -118,6 +118,32 @@ func TestRenewAtOnce(t *testing.T) {
 	}
 }
 
+// Every input also runs the timers that have expired, so a busy driver need not pass Wake in between.
+func TestEveryInputRunsTimers(t *testing.T) {
+	for _, in := range []replica.Input{
+		replica.Request{Ticket: 2, Request: kv.LeaseKeepAliveRequest{ID: 1}},
+		replica.Request{Ticket: 2, Request: kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}},
+		replica.Request{Ticket: 2, Request: kv.PutRequest{}},
+		replica.DiskSpace{},
+		replica.SnapshotAborted{},
+		replica.SnapshotUnreadable{},
+		replica.TakeSnapshot{},
+		replica.WatchCreate{Stream: 1},
+		replica.WatchCredit{},
+		replica.WatchCancel{},
+		replica.WatchTick{},
+		replica.WatchProgress{},
+		replica.WatchClose{},
+	} {
+		s := newSingle(t, func(c *replica.Config) { c.RenewAtOnce = true })
+		s.grant(1)
+		const now = 9 * time.Second
+		if wake := s.Step(now, in).Wake; wake <= now {
+			t.Errorf("after %+v at %v, the next timer is at %v", in, now, wake)
+		}
+	}
+}
+
 func TestAbortedSnapshotIsRepeated(t *testing.T) {
 	s := newSingle(t, func(c *replica.Config) { c.SnapshotEvery = 1 })
 	if s.Step(0, replica.Wake{}).Save != nil {

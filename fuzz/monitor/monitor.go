@@ -108,6 +108,7 @@ func (m *monitor) Stepped(r *replica.Replica, now time.Duration, in replica.Inpu
 		m.now, m.in = max(m.now, now), nil
 		m.checkSync(in, e)
 		m.checkApplying(r, e)
+		m.checkLessor(r)
 		m.checkSnapshotting(r, in, e)
 		m.checkWatches(in, e)
 		m.checkCorruptionCheck(r, e)

@@ -57,6 +57,15 @@ func (m *monitor) checkApplying(r *replica.Replica, e *replica.Effects) {
 	}
 }
 
+// checkLessor checks that only a leader keeps the deadlines of leases, and only once it has applied the grants and
+// revocations of earlier terms.
+func (m *monitor) checkLessor(r *replica.Replica) {
+	isCurrent := m.after.Role == raft.Leader && r.Applied()+1 >= m.lead.firstIndex
+	if r.Machine().Leases().Primary() && !isCurrent {
+		m.fail(timers, "keeps the deadlines of leases, although it does not lead or has earlier entries to apply")
+	}
+}
+
 // checkSnapshotting checks that a snapshot is saved exactly if one is due, and only one at a time.
 func (m *monitor) checkSnapshotting(r *replica.Replica, in replica.Input, e *replica.Effects) {
 	g, every := &m.background, raft.Index(m.config.SnapshotEvery)
