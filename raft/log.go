@@ -72,6 +72,9 @@ func (l *log) slice(i Index, limit int) []Entry {
 
 // between returns the entries in (afterIndex, lastIndex]. It copies them only if they are not contiguous in memory.
 func (l *log) between(afterIndex, lastIndex Index) []Entry {
+	if lastIndex < afterIndex { // an injected bug has truncated applied entries
+		return nil
+	}
 	list := l.slice(afterIndex+1, int(lastIndex-afterIndex))
 	for n := Index(len(list)); n < lastIndex-afterIndex; n = Index(len(list)) {
 		list = append(list, l.slice(afterIndex+n+1, int(lastIndex-afterIndex-n))...)

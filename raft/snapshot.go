@@ -12,11 +12,11 @@ type incomingSnapshot struct {
 // handleSnapshotTaken compacts the log after a local snapshot (§7). It persists a checkpoint record (Base), which
 // makes all earlier WAL records obsolete.
 func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
-	if in.Index > n.delivered || in.Index <= n.snapshot.Last.Index {
+	t, isInLog := n.log.term(in.Index)
+	if !isInLog || in.Index > n.delivered || in.Index <= n.snapshot.Last.Index {
 		n.ignore(Stale)
 		return
 	}
-	t, _ := n.log.term(in.Index)
 	n.snapshot = Snapshot{
 		Last: Position{t, in.Index}, Members: n.snapshotMembers(in.Index), Size: in.Size, Checksum: in.Checksum,
 	}

@@ -141,3 +141,15 @@ func TestStoppedRunIsRepeated(t *testing.T) {
 			stops, c.Coverage.Size(), c.Simulated, straight.Coverage.Size(), straight.Simulated)
 	}
 }
+
+// In this search, a member saves a snapshot of entries that the injected bug has removed from its log. That step once
+// never ended.
+func TestSnapshotOfTruncatedEntries(t *testing.T) {
+	profile, _ := generate.FindProfile("everything")
+	c := &Campaign{Profile: &profile, Bug: "heartbeat-truncates", Seed: 3, Shard: Shard{N: 1}}
+	for range 10 {
+		if found, err := c.Step(); err != nil || found != nil && found.Outcome.IsCastawayBug() {
+			t.Fatal(found, err)
+		}
+	}
+}

@@ -130,7 +130,7 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 		err = cmd.Start()
 	}
 	if err != nil {
-		log.Fatal("mutate: ", err) // this must not count as a kill
+		log.Fatal("mutate: ", err) //nolint:gocritic // this must not count as a kill, and nothing has started
 	}
 	for lines := bufio.NewReader(output); failure == ""; {
 		line, err := lines.ReadString('\n')
