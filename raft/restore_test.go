@@ -110,3 +110,18 @@ func TestDefaultTimeouts(t *testing.T) {
 		timeouts[wake] = id
 	}
 }
+
+// Of several losses, the one that reached furthest counts, until an empty record says that the member has recovered.
+func TestRestoreLoss(t *testing.T) {
+	near, far := raft.Position{Term: 1, Index: 3}, raft.Position{Term: 1, Index: 5}
+	for _, x := range []struct{ first, second, want raft.Position }{{near, far, far}, {far, near, far}, {first: far}} {
+		config := testConfig(raft.PaperOptions())
+		config.ID = 1
+		base := raft.Base{TermVote: raft.TermVote{Term: 1}}
+		base.Snapshot.Members.Voters = []raft.ID{1, 2, 3}
+		n, err := raft.Restore(config, base, []raft.Record{raft.Loss{Last: x.first}, raft.Loss{Last: x.second}}, 1)
+		if err != nil || n.State().Lost != x.want {
+			t.Errorf("%+v: %v, or another position is lost", x, err)
+		}
+	}
+}
