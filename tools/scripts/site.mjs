@@ -48,7 +48,9 @@ function singleFile() {
   const head = text(join(dist, "index.html"))
     .replace(/<meta http-equiv="Content-Security-Policy"[^>]*>/, () => `<meta http-equiv="Content-Security-Policy" content="${policy}">`)
     .replace(/^.*<(script type="module"|link rel="(stylesheet|modulepreload)").*\n/gm, "")
-    .replace(/<(style|script)>[^]*?<\/\1>/g, "");
+    .replace(/<(style|script)>[^]*?<\/\1>/g, "")
+    // The prerendered page links to other files, and could be clicked while this long file is still loading.
+    .replace(/(<div id="app">)[^]*(<\/div>)/, "$1$2");
   const parts = [
     `<script type="text/plain" id="inter-license">${text(join(dist, "inter-license.txt"))}</script>`,
     ...looks.map(([page, style]) => `<style data-page="${page}" media="not all">${style}</style>`),

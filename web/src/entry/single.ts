@@ -19,7 +19,6 @@ const start = {
   lessons: startLessons,
   terminal: startTerminal,
 };
-rootElement().replaceChildren(); // discard the prerendered page, whose links point to other files
 start[currentPage](rootElement());
 
 addEventListener("hashchange", () => {
