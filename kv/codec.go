@@ -36,6 +36,7 @@ const (
 	kindLeaseList
 	kindAlarm
 	kindCommand
+	kindAuth
 )
 
 // The field numbers in the encoding of each request type, and of Compare.
@@ -87,6 +88,13 @@ const (
 
 	commandText  = 1
 	commandQuery = 2
+
+	authAccess     = 3 // after the span
+	authAction     = 4
+	authUser       = 5
+	authRole       = 6
+	authHash       = 7
+	authNoPassword = 8
 )
 
 // maxDepth is the deepest nesting of transactions that the decoder accepts. No valid request is deeper, because each
@@ -136,6 +144,8 @@ func AppendRequest(dst []byte, r Request) []byte {
 	case CommandRequest:
 		dst = appendText(append(dst, kindCommand), commandText, r.Command)
 		dst = appendFlag(dst, commandQuery, r.Query)
+	case AuthRequest:
+		dst = appendAuth(append(dst, kindAuth), r)
 	default:
 		panic(fmt.Sprintf("kv: unknown request %T", r))
 	}
@@ -166,6 +176,17 @@ func appendPut(dst []byte, r PutRequest) []byte {
 	dst = appendFlag(dst, putPrevKV, r.PrevKV)
 	dst = appendFlag(dst, putIgnoreValue, r.IgnoreValue)
 	return appendFlag(dst, putIgnoreLease, r.IgnoreLease)
+}
+
+// appendAuth appends the binary encoding of r's nonzero fields to dst.
+func appendAuth(dst []byte, r AuthRequest) []byte {
+	dst = appendSpan(dst, r.Permission.Span)
+	dst = appendNumber(dst, authAccess, uint64(r.Permission.Access))
+	dst = appendNumber(dst, authAction, uint64(r.Action))
+	dst = appendText(dst, authUser, r.User)
+	dst = appendText(dst, authRole, r.Role)
+	dst = appendText(dst, authHash, r.Hash)
+	return appendFlag(dst, authNoPassword, r.NoPassword)
 }
 
 // appendSpan appends the binary encoding of s's key and range end to dst.
@@ -254,6 +275,8 @@ func (d *decoder) request(maxNesting int) Request {
 		return d.alarmRequest()
 	case kindCommand:
 		return d.commandRequest()
+	case kindAuth:
+		return d.authRequest()
 	default:
 		d.Fail("unknown kind of request %d", kind)
 		return nil
@@ -447,6 +470,33 @@ func (d *decoder) commandRequest() (r CommandRequest) {
 			r.Query = d.flag()
 		default:
 			d.Fail("a command has no field %d", field)
+		}
+	}
+	return r
+}
+
+// authRequest decodes the fields of an AuthRequest. It records errors in d.
+func (d *decoder) authRequest() (r AuthRequest) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
+		switch field {
+		case spanKey:
+			r.Permission.Key = d.text()
+		case spanEnd:
+			r.Permission.End = d.text()
+		case authAccess:
+			r.Permission.Access = Access(d.boundedNumber(0xff))
+		case authAction:
+			r.Action = AuthAction(d.boundedNumber(0xff))
+		case authUser:
+			r.User = d.text()
+		case authRole:
+			r.Role = d.text()
+		case authHash:
+			r.Hash = d.text()
+		case authNoPassword:
+			r.NoPassword = d.flag()
+		default:
+			d.Fail("a request on users or roles has no field %d", field)
 		}
 	}
 	return r

@@ -77,14 +77,6 @@ var (
 	ErrMemberNotLearner = errors.New("etcdserver: can only promote a learner member")
 )
 
-// Authentication errors, with etcd's texts.
-var (
-	// ErrAuthNotEnabled is returned when a request requires authentication, which is off.
-	ErrAuthNotEnabled = errors.New("etcdserver: authentication is not enabled")
-	// ErrRootUserNotExist is returned when a client tries to enable authentication without the user root.
-	ErrRootUserNotExist = errors.New("etcdserver: root user does not exist")
-)
-
 // The errors of requests that etcd's protocol can't express, or that no client of etcd sends.
 var (
 	// ErrNotAnOperation is returned when a transaction holds something other than a range, a put, a delete or a
@@ -92,6 +84,8 @@ var (
 	ErrNotAnOperation = errors.New("kv: a transaction may hold only ranges, puts, deletes and transactions")
 	// ErrUnknownAlarm is returned when an alarm request has an unknown action or alarm.
 	ErrUnknownAlarm = errors.New("kv: unknown alarm or alarm action")
+	// ErrUnknownAuthAction is returned when an AuthRequest has an unknown action.
+	ErrUnknownAuthAction = errors.New("kv: unknown action on users or roles")
 )
 
 // Limits on requests. They are etcd's defaults.

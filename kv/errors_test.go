@@ -26,8 +26,6 @@ func TestErrorTexts(t *testing.T) {
 		"request timed out":                            ErrTimeout,
 		"member not found":                             ErrMemberNotFound,
 		"can only promote a learner member":            ErrMemberNotLearner,
-		"authentication is not enabled":                ErrAuthNotEnabled,
-		"root user does not exist":                     ErrRootUserNotExist,
 	} {
 		if err.Error() != "etcdserver: "+text {
 			t.Errorf("got %q, want %q", err, text)

@@ -28,6 +28,7 @@ type KeyValue struct {
 //   - on leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest,
 //     LeaseTimeToLiveRequest, LeaseListRequest;
 //   - on alarms: AlarmRequest;
+//   - on users and roles: AuthRequest;
 //   - on a user-defined state machine: CommandRequest.
 //
 // String formats the request as an etcdctl command.
@@ -136,6 +137,8 @@ func ReadOnly(r Request) bool {
 		return true
 	case AlarmRequest:
 		return r.Action == ListAlarms
+	case AuthRequest:
+		return r.Action.isRead()
 	case CommandRequest:
 		return r.Query
 	case TxnRequest:

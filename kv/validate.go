@@ -26,6 +26,11 @@ func checkRequest(r Request, maxOps int) error {
 			return ErrUnknownAlarm
 		}
 		return nil
+	case AuthRequest:
+		if r.Action > RoleRevokePermission {
+			return ErrUnknownAuthAction
+		}
+		return nil
 	default:
 		return checkOp(r, maxOps, maxDepth)
 	}
@@ -261,6 +266,8 @@ func MaxEncodedSize(r Request) int {
 		return size
 	case CommandRequest:
 		return rest + len(r.Command)
+	case AuthRequest:
+		return rest + len(r.User) + len(r.Role) + len(r.Hash) + len(r.Permission.Key) + len(r.Permission.End)
 	default:
 		return rest
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -31,6 +32,8 @@ type Receive struct {
 type Request struct {
 	Ticket  uint64
 	Request kv.Request
+	// Caller is authorized when the request is executed, against the users and roles of that moment.
+	Caller auth.Caller
 	// Timeout is how long the client waits for the reply, 0 if it sets no limit. A request that has
 	// found no leader by then is dropped without a reply.
 	Timeout time.Duration
@@ -84,6 +87,8 @@ type WatchCreate struct {
 	// Client is the owner of the stream, or 0 if the driver does not tell its clients apart.
 	Client watch.ClientID
 	Create watch.CreateRequest
+	// Caller needs the permission to read the watched keys. As in etcd, the watcher outlives that permission.
+	Caller auth.Caller
 	// RequireLeader rejects the watcher if the member has no leader, and cancels the stream after three election
 	// timeouts without one. Otherwise the stream is silent while the member is partitioned.
 	RequireLeader bool

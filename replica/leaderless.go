@@ -73,7 +73,7 @@ func (r *Replica) serveWaiting(now time.Duration) {
 // leaderTimeoutError returns etcd's error for a request that timed out while waiting for a leader.
 func leaderTimeoutError(request kv.Request) error {
 	switch {
-	case leaderQuery(request) != "":
+	case needsLeader(request):
 		return kv.ErrNoLeader
 	case IsRead(request):
 		return kv.ErrTimeout

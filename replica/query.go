@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/wire"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -14,15 +17,26 @@ import (
 // Only the leader's clock decides when a lease expires, so only the leader can renew one or report its remaining time.
 // A follower attaches such a request to its ReadIndex message as a query. etcd uses a separate HTTP endpoint for this.
 
-// leaderQuery encodes a lease keep-alive or time-to-live request for forwarding to the leader, which alone knows lease
-// deadlines. It returns "" for other requests.
-func leaderQuery(request kv.Request) string {
+// needsLeader reports whether request is a lease keep-alive or time-to-live request.
+func needsLeader(request kv.Request) bool {
 	switch request.(type) {
 	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest:
-		return string(kv.AppendRequest(nil, request))
+		return true
 	}
-	return ""
+	return false
 }
+
+// leaderQuery encodes a request for forwarding to the leader, or returns "" if it does not need the leader.
+func leaderQuery(in Request) string {
+	if !needsLeader(in.Request) {
+		return ""
+	}
+	return string(auth.AppendRequest(nil, in.Caller, in.Request))
+}
+
+// deniedTag begins the result of a query that its caller may not make. The error's text follows. Other results begin
+// with a revision, which is never 0.
+const deniedTag = "\x00"
 
 // serveQueries responds to the requests that followers have forwarded to the leader, once their read index is applied:
 // lease keep-alives, time-to-live requests, and requests for the store's hash, which is used to detect corruption.
@@ -38,9 +52,13 @@ func (r *Replica) serveQueries(now time.Duration) {
 			r.stepRaft(now, raft.QueryResponse{Read: q, Result: hash})
 			continue
 		}
-		request, err := kv.DecodeRequest([]byte(q.Query))
+		caller, request, err := auth.DecodeRequest(q.Query)
 		if err != nil {
 			continue // no correct member sends this
+		}
+		if err := r.machine.Authorize(caller, request); err != nil {
+			r.stepRaft(now, raft.QueryResponse{Read: q, Result: deniedTag + err.Error()})
+			continue
 		}
 		switch response, err := r.machine.Apply(now, request); {
 		case err == nil:
@@ -74,6 +92,9 @@ func encodeQueryResult(response kv.Response) string {
 
 // decodeQueryResult decodes result, the leader's response to a forwarded lease keep-alive or time-to-live request.
 func decodeQueryResult(request kv.Request, result string) (kv.Response, error) {
+	if text, isDenied := strings.CutPrefix(result, deniedTag); isDenied {
+		return nil, cmp.Or(auth.DenialByText(text), kv.ErrMalformed)
+	}
 	r := wire.NewReader([]byte(result), kv.ErrMalformed)
 	header := kv.Header{Revision: kv.Revision(r.Uvarint())}
 	ttl := kv.TTL(r.Uvarint())

@@ -12,9 +12,8 @@ import (
 
 // pendingRead is a linearizable read or lease keep-alive that waits for its read index to be confirmed and applied.
 type pendingRead struct {
+	Request
 	sequence uint64
-	ticket   uint64
-	request  kv.Request
 	// index is the commit index that must be applied before this read is served. It is valid once Raft has confirmed
 	// it, which sets the ready field.
 	index raft.Index
@@ -36,12 +35,12 @@ func IsRead(request kv.Request) bool {
 func (r *Replica) startRead(now time.Duration, in Request) {
 	id := r.nextID()
 	id.Incarnation = r.config.Rules.ReadIncarnation(id.Incarnation)
-	q := pendingRead{sequence: id.Sequence, ticket: in.Ticket, request: in.Request}
+	q := pendingRead{Request: in, sequence: id.Sequence}
 	if _, ok := in.Request.(kv.LeaseKeepAliveRequest); ok && !r.config.Rules.KeepAliveWaits() {
 		q.ready = true
 	}
 	r.reads = append(r.reads, q)
-	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in.Request)})
+	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in)})
 }
 
 // handleReadReady hands a confirmed read index to its pending read, forwarded query or corruption check.
@@ -90,24 +89,25 @@ func (r *Replica) serveReads(now time.Duration) {
 
 // completeRead responds to a read whose index has been applied, and reports whether it did.
 func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
-	if q.result == "" || leaderQuery(q.request) == "" { // an injected bug can mix up the results of two reads
-		return r.serveLocally(now, q.ticket, q.request)
+	in := q.Request
+	if q.result == "" || !needsLeader(in.Request) { // an injected bug can mix up the results of two reads
+		return r.serveLocally(now, in)
 	}
-	response, err := decodeQueryResult(q.request, q.result)
-	r.reply(Reply{Ticket: q.ticket, Response: response, Err: err})
+	response, err := decodeQueryResult(in.Request, q.result)
+	r.reply(Reply{Ticket: in.Ticket, Response: response, Err: err})
 	return true
 }
 
-// serveLocally executes request on the local state machine, and replies with ticket as the request ID. For a
-// keep-alive of an expired lease it returns false without replying. As in etcd, that reply waits for the revocation.
-func (r *Replica) serveLocally(now time.Duration, ticket uint64, request kv.Request) bool {
-	response, err := r.execute(now, request)
+// serveLocally executes a request on the local state machine, and replies. For a keep-alive of an expired lease it
+// returns false without replying. As in etcd, that reply waits for the revocation.
+func (r *Replica) serveLocally(now time.Duration, in Request) bool {
+	response, err := r.execute(now, in)
 	switch {
 	case errors.Is(err, lease.ErrExpired):
 		return false
 	case errors.Is(err, kv.ErrNotLeader):
 		err = notLeader(r.node.Leader())
 	}
-	r.reply(Reply{Ticket: ticket, Response: response, Err: err})
+	r.reply(Reply{Ticket: in.Ticket, Response: response, Err: err})
 	return true
 }

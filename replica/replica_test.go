@@ -341,8 +341,8 @@ func TestOpenRefuses(t *testing.T) {
 
 func TestDecode(t *testing.T) {
 	for _, data := range []string{"", "\x80", "\x01", "\x01\xff\xff"} {
-		if ticket, r, err := replica.DecodeEntry(data); err == nil {
-			t.Errorf("%q decodes to %d, %v", data, ticket, r)
+		if in, err := replica.DecodeEntry(data); err == nil {
+			t.Errorf("%q decodes to %+v", data, in)
 		}
 	}
 }

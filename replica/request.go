@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -58,12 +59,12 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 		return
 	}
 	if x, ok := in.Request.(kv.RangeRequest); ok && x.Serializable {
-		r.serveLocally(now, in.Ticket, x)
+		r.serveLocally(now, in)
 		r.stepRaft(now, raft.Wake{})
 		return
 	}
 	_, isKeepAlive := in.Request.(kv.LeaseKeepAliveRequest)
-	if isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in.Ticket, in.Request) {
+	if isKeepAlive && r.config.RenewAtOnce && r.serveLocally(now, in) {
 		r.stepRaft(now, raft.Wake{})
 		return
 	}
@@ -147,27 +148,30 @@ func (r *Replica) proposeDue(now time.Duration) {
 	}
 }
 
-// encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the encoded operation.
+// encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the caller and the operation.
 func encodeEntry(req Request) string {
 	var b []byte
 	if size := kv.MaxEncodedSize(req.Request); size > 256 {
-		b = make([]byte, 0, binary.MaxVarintLen64+size)
+		b = make([]byte, 0, binary.MaxVarintLen64+size+len(req.Caller.User))
 	} else {
 		b = make([]byte, 0, 256) // a constant size keeps it on the stack
 	}
 	b = binary.AppendUvarint(b, req.Ticket)
-	return string(kv.AppendRequest(b, req.Request))
+	return string(auth.AppendRequest(b, req.Caller, req.Request))
 }
 
-// DecodeEntry decodes the data of a raft.Normal entry. ticket is the driver's ID for the client's request, or 0 if a
-// member proposed the request itself.
-func DecodeEntry(data string) (ticket uint64, request kv.Request, err error) {
+// DecodeEntry decodes the data of a raft.Normal entry. If a member proposed the request itself, the Ticket is 0 and the
+// Caller is internal.
+func DecodeEntry(data string) (in Request, err error) {
 	ticket, n := binary.Uvarint([]byte(data[:min(len(data), binary.MaxVarintLen64)]))
 	if n <= 0 {
-		return 0, nil, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
+		return in, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
 	}
-	request, err = kv.DecodeRequestString(data[n:])
-	return ticket, request, err
+	in.Caller, in.Request, err = auth.DecodeRequest(data[n:])
+	if in.Ticket = ticket; ticket == 0 {
+		in.Caller = auth.Caller{Credential: auth.Internal}
+	}
+	return in, err
 }
 
 // entryCost is the budget that proposing or applying an entry uses up, apart from its keys. In addition, each
@@ -194,9 +198,12 @@ func (r *Replica) applyWithinBudget(now time.Duration, entries []raft.Entry) (re
 	return nil
 }
 
-// execute applies request to the state machine, and charges the step's budget.
-func (r *Replica) execute(now time.Duration, request kv.Request) (kv.Response, error) {
-	response, err := r.machine.ApplyWithin(now, request, &r.budget)
+// execute authorizes a request, applies it to the state machine, and charges the step's budget.
+func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
+	if err := r.machine.Authorize(in.Caller, in.Request); err != nil {
+		return nil, err
+	}
+	response, err := r.machine.ApplyWithin(now, in.Request, &r.budget)
 	if err != nil || r.config.DeferReads {
 		return response, err
 	}
@@ -210,9 +217,9 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {
 	case raft.Normal:
-		a.Ticket, a.Request, a.Err = DecodeEntry(e.Data)
-		if a.Err == nil {
-			a.Response, a.Err = r.execute(now, a.Request)
+		in, err := DecodeEntry(e.Data)
+		if a.Ticket, a.Request, a.Err = in.Ticket, in.Request, err; err == nil {
+			a.Response, a.Err = r.execute(now, in)
 		}
 		r.replyToProposer(e, a.Response, a.Err)
 	case raft.ConfigChange:
@@ -279,7 +286,7 @@ func (r *Replica) handleRefusal(x raft.Refusal) {
 	if p, ok := r.takeProposal(x.Request.Sequence); ok {
 		r.reply(Reply{Ticket: p.ticket, Err: err})
 	} else if q, ok := r.takeRead(x.Request.Sequence); ok {
-		r.reply(Reply{Ticket: q.ticket, Err: err})
+		r.reply(Reply{Ticket: q.Ticket, Err: err})
 	}
 }
 

@@ -14,7 +14,12 @@ func (r *Replica) createWatcher(in WatchCreate) {
 	case in.RequireLeader && !r.knowsLeader():
 		r.refuseWatch(in.Stream, kv.ErrNoLeader)
 	default:
-		r.openStream(in.Stream, in.Client).Create(in.Create)
+		s := r.openStream(in.Stream, in.Client)
+		if err := r.machine.Authorize(in.Caller, kv.RangeRequest{Span: in.Create.Span}); err != nil {
+			s.Refuse(err)
+		} else {
+			s.Create(in.Create)
+		}
 		if in.RequireLeader {
 			r.leaderless.addStream(in.Stream)
 		}

@@ -14,7 +14,7 @@ import (
 const ClientKey = "castaway-client"
 
 // Backend is the cluster member on which the gRPC and HTTP handlers execute requests. Node implements it, and so do
-// simulated members.
+// simulated members. It authorizes each request and watcher for the Caller of its context.
 type Backend interface {
 	// Do executes a client request and waits for its response. If ctx ends or the member stops first, the request may
 	// still take effect.

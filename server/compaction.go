@@ -70,7 +70,8 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 		if target <= max(1, b.Status().Compacted) {
 			continue
 		}
-		if _, err := b.Do(ctx, kv.CompactRequest{Revision: target}); err != nil && !errors.Is(err, context.Canceled) {
+		_, err := b.Do(WithFullAccess(ctx), kv.CompactRequest{Revision: target})
+		if err != nil && !errors.Is(err, context.Canceled) {
 			log.Warn("the history can't be compacted", "revision", target, "error", err)
 		}
 	}

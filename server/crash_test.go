@@ -132,11 +132,11 @@ func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.
 		if e.Kind != raft.Normal {
 			continue
 		}
-		_, request, err := replica.DecodeEntry(e.Data)
+		in, err := replica.DecodeEntry(e.Data)
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
-		before := state.Store().Revision()
+		request, before := in.Request, state.Store().Revision()
 		_, _ = state.Apply(0, request) // a request that fails now also failed originally
 		now := state.Store().Revision()
 		op, known := numbers[request.String()]

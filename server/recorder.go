@@ -95,8 +95,9 @@ func truncatePartialLine(file *os.File) (size int64, err error) {
 
 // Do executes a request, and records it.
 func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
-	if _, ok := request.(kv.AlarmRequest); ok {
-		return r.Backend.Do(ctx, request) // not recorded: the checker accepts refusals without knowing of alarms
+	switch request.(type) {
+	case kv.AlarmRequest, kv.AuthRequest:
+		return r.Backend.Do(ctx, request) // not recorded: the checker accepts refusals without knowing their reasons
 	}
 	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)

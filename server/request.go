@@ -76,18 +76,24 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 // execute passes a request to the replica and waits for its reply. If there is no space for the request, it raises the
 // NoSpace alarm instead.
 func (n *Node) execute(ctx context.Context, request kv.Request, admitted func()) replica.Reply {
+	in := replica.Request{Request: request, Caller: Caller(ctx)}
 	if replica.IsRead(request) {
 		admitted()
 		if err := n.lockWhen(ctx, func() bool { return len(n.waiting) < maxWaitingForRead }); err != nil {
 			return replica.Reply{Err: err}
 		}
-		return n.stepAndUnlock(ctx, request, load{})
+		return n.stepAndUnlock(ctx, in, load{})
 	}
-	w := write{request: request, bytes: int64(kv.MaxEncodedSize(request))}
+	w := write{request: request, bytes: int64(kv.MaxEncodedSize(request) + len(in.Caller.User))}
 	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+w.bytes {
 		n.measureFreeSpace() // somebody may have made space
 	}
+	var refusal error
 	err := n.lockWhen(ctx, func() bool {
+		// A request that is denied now must neither cost time nor take up space in the log.
+		if refusal = n.replica.Machine().Authorize(in.Caller, request); refusal != nil {
+			return true
+		}
 		// The cost takes time to compute, and changes while the write waits.
 		return n.hasCapacity(&w) && (!n.updateCost(&w) || n.hasCapacity(&w))
 	})
@@ -95,7 +101,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		return replica.Reply{Err: err}
 	}
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
-	refusal := n.replica.Machine().CheckAlarms(request)
+	refusal = cmp.Or(refusal, n.replica.Machine().CheckAlarms(request))
 	switch alarm, isAlarm := request.(kv.AlarmRequest); {
 	case refusal != nil:
 	case w.keys > n.maxScanKeys():
@@ -107,9 +113,9 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		if n.snapshot.replayCost += keys; keys > machine.DefaultBudget {
 			n.costlyTicket = n.lastTicket + 1
 		}
-		return n.stepAndUnlock(ctx, request, load{w.puts, w.bytes, n.maxGrowth(&w)})
+		return n.stepAndUnlock(ctx, in, load{w.puts, w.bytes, n.maxGrowth(&w)})
 	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
-		n.stepAndUnlock(ctx, n.noSpaceAlarm(), load{})
+		n.stepAndUnlock(ctx, replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
 		return replica.Reply{Err: kv.ErrNoSpace}
 	default:
 		refusal = kv.ErrNoSpace
@@ -219,10 +225,11 @@ type waiter struct {
 }
 
 // stepAndUnlock passes a request with the given load to the replica, releases n.mu, and waits for the reply.
-func (n *Node) stepAndUnlock(ctx context.Context, request kv.Request, l load) replica.Reply {
+func (n *Node) stepAndUnlock(ctx context.Context, in replica.Request, l load) replica.Reply {
 	n.lastTicket++
 	ticket := n.lastTicket
-	for _, reply := range n.step(replica.Request{Ticket: ticket, Request: request}).Replies {
+	in.Ticket = ticket
+	for _, reply := range n.step(in).Replies {
 		if reply.Ticket == ticket {
 			n.mu.Unlock()
 			return reply

@@ -148,7 +148,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 		n.step(replica.SnapshotAborted{})
 		if n.hasSpace(&write{request: n.noSpaceAlarm()}) {
 			n.lastTicket++
-			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm()})
+			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm(), Caller: fullAccess})
 		}
 	default:
 		n.fail(err)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -27,6 +28,8 @@ type Status struct {
 	// Size of the store in bytes, as it counts against the quota.
 	Size   int64
 	Alarms []kv.MemberAlarm
+	// Auth holds the users and roles.
+	Auth auth.State
 	// DiskStalled is set while a write or sync has taken more than half of Config.RequestTimeout.
 	DiskStalled bool
 }
@@ -59,7 +62,7 @@ func (n *Node) publishStatus() {
 	n.status.Store(&Status{
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),
 		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),
-		Size: state.Size(), Alarms: state.Alarms(),
+		Size: state.Size(), Alarms: state.Alarms(), Auth: state.Auth(),
 		LeaderChanges: 1, PendingProposals: int(core.Last().Index - n.replica.Applied()),
 	})
 }

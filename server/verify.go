@@ -88,12 +88,14 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		if e.Kind != raft.Normal {
 			continue
 		}
-		_, request, err := replica.DecodeEntry(e.Data)
+		in, err := replica.DecodeEntry(e.Data)
 		if err != nil {
 			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
 		// A request that fails now also failed originally. Without a budget, its reads are never executed.
-		_, _ = state.ApplyWithin(time.Duration(0), request, new(mvcc.Budget))
+		if state.Authorize(in.Caller, in.Request) == nil {
+			_, _ = state.ApplyWithin(time.Duration(0), in.Request, new(mvcc.Budget))
+		}
 	}
 	r.Revision, r.Keys = state.Store().Revision(), state.Store().Len()
 	return nil

@@ -18,6 +18,7 @@ type nodeStream struct {
 	// number is the stream's ID in the replica.
 	number    uint64
 	client    watch.ClientID
+	ctx       context.Context //nolint:containedctx // it identifies the caller of each new watcher
 	responses chan watch.Response
 	// numSent counts the calls of Next for which the replica has not been given credit yet.
 	numSent atomic.Int64
@@ -39,6 +40,7 @@ func WithClientID(ctx context.Context, id watch.ClientID) context.Context {
 // Watch opens a watch stream without watchers. The caller must close it.
 func (n *Node) Watch(ctx context.Context) WatchStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen), credited: make(chan struct{}, 1)}
+	s.ctx = ctx
 	s.client, _ = ctx.Value(clientIDKey{}).(watch.ClientID)
 	if !n.locked(func() {
 		n.lastStream++
@@ -103,11 +105,12 @@ func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
 
 // Create adds a watcher. The first response about it says that it was created, or why not.
 func (s *nodeStream) Create(r watch.CreateRequest) {
+	caller := Caller(s.ctx)
 	s.node.locked(func() {
 		if s.node.streams[s.number] == nil {
 			return // the replica would open the closed stream again, and nobody would close it
 		}
-		s.node.step(replica.WatchCreate{Stream: s.number, Client: s.client, Create: r})
+		s.node.step(replica.WatchCreate{Stream: s.number, Client: s.client, Create: r, Caller: caller})
 		if !s.open {
 			s.open = true // the replica has just created the stream
 			s.node.step(replica.WatchCredit{Stream: s.number, N: watchBufferLen})

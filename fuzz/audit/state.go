@@ -156,10 +156,10 @@ func (x *machineReplay) checkRebuild(versions []mvcc.Change) {
 	}
 	_, err = rebuild(versions[:min(1, len(versions))], m.Store().Compacted(), errRefused)
 	x.wantError("rebuilding from an unreadable history", err, errRefused)
-	_, err = machine.Assemble(x.model.config, s.Clone(), func(func(kv.LeaseID, kv.TTL) bool) {})
+	_, err = machine.Assemble(x.model.config, s.Clone(), func(func(kv.LeaseID, kv.TTL) bool) {}, m.Auth())
 	hasLeases := slices.ContainsFunc(x.read(kv.Prefix("")), func(p kv.KeyValue) bool { return p.Lease != 0 })
 	equal(x.auditor, "that assembling the machine without its leases fails", err != nil, hasLeases)
-	assembled, err := machine.Assemble(x.model.config, s, m.Leases().All())
+	assembled, err := machine.Assemble(x.model.config, s, m.Leases().All(), m.Auth())
 	x.noError("assembling the machine", err)
 	x.noError("the assembled machine", machine.CheckInvariants(assembled))
 	equal(x.auditor, "the hash of its leases", assembled.Leases().Hash(), m.Leases().Hash())

@@ -187,8 +187,8 @@ func (m *monitor) recordBackground() {
 		if in.Data[0] != 0 { // it has a client's ticket
 			break
 		}
-		_, request, _ := replica.DecodeEntry(in.Data)
-		if request, ok := request.(kv.AlarmRequest); ok && request.Alarm == kv.Corrupt {
+		entry, _ := replica.DecodeEntry(in.Data)
+		if request, ok := entry.Request.(kv.AlarmRequest); ok && request.Alarm == kv.Corrupt {
 			g.alarms++
 		}
 	}

@@ -113,6 +113,9 @@ func (r *Reader) Text(limit int) string {
 	return string(parts)
 }
 
+// More reports whether there is data before the end-of-stream marker.
+func (r *Reader) More() bool { return r.err == nil && (len(r.block) > 0 || r.nextBlock()) }
+
 // Close reads the end-of-stream marker and returns the reader's first error. Unread data before the marker is an
 // error.
 func (r *Reader) Close() error {

@@ -150,6 +150,19 @@ func (l *Lessor) Keys(id kv.LeaseID) iter.Seq[string] {
 	}
 }
 
+// NextKey returns the first key, not below from, that is attached to the lease id, or to any lease if id is 0.
+func (l *Lessor) NextKey(id kv.LeaseID, from string) (key string, found bool) {
+	if id == 0 {
+		for key := range l.leaseOf.From(from) {
+			return key, true
+		}
+	}
+	for a := range l.attached.From(attachment{id, from}) {
+		return a.key, a.lease == id
+	}
+	return "", false
+}
+
 // TTL returns the TTL with which lease id was granted, or 0 if it does not exist.
 func (l *Lessor) TTL(id kv.LeaseID) kv.TTL {
 	ttl, _ := l.leases.Get(id)

@@ -60,7 +60,7 @@ func (m *Machine) CheckAlarms(r kv.Request) error {
 // isMutation reports whether a request can change keys or leases.
 func isMutation(r kv.Request) bool {
 	switch r.(type) {
-	case kv.AlarmRequest, kv.LeaseKeepAliveRequest:
+	case kv.AlarmRequest, kv.AuthRequest, kv.LeaseKeepAliveRequest:
 		return false
 	default:
 		return !kv.ReadOnly(r)

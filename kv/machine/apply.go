@@ -6,8 +6,15 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
+
+// Authorize returns an error if caller may not make the request r in the current state; see auth.State.Authorize. For
+// a client's request, call it right before Apply.
+func (m *Machine) Authorize(caller auth.Caller, r kv.Request) error {
+	return m.auth.Authorize(caller, r, m.leases)
+}
 
 // Apply applies a request as one atomic step. now is the time of this member's clock. It returns the response of the
 // corresponding type. After an error, keys, leases and alarms are unchanged. The errors are
@@ -16,6 +23,7 @@ import (
 //   - those of lease.Lessor's methods, for requests on leases. As in etcd, there are two
 //     exceptions for a lease that does not exist: a keep-alive returns the TTL 0, and a
 //     request for the remaining time returns -1;
+//   - those of auth.State.Apply, for requests on users and roles;
 //   - kv.ErrNoSpace and kv.ErrCorrupt, if an alarm forbids the request or the store has no
 //     room for it.
 func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
@@ -43,6 +51,8 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 		}), nil
 	case kv.AlarmRequest:
 		return m.applyAlarm(r)
+	case kv.AuthRequest:
+		return m.applyAuth(r)
 	case kv.CommandRequest:
 		return m.applyCommand(r)
 	default:
@@ -54,6 +64,16 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 		m.publish(before)
 		return response, err
 	}
+}
+
+// applyAuth reads or changes users and roles.
+func (m *Machine) applyAuth(r kv.AuthRequest) (kv.Response, error) {
+	next, response, err := m.auth.Apply(r)
+	if err != nil {
+		return nil, err
+	}
+	m.auth, response.Header = next, m.header()
+	return response, nil
 }
 
 // readLeases returns the result of read if it is short. Otherwise it defers read to a clone of the machine.

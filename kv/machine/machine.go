@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -42,7 +43,8 @@ func DefaultConfig(member uint64) Config {
 	}
 }
 
-// Machine is one member's copy of the replicated state machine: store, leases and alarms, plus its local watchers.
+// Machine is one member's copy of the replicated state machine: store, leases, alarms, users and roles, plus its local
+// watchers.
 type Machine struct {
 	config Config
 	store  *mvcc.Store
@@ -54,6 +56,7 @@ type Machine struct {
 	// proposeAlarmAt is when to propose the alarm NoSpace. It is lease.Never if the store is not
 	// full or the alarm is already raised.
 	proposeAlarmAt time.Duration
+	auth           auth.State
 	// user is the user's state machine, or nil if there is none.
 	user StateMachine
 }
@@ -78,6 +81,9 @@ func (m *Machine) Leases() *lease.Lessor { return m.leases }
 
 // Watches returns the watch hub, which is notified of every change that Apply makes.
 func (m *Machine) Watches() *watch.Hub { return m.watches }
+
+// Auth returns the users and roles.
+func (m *Machine) Auth() auth.State { return m.auth }
 
 // User returns the user-defined state machine, or nil if there is none. The caller must not modify it.
 func (m *Machine) User() StateMachine { return m.user }
@@ -119,7 +125,8 @@ func (m *Machine) cloneSharingWatches() *Machine {
 	return &c
 }
 
-// Hash returns a 64-bit hash of the state that all members share: keys, leases, alarms, and the user's state machine.
+// Hash returns a 64-bit hash of the state that all members share: keys, leases, alarms, users, roles, and the user's
+// state machine.
 func (m *Machine) Hash() uint64 {
 	var h mix.Hash
 	h.Word(m.store.Hash())
@@ -131,5 +138,14 @@ func (m *Machine) Hash() uint64 {
 	if m.user != nil {
 		h.String(m.user.Save())
 	}
+	if !m.auth.IsNew() {
+		m.auth.Save(hashWriter{&h})
+	}
 	return h.Sum()
 }
+
+// hashWriter is an auth.Writer that adds to a hash.
+type hashWriter struct{ hash *mix.Hash }
+
+func (w hashWriter) Uvarint(n uint64) { w.hash.Word(n) }
+func (w hashWriter) Text(s string)    { w.hash.String(s) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/blocks"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
@@ -18,6 +19,7 @@ import (
 //	leases · id ttl …      by ID, as uint64; the store contains their keys
 //	alarms · member kind … in order
 //	user · state of the user's machine
+//	users and roles        see auth.State.Save; absent if there have never been any
 //
 // Each list begins with its length.
 const (
@@ -26,7 +28,7 @@ const (
 )
 
 // Save writes the state that all members share, in the format of Restore: keys with their
-// history, leases, alarms, and the user's state machine. To continue using the machine at
+// history, leases, alarms, users, roles, and the user's state machine. To continue using the machine at
 // the same time, save a Clone. Save only returns errors of w.
 func (m *Machine) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
@@ -41,6 +43,9 @@ func (m *Machine) Save(w io.Writer) error {
 		b.Uvarint(uint64(a.Alarm))
 	}
 	b.Text(m.saveUser())
+	if !m.auth.IsNew() {
+		m.auth.Save(b)
+	}
 	if err := b.Close(); err != nil {
 		return err
 	}
@@ -67,10 +72,13 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
-// Assemble builds a machine from leases and a store, of which it takes ownership. It fails if a lease can't be
+// Assemble builds a machine from leases, users and a store, of which it takes ownership. It fails if a lease can't be
 // granted, or if a key is attached to a lease that is not listed.
-func Assemble(config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.TTL]) (*Machine, error) {
+func Assemble(
+	config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.TTL], users auth.State,
+) (*Machine, error) {
 	m := New(config)
+	m.auth = users
 	for id, ttl := range leases {
 		if _, err := m.leases.Grant(0, id, ttl); err != nil {
 			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
@@ -101,10 +109,11 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 // Adopt takes over the replicated state of n, and keeps m's watchers. n must not be used afterward.
 func (m *Machine) Adopt(n *Machine) {
 	m.store, m.leases, m.alarms, m.proposeAlarmAt, m.user = n.store, n.leases, n.alarms, lease.Never, n.user
+	m.auth = n.auth
 	m.watches.Restore(m.store)
 }
 
-// restoreMetadata reads the first part of a snapshot: leases, alarms and the user-defined state machine.
+// restoreMetadata reads the first part of a snapshot: everything but the store.
 func (m *Machine) restoreMetadata(r io.Reader) error {
 	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
@@ -117,7 +126,11 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 			b.Fail("the alarm %v of member %d is invalid or a duplicate", a.Alarm, a.Member)
 		}
 	}
-	m.restoreUser(b)
+	if m.restoreUser(b); b.More() {
+		if m.auth = auth.Restore(b); m.auth.IsNew() {
+			b.Fail("an empty list of users and roles")
+		}
+	}
 	return b.Close()
 }
 

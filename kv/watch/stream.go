@@ -72,7 +72,7 @@ func (s *Stream) Create(r CreateRequest) {
 		r.Key = "\x00"
 	}
 	if err := s.validateCreate(r); err != nil {
-		s.respond(Response{ID: NoID, Created: true, Canceled: true, Reason: err.Error()})
+		s.Refuse(err)
 		return
 	}
 	h, w := s.hub, s.newWatcher(r)
@@ -85,6 +85,11 @@ func (s *Stream) Create(r CreateRequest) {
 	} else {
 		w.move(upToDate, max(w.start, h.revision+1))
 	}
+}
+
+// Refuse responds to a request for a watcher with the reason why there is none.
+func (s *Stream) Refuse(reason error) {
+	s.respond(Response{ID: NoID, Created: true, Canceled: true, Reason: reason.Error()})
 }
 
 // validateCreate returns the reason to refuse r, or nil.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
@@ -68,6 +69,8 @@ type Config struct {
 	Log *slog.Logger
 	// Profile serves profiles of the process under /debug/pprof/.
 	Profile bool
+	// Authenticator identifies clients. nil selects simple tokens and bcrypt, with etcd's defaults.
+	Authenticator *authn.Authenticator
 	// V2 serves the paths below /v2/, unless it is nil.
 	V2 http.Handler
 }
@@ -126,6 +129,9 @@ type service struct {
 
 func newService(stopping context.Context, b server.Backend, c Config, budgets *budgets) service {
 	cluster, _ := b.(server.ClusterBackend)
+	if c.Authenticator == nil {
+		c.Authenticator, _ = authn.New(authn.Config{}) // the defaults are valid
+	}
 	return service{c, b, cluster, stopping, budgets}
 }
 

@@ -3,99 +3,65 @@ package api
 import (
 	"context"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"google.golang.org/grpc"
 
-	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
 )
 
-// authService reports that authentication is disabled and that there are no users or roles. As with etcd, clients
-// that have credentials continue without them.
-type authService struct {
-	pb.UnimplementedAuthServer
-	service
+// audience says who may call a method while authentication is enabled. Whatever the method then requests from the
+// backend is authorized there, when it is executed; see auth.State.Authorize.
+type audience uint8
+
+const (
+	// rootOnly is the zero value, so that a new method is denied until it is classified.
+	rootOnly audience = iota
+	// anyUser admits every authenticated caller.
+	anyUser
+	// anybody is for methods that reveal and change nothing, except through the requests that the backend authorizes.
+	anybody
+)
+
+// openTo returns methods with another audience than rootOnly.
+func openTo(a audience, methods ...method) []method {
+	for i := range methods {
+		methods[i].audience = a
+	}
+	return methods
 }
 
-// errNoAuth is the error for adding a user or role, which this server would not enforce.
-var errNoAuth = status.Error(codes.FailedPrecondition,
-	"castaway: this server has no authentication: it serves every client")
-
-func (s *authService) AuthStatus(context.Context, *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
-	return &pb.AuthStatusResponse{Header: s.newHeader(), AuthRevision: 1}, nil
+// admit identifies the caller of a method with the audience a. It returns the context for the method's requests.
+func (s *service) admit(ctx context.Context, a audience) (context.Context, error) {
+	if ctx = s.config.Authenticator.Identify(ctx); a == anybody {
+		return ctx, nil
+	}
+	state := s.backend.Status().Auth
+	if a == anyUser {
+		return ctx, state.RequireUser(server.Caller(ctx))
+	}
+	return ctx, state.RequireRoot(server.Caller(ctx))
 }
 
-func (s *authService) AuthDisable(context.Context, *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error) {
-	return &pb.AuthDisableResponse{Header: s.newHeader()}, nil
-}
-
-func (*authService) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	return nil, wireError(kv.ErrAuthNotEnabled)
-}
-
-func (*authService) AuthEnable(context.Context, *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error) {
-	return nil, wireError(kv.ErrRootUserNotExist)
-}
-
-func (*authService) UserAdd(context.Context, *pb.AuthUserAddRequest) (*pb.AuthUserAddResponse, error) {
-	return nil, errNoAuth
-}
-
-func (s *authService) UserList(context.Context, *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error) {
-	return &pb.AuthUserListResponse{Header: s.newHeader()}, nil
-}
-
-func (*authService) UserGet(context.Context, *pb.AuthUserGetRequest) (*pb.AuthUserGetResponse, error) {
-	return nil, rpctypes.ErrGRPCUserNotFound
-}
-
-func (*authService) UserDelete(context.Context, *pb.AuthUserDeleteRequest) (*pb.AuthUserDeleteResponse, error) {
-	return nil, rpctypes.ErrGRPCUserNotFound
-}
-
-func (*authService) UserChangePassword(
-	context.Context, *pb.AuthUserChangePasswordRequest,
-) (*pb.AuthUserChangePasswordResponse, error) {
-	return nil, rpctypes.ErrGRPCUserNotFound
-}
-
-func (*authService) UserGrantRole(
-	context.Context, *pb.AuthUserGrantRoleRequest,
-) (*pb.AuthUserGrantRoleResponse, error) {
-	return nil, rpctypes.ErrGRPCUserNotFound
-}
-
-func (*authService) UserRevokeRole(
-	context.Context, *pb.AuthUserRevokeRoleRequest,
-) (*pb.AuthUserRevokeRoleResponse, error) {
-	return nil, rpctypes.ErrGRPCUserNotFound
-}
-
-func (*authService) RoleAdd(context.Context, *pb.AuthRoleAddRequest) (*pb.AuthRoleAddResponse, error) {
-	return nil, errNoAuth
-}
-
-func (s *authService) RoleList(context.Context, *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error) {
-	return &pb.AuthRoleListResponse{Header: s.newHeader()}, nil
-}
-
-func (*authService) RoleGet(context.Context, *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error) {
-	return nil, rpctypes.ErrGRPCRoleNotFound
-}
-
-func (*authService) RoleDelete(context.Context, *pb.AuthRoleDeleteRequest) (*pb.AuthRoleDeleteResponse, error) {
-	return nil, rpctypes.ErrGRPCRoleNotFound
-}
-
-func (*authService) RoleGrantPermission(
-	context.Context, *pb.AuthRoleGrantPermissionRequest,
-) (*pb.AuthRoleGrantPermissionResponse, error) {
-	return nil, rpctypes.ErrGRPCRoleNotFound
-}
-
-func (*authService) RoleRevokePermission(
-	context.Context, *pb.AuthRoleRevokePermissionRequest,
-) (*pb.AuthRoleRevokePermissionResponse, error) {
-	return nil, rpctypes.ErrGRPCRoleNotFound
+// guard returns m with each call passed through admit. It also gives the errors of the Auth service their codes.
+func (s *service) guard(m method) method {
+	unary, stream := m.unary, m.stream
+	if unary != nil {
+		m.unary = func(ctx context.Context, request any) (response any, err error) {
+			if ctx, err = s.admit(ctx, m.audience); err != nil {
+				return nil, wireError(err)
+			}
+			if response, err = unary(ctx, request); m.is(plainErrors) {
+				err = wireError(err)
+			}
+			return response, err
+		}
+		return m
+	}
+	m.stream = func(call grpc.ServerStream) error {
+		ctx, err := s.admit(call.Context(), m.audience)
+		if err != nil {
+			return wireError(err)
+		}
+		return stream(withContext(call, ctx))
+	}
+	return m
 }

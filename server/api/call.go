@@ -33,7 +33,7 @@ type call struct {
 	gateway *exchange
 	// transport is nil if this version of grpc-go does not offer it.
 	transport transportStream
-	// The grants that last as long as the call. slot is for a scan, a result or a clone.
+	// The grants that last as long as the call. slot is for a scan, a result, a clone or a password's hash.
 	place, request, decoded, slot admission.Grant
 	// working is set from the arrival of the request until the first response is ready.
 	working bool
@@ -159,7 +159,7 @@ func (c *call) serveUnary() error {
 	if err != nil {
 		return err
 	}
-	if d.keys <= maxFewKeys && d.scans { // the reads that hold the memory may be waiting for this slot
+	if d.keys <= maxFewKeys && d.scans || c.method.is(hashes) { // those who hold the memory may wait for this slot
 		c.slot.Release()
 	}
 	wait := (*admission.Budget).Acquire
@@ -198,6 +198,8 @@ func (c *call) RecvMsg(message any) error {
 		err = rpctypes.ErrGRPCStopped
 	case c.method.is(clones):
 		c.slot, err = acquire(c.Context(), b.clones, c.conn, cloneBytes)
+	case c.method.is(hashes):
+		c.slot, err = acquire(c.Context(), b.hashes, c.conn, slotBytes)
 	}
 	return err
 }

@@ -106,10 +106,19 @@ func (m method) interceptedBy(b server.ClusterBackend) method {
 	call := server.Call{Stream: true, ServedByLearner: m.name == "Snapshot"}
 	m.stream = func(s grpc.ServerStream) error {
 		return wireError(b.Intercept(s.Context(), call, func(ctx context.Context) error {
-			return stream(contextStream{s, ctx})
+			return stream(withContext(s, ctx))
 		}))
 	}
 	return m
+}
+
+// withContext returns s with another context. A call stays a call, so that its handler can take grants.
+func withContext(s grpc.ServerStream, ctx context.Context) grpc.ServerStream { //nolint:revive // the stream comes first
+	if c, ok := s.(*call); ok {
+		c.ctx = ctx
+		return c
+	}
+	return contextStream{s, ctx}
 }
 
 // contextStream is a stream with another context.

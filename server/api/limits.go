@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"net"
+	"runtime"
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -65,6 +66,8 @@ type budgets struct {
 	results *admission.Budget
 	// clones has a slot for each snapshot or hash.
 	clones *admission.Budget
+	// hashes has a slot for each password that is being hashed or checked, for half of the CPUs.
+	hashes *admission.Budget
 	// small, large and streamed are the memory for encoded responses that clients have yet to read. They are separate
 	// so that neither large responses nor stalled streams can hold up a small response.
 	small, large, streamed *admission.Budget
@@ -87,6 +90,7 @@ func newBudgets() budgets {
 		scans:    budget(64*slotBytes, 16*slotBytes, slotBytes),
 		results:  budget(64*slotBytes, 16*slotBytes, 0),
 		clones:   budget(2*cloneBytes, cloneBytes, 0),
+		hashes:   budget(int64(max(1, runtime.GOMAXPROCS(0)/2))*slotBytes, slotBytes, 0),
 		small:    budget(128<<20, 32<<20, 256<<10),
 		large:    budget(256<<20, 64<<20, 1<<20),
 		streamed: budget(256<<20, 64<<20, 2<<20),
@@ -96,7 +100,7 @@ func newBudgets() budgets {
 // stop ends all waiting for the budgets.
 func (b *budgets) stop() {
 	for _, budget := range []*admission.Budget{
-		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.small, b.large, b.streamed,
+		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.hashes, b.small, b.large, b.streamed,
 	} {
 		budget.Stop()
 	}

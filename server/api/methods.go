@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/authservice"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
 	"github.com/castaway-kv/castaway/server/internal/watchwire"
 )
@@ -20,8 +22,9 @@ import (
 // that code reads and decodes a request before any limit can be applied.
 type method struct {
 	// name is the full name, such as /etcdserverpb.KV/Range.
-	name   string
-	traits trait
+	name     string
+	traits   trait
+	audience audience
 	// A unary method has newRequest and unary, and a streaming method has stream.
 	newRequest func() any
 	unary      func(ctx context.Context, request any) (any, error)
@@ -40,15 +43,19 @@ const (
 	blocking
 	// clones: the method works on a clone of the whole state.
 	clones
+	// hashes: the method hashes a password.
+	hashes
+	// plainErrors: the handler leaves it to its caller to give errors their status codes.
+	plainErrors
 )
 
 func (m *method) is(t trait) bool { return m.traits&t != 0 }
 
 // methods returns all methods of etcd's gRPC services and of the gRPC health service.
 func (s service) methods() (all []method) {
-	add := func(service string, methods ...method) {
-		for _, m := range methods {
-			if s.cluster != nil {
+	add := func(service string, traits trait, methods ...[]method) {
+		for _, m := range slices.Concat(methods...) {
+			if m = s.guard(m.with(traits)); s.cluster != nil {
 				m = m.interceptedBy(s.cluster)
 			}
 			m.name = "/" + service + "/" + m.name
@@ -56,35 +63,40 @@ func (s service) methods() (all []method) {
 		}
 	}
 	k, l, m := &kvService{service: s}, &leaseService{service: s}, &maintenanceService{service: s}
-	c, a, w := &clusterService{service: s}, &authService{service: s}, &watchService{service: s}
+	c, w := &clusterService{service: s}, &watchService{service: s}
+	a := &authservice.Service{Backend: s.backend, Authenticator: s.config.Authenticator, Header: s.newHeader}
 	co, h := coordination.NewService(s.stopping, s.backend, s.doScan), health.NewServer()
-	add("etcdserverpb.KV", unary("Range", k.Range), unary("Put", k.Put), unary("DeleteRange", k.DeleteRange),
-		unary("Txn", k.Txn), unary("Compact", k.Compact), method{name: "RangeStream", stream: s.rangeStream})
-	add("etcdserverpb.Watch", bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", w.Watch))
-	add("etcdserverpb.Lease", unary("LeaseGrant", l.LeaseGrant), unary("LeaseRevoke", l.LeaseRevoke),
+	add("etcdserverpb.KV", 0, openTo(anybody, unary("Range", k.Range), unary("Put", k.Put),
+		unary("DeleteRange", k.DeleteRange), unary("Txn", k.Txn), unary("Compact", k.Compact),
+		method{name: "RangeStream", stream: s.rangeStream}))
+	add("etcdserverpb.Watch", 0, openTo(anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", w.Watch)))
+	add("etcdserverpb.Lease", 0, openTo(anybody, unary("LeaseGrant", l.LeaseGrant), unary("LeaseRevoke", l.LeaseRevoke),
 		unary("LeaseTimeToLive", l.LeaseTimeToLive), unary("LeaseLeases", l.LeaseLeases),
-		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", l.LeaseKeepAlive))
-	add("etcdserverpb.Maintenance", unary("Alarm", m.Alarm), unary("Status", m.Status),
+		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", l.LeaseKeepAlive)))
+	add("etcdserverpb.Maintenance", 0, openTo(anyUser, unary("Alarm", m.Alarm), unary("Status", m.Status)), []method{
 		unary("Defragment", m.Defragment), unary("MoveLeader", m.MoveLeader), unary("Downgrade", m.Downgrade),
 		unary("Hash", m.Hash).with(clones), unary("HashKV", m.HashKV).with(clones),
-		serverStream[pb.SnapshotResponse]("Snapshot", m.Snapshot).with(clones))
-	add("etcdserverpb.Cluster", unary("MemberList", c.MemberList), unary("MemberAdd", c.MemberAdd),
-		unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
-		unary("MemberPromote", c.MemberPromote))
-	add("etcdserverpb.Auth", unary("AuthStatus", a.AuthStatus), unary("AuthEnable", a.AuthEnable),
-		unary("AuthDisable", a.AuthDisable), unary("Authenticate", a.Authenticate),
-		unary("UserAdd", a.UserAdd), unary("UserGet", a.UserGet), unary("UserList", a.UserList),
-		unary("UserDelete", a.UserDelete), unary("UserChangePassword", a.UserChangePassword),
+		serverStream[pb.SnapshotResponse]("Snapshot", m.Snapshot).with(clones),
+	})
+	add("etcdserverpb.Cluster", 0, openTo(anyUser, unary("MemberList", c.MemberList)), []method{
+		unary("MemberAdd", c.MemberAdd), unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
+		unary("MemberPromote", c.MemberPromote),
+	})
+	add("etcdserverpb.Auth", plainErrors, openTo(anybody, unary("Authenticate", a.Authenticate).with(hashes),
+		unary("AuthStatus", a.AuthStatus), unary("UserGet", a.UserGet), unary("RoleGet", a.RoleGet)), []method{
+		unary("AuthEnable", a.AuthEnable), unary("AuthDisable", a.AuthDisable),
+		unary("UserAdd", a.UserAdd).with(hashes), unary("UserChangePassword", a.UserChangePassword).with(hashes),
+		unary("UserList", a.UserList), unary("UserDelete", a.UserDelete),
 		unary("UserGrantRole", a.UserGrantRole), unary("UserRevokeRole", a.UserRevokeRole),
-		unary("RoleAdd", a.RoleAdd), unary("RoleGet", a.RoleGet), unary("RoleList", a.RoleList),
-		unary("RoleDelete", a.RoleDelete), unary("RoleGrantPermission", a.RoleGrantPermission),
-		unary("RoleRevokePermission", a.RoleRevokePermission))
-	add(coordination.LockService, unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock))
-	add(coordination.ElectionService, unary("Campaign", co.Campaign).with(blocking),
+		unary("RoleAdd", a.RoleAdd), unary("RoleList", a.RoleList), unary("RoleDelete", a.RoleDelete),
+		unary("RoleGrantPermission", a.RoleGrantPermission), unary("RoleRevokePermission", a.RoleRevokePermission),
+	})
+	add(coordination.LockService, 0, openTo(anybody, unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock)))
+	add(coordination.ElectionService, 0, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
 		unary("Proclaim", co.Proclaim), unary("Leader", co.Leader), unary("Resign", co.Resign),
-		method{name: "Observe", traits: endless, stream: co.Observe})
-	add("grpc.health.v1.Health", unary("Check", h.Check), unary("List", h.List),
-		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless))
+		method{name: "Observe", traits: endless, stream: co.Observe}))
+	add("grpc.health.v1.Health", 0, openTo(anybody, unary("Check", h.Check), unary("List", h.List),
+		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless)))
 	return all
 }
 

@@ -86,8 +86,6 @@ func TestErrorsMatchEtcd(t *testing.T) {
 		kv.ErrMemberNotFound:         rpctypes.ErrGRPCMemberNotFound,
 		kv.ErrMemberNotLearner:       rpctypes.ErrGRPCMemberNotLearner,
 		kv.ErrNotSupportedForLearner: rpctypes.ErrGRPCNotSupportedForLearner,
-		kv.ErrAuthNotEnabled:         rpctypes.ErrGRPCAuthNotEnabled,
-		kv.ErrRootUserNotExist:       rpctypes.ErrGRPCRootUserNotExist,
 		kv.ErrNoSpace:                rpctypes.ErrGRPCNoSpace,
 		kv.ErrCorrupt:                rpctypes.ErrGRPCCorrupt,
 		kv.ErrNoLeader:               rpctypes.ErrGRPCNoLeader,
@@ -165,6 +163,5 @@ func TestAuthIsDisabled(t *testing.T) {
 		f.expect("enabled", must(f.AuthStatus(f.ctx, &pb.AuthStatusRequest{})).Enabled, false)
 		f.expect("login", errorOf(f.Authenticate(f.ctx, &pb.AuthenticateRequest{})), rpctypes.ErrGRPCAuthNotEnabled)
 		f.expect("enable", errorOf(f.AuthEnable(f.ctx, &pb.AuthEnableRequest{})), rpctypes.ErrGRPCRootUserNotExist)
-		f.expect("add a user", errorOf(f.UserAdd(f.ctx, &pb.AuthUserAddRequest{Name: "root"})), errNoAuth)
 	})
 }

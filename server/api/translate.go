@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/internal/authservice"
 )
 
 // RequestFromWire converts a pointer to an etcdserverpb request. It panics for other types.
@@ -297,10 +298,7 @@ var errorCodes = []struct {
 	}},
 	{codes.OutOfRange, []error{kv.ErrCompacted, kv.ErrFutureRevision, kv.ErrTTLTooLarge}},
 	{codes.NotFound, []error{kv.ErrLeaseNotFound, kv.ErrMemberNotFound}},
-	{codes.FailedPrecondition, []error{
-		kv.ErrLeaseExists, kv.ErrAuthNotEnabled, kv.ErrRootUserNotExist,
-		kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner,
-	}},
+	{codes.FailedPrecondition, []error{kv.ErrLeaseExists, kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner}},
 	{codes.ResourceExhausted, []error{kv.ErrResponseTooLarge, kv.ErrTooExpensive, kv.ErrTooManyAlarms, kv.ErrNoSpace}},
 	{codes.DataLoss, []error{kv.ErrCorrupt}},
 	{codes.Unavailable, []error{server.ErrStopped, kv.ErrNoLeader, kv.ErrLeaderChanged, kv.ErrTimeout}},
@@ -317,7 +315,7 @@ func Code(err error) codes.Code {
 			}
 		}
 	}
-	return codes.Unknown
+	return authservice.Code(err)
 }
 
 // wireError converts an error to a gRPC status error. It returns nil for nil.

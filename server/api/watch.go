@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/internal/watchwire"
@@ -53,7 +54,9 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 // send sends r with a complete header.
 func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
 	events := r.Events
-	r.Events = nil
+	if r.Events = nil; r.Reason != "" && auth.DenialByText(r.Reason) != nil {
+		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // clientv3 logs in again after exactly this text
+	}
 	message := WatchToWire(r)
 	s.fillHeader(message.Header)
 	head := newResponse(message)

@@ -48,9 +48,14 @@ func New(b server.Backend, name string, urls []string) *Handler {
 	return h
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements http.Handler. The v2 API has no users, so it refuses everything while authentication is enabled.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Etcd-Cluster-Id", fmt.Sprintf("%x", h.backend.Identity().Cluster))
+	if users := h.backend.Status().Auth; users.Enabled() {
+		h.writeHeader(w, unauthorized.status, 0)
+		writeJSON(w, &apiError{errorCode: unauthorized, Cause: "authentication is enabled: use the v3 API"})
+		return
+	}
 	h.mux.ServeHTTP(w, r)
 }
 

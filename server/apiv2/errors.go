@@ -22,6 +22,7 @@ var (
 	alreadyExists = errorCode{105, "Key already exists", http.StatusPreconditionFailed}
 	rootReadOnly  = errorCode{107, "Root is read only", http.StatusBadRequest}
 	dirNotEmpty   = errorCode{108, "Directory not empty", http.StatusForbidden}
+	unauthorized  = errorCode{110, "The request requires user authentication", http.StatusUnauthorized}
 	noPrevValue   = errorCode{201, "PrevValue is Required in POST form", http.StatusBadRequest}
 	invalidTTL    = errorCode{202, "The given TTL in POST form is not a number", http.StatusBadRequest}
 	invalidIndex  = errorCode{203, "The given index in POST form is not a number", http.StatusBadRequest}

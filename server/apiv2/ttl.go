@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
 )
 
 // The ID of a lease that this package grants is the bytes "v2:" plus random bits. Other leases are never revoked.
@@ -98,7 +99,7 @@ const retryAfter = time.Second
 // Run deletes expired directories until the context is done.
 func (h *Handler) Run(ctx context.Context) {
 	for again := true; again; again = waitBeforeRetry(ctx) {
-		h.trackDeadlines(ctx)
+		h.trackDeadlines(server.WithFullAccess(ctx))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages
@@ -46,6 +47,8 @@ type Config struct {
 	MetricsURLs []string
 	// TLS applies to all https and unixs URLs.
 	TLS TLS
+	// Auth configures tokens and the hashing of passwords. Clients enable authentication through the API, as in etcd.
+	Auth authn.Config
 
 	// Origins lists the web origins that may use the HTTP endpoints (--cors). As in etcd, empty or * means all.
 	Origins []string

@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/apiv2"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.
@@ -66,6 +67,11 @@ func (s *Server) start() (err error) {
 	if err != nil {
 		return err
 	}
+	authenticator, err := authn.New(c.Auth)
+	if err != nil {
+		return err
+	}
+	authenticator.CommonName = c.TLS.ClientCertAuth
 	if s.clientListeners, err = listenAll("--listen-client-urls", c.ClientURLs); err != nil {
 		return err
 	}
@@ -87,7 +93,7 @@ func (s *Server) start() (err error) {
 		return err
 	}
 	apiConfig := c.apiConfig(syncs)
-	if c.V2 {
+	if apiConfig.Authenticator = authenticator; c.V2 {
 		apiConfig.V2 = s.startV2()
 	}
 	if s.api, err = api.New(s.Backend(), apiConfig); err != nil {
@@ -160,7 +166,8 @@ func (s *Server) serve(listeners []listener, serveOne func(net.Listener, *tls.Co
 // inProcessURL is the endpoint of Server.Client. Any other would reach the same server.
 const inProcessURL = "http://in-process"
 
-// Backend returns the node, for requests of package kv that bypass gRPC, such as those of server.Update.
+// Backend returns the node, for requests of package kv that bypass gRPC, such as those of server.Update. While
+// authentication is enabled, they need a context from server.WithFullAccess.
 func (s *Server) Backend() server.Backend {
 	if s.recorder != nil {
 		return s.recorder

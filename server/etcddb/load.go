@@ -20,6 +20,7 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
@@ -158,7 +159,7 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	}
 	config := machine.DefaultConfig(0)
 	config.Lease.MinTTL = 1
-	return machine.Assemble(config, store, maps.All(leases))
+	return machine.Assemble(config, store, maps.All(leases), auth.State{})
 }
 
 // readHistory iterates over the key versions and tombstones in etcd's "key" bucket, in revision order.

@@ -130,8 +130,8 @@ func Log(w *raftsim.World, id raft.ID) (log []raft.Entry) {
 // Put returns the request in a log entry, if that is a put.
 func Put(e *raft.Entry) (put kv.PutRequest, ok bool) {
 	if e.Kind != raft.NoOp && e.Kind != raft.ConfigChange {
-		_, request, _ := replica.DecodeEntry(e.Data)
-		put, ok = request.(kv.PutRequest)
+		in, _ := replica.DecodeEntry(e.Data)
+		put, ok = in.Request.(kv.PutRequest)
 	}
 	return put, ok
 }

@@ -80,7 +80,12 @@ var (
 
 // checkRead is a health check that passes if b can serve a serializable read.
 func checkRead(ctx context.Context, b server.Backend) error {
-	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: true})
+	return read(ctx, b, true)
+}
+
+// read returns an error if b can't read. It discards the result, so anybody may cause it.
+func read(ctx context.Context, b server.Backend, serializable bool) error {
+	_, err := b.Do(server.WithFullAccess(ctx), kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: serializable})
 	return err
 }
 
@@ -94,8 +99,7 @@ func checkProgress(ctx context.Context, b server.Backend) error {
 	case status.Learner && status.Leader == 0:
 		return kv.ErrNoLeader
 	}
-	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: status.Learner})
-	return err
+	return read(ctx, b, status.Learner)
 }
 
 // checkNotCorrupt is a health check that fails while the CORRUPT alarm is raised.

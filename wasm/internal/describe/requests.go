@@ -27,20 +27,20 @@ func Entry(e *raft.Entry) (label, detail string) {
 		}
 		return "cfg", "configuration: " + members.String()
 	}
-	_, request, err := replica.DecodeEntry(e.Data)
+	in, err := replica.DecodeEntry(e.Data)
 	if err != nil {
 		return "?", err.Error()
 	}
-	return requestLabel(request), Clip(fmt.Sprint(request))
+	return requestLabel(in.Request), Clip(fmt.Sprint(in.Request))
 }
 
 // Proposal describes the client request encoded in data, the payload of a Raft proposal or log entry.
 func Proposal(data string) string {
-	_, request, err := replica.DecodeEntry(data)
+	in, err := replica.DecodeEntry(data)
 	if err != nil {
 		return err.Error()
 	}
-	return Clip(fmt.Sprint(request))
+	return Clip(fmt.Sprint(in.Request))
 }
 
 // Request formats r for display. A transaction gets one line per comparison and operation, each starting with "if",

@@ -61,8 +61,8 @@ func has(w *raftsim.World, id raft.ID, text string) (bool, raft.Index) {
 	}
 	for i, label := range labels {
 		e, ok := w.Entry(id, raft.Index(first+i))
-		_, request, _ := replica.DecodeEntry(e.Data)
-		put, _ := request.(kv.PutRequest)
+		in, _ := replica.DecodeEntry(e.Data)
+		put, _ := in.Request.(kv.PutRequest)
 		want := map[raft.EntryKind]string{raft.NoOp: "a no-op", raft.ConfigChange: "a configuration"}[e.Kind]
 		if !ok || label != want && label != put.Key+" = "+put.Value {
 			return false, last

@@ -1,0 +1,142 @@
+package kv
+
+import (
+	"fmt"
+	"strings"
+)
+
+// AuthAction selects what an AuthRequest does. Each action is the RPC of that name in etcd's Auth service.
+type AuthAction uint8
+
+// The actions on authentication, users and roles. Their values are part of the log's format.
+const (
+	AuthStatus AuthAction = iota
+	AuthEnable
+	AuthDisable
+	UserList
+	UserGet
+	UserAdd
+	UserDelete
+	UserChangePassword
+	UserGrantRole
+	UserRevokeRole
+	RoleList
+	RoleGet
+	RoleAdd
+	RoleDelete
+	RoleGrantPermission
+	RoleRevokePermission
+)
+
+// authCommands holds etcdctl's command for each AuthAction.
+var authCommands = [...]string{
+	"auth status", "auth enable", "auth disable",
+	"user list", "user get", "user add", "user delete", "user passwd", "user grant-role", "user revoke-role",
+	"role list", "role get", "role add", "role delete", "role grant-permission", "role revoke-permission",
+}
+
+// String returns etcdctl's command for the action, such as "user add".
+func (a AuthAction) String() string {
+	if int(a) < len(authCommands) {
+		return authCommands[a]
+	}
+	return fmt.Sprintf("AuthAction(%d)", uint8(a))
+}
+
+// isRead reports whether the action changes nothing.
+func (a AuthAction) isRead() bool {
+	return a == AuthStatus || a == UserList || a == UserGet || a == RoleList || a == RoleGet
+}
+
+// Access is what a Permission allows. As in etcd, any other value can be granted, and allows nothing.
+type Access uint8
+
+// The kinds of access, with etcd's values.
+const (
+	ReadAccess Access = iota
+	WriteAccess
+	ReadWriteAccess
+)
+
+// String returns etcdctl's name for the access, such as "readwrite".
+func (a Access) String() string {
+	if a <= ReadWriteAccess {
+		return [...]string{"read", "write", "readwrite"}[a]
+	}
+	return fmt.Sprint(uint8(a))
+}
+
+// Permission allows access to the keys of a span.
+type Permission struct {
+	Access Access
+	Span
+}
+
+// String returns the permission as the arguments of `etcdctl role grant-permission`.
+func (p Permission) String() string { return p.Access.String() + " " + p.Span.String() }
+
+// PasswordLabel begins an AuthRequest.Hash that only labels a password, and reveals nothing about it. Simulated
+// clusters use labels, so that their runs can be saved and shared.
+const PasswordLabel = "label:"
+
+// AuthRequest reads or changes users, roles, or whether authentication is enabled. Each action ignores the fields that
+// it does not need.
+type AuthRequest struct {
+	Action     AuthAction
+	User, Role string
+	// Hash is the hash of the new password for UserAdd and UserChangePassword. The state machine only stores it.
+	Hash string
+	// NoPassword makes UserAdd create a user who can only authenticate with a certificate.
+	NoPassword bool
+	// Permission is granted or revoked. A revocation ignores its Access.
+	Permission Permission
+}
+
+// AuthResponse is the response to an AuthRequest. Its header has the store's revision, which the request never changes.
+type AuthResponse struct {
+	Header
+	// Enabled and AuthRevision are the result of AuthStatus. The revision begins at 1, and counts the changes of users
+	// and roles.
+	Enabled      bool
+	AuthRevision uint64
+	// Names lists the users for UserList, and the roles for RoleList and UserGet, in ascending order.
+	Names []string
+	// Permissions is the result of RoleGet, in ascending order of keys.
+	Permissions []Permission
+}
+
+func (AuthRequest) isRequest()   {}
+func (AuthResponse) isResponse() {}
+
+// String returns the request as an etcdctl command. It never contains the hash of a password.
+func (r AuthRequest) String() string {
+	text := r.Action.String()
+	if r.Action > UserList && r.Action < RoleList {
+		text += " " + quoteIfNeeded(r.User)
+	}
+	if r.Action > RoleList || r.Action == UserGrantRole || r.Action == UserRevokeRole {
+		text += " " + quoteIfNeeded(r.Role)
+	}
+	switch label, isLabel := strings.CutPrefix(r.Hash, PasswordLabel); {
+	case r.Action == RoleGrantPermission:
+		return text + " " + r.Permission.String()
+	case r.Action == RoleRevokePermission:
+		return text + " " + r.Permission.Span.String()
+	case isLabel:
+		text += " --password-label " + quoteIfNeeded(label)
+	}
+	return text + formatFlag("no-password", r.NoPassword)
+}
+
+// String returns the result on one line, or "OK" if there is none.
+func (r AuthResponse) String() string {
+	switch {
+	case r.AuthRevision > 0:
+		return fmt.Sprintf("enabled: %t, auth revision %d", r.Enabled, r.AuthRevision)
+	case len(r.Names) > 0:
+		return fmt.Sprintf("%q", r.Names)
+	case len(r.Permissions) > 0:
+		return join(r.Permissions, ", ")
+	}
+	return "OK"
+}

@@ -1,0 +1,140 @@
+// Package authn authenticates the clients of etcd's API: it hashes and checks passwords, issues and verifies tokens,
+// and reads client certificates. The result is an auth.Caller, which package kv/auth authorizes.
+//
+// All of this runs on the goroutine of the client's call. A login only reads the replicated state, so it writes nothing
+// to the log or the disk, and a server that has restarted knows no simple token.
+package authn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// DefaultTTL is how long a simple token may stay unused, and how long a JWT lasts, as in etcd.
+const DefaultTTL = 5 * time.Minute
+
+// Tokens issues and verifies tokens. It must be safe for concurrent use.
+type Tokens interface {
+	// Issue returns a token for a user whose password was right at the given auth.State.Revision.
+	Issue(user string, revision uint64) (string, error)
+	// Verify returns the caller of a token. Its credential is auth.Invalid if the token is unknown or has expired.
+	Verify(token string) auth.Caller
+}
+
+// Passwords hashes and checks passwords. It must be safe for concurrent use.
+type Passwords interface {
+	Hash(user, password string) (string, error)
+	// Matches reports whether hash is a result of Hash for this user and password.
+	Matches(hash, user, password string) bool
+}
+
+// Authenticator identifies the clients of one member.
+type Authenticator struct {
+	Tokens    Tokens
+	Passwords Passwords
+	// CommonName makes the common name of a verified certificate the user of a gRPC call without a token, like etcd's
+	// --client-cert-auth.
+	CommonName bool
+}
+
+// Config holds etcd's settings for authentication. The zero value selects its defaults.
+type Config struct {
+	// Token is the kind of token (--auth-token): "simple", or "jwt" with options, such as
+	// "jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m".
+	Token string
+	// TTL is how long a simple token may stay unused (--auth-token-ttl).
+	TTL time.Duration
+	// BcryptCost is the cost of hashing a new password (--bcrypt-cost), from 4 to 31. The default is 10.
+	BcryptCost int
+}
+
+// New returns an authenticator with the given settings. It reads the key files of JWTs. Errors name etcd's flag.
+func New(c Config) (*Authenticator, error) {
+	passwords, err := newBcrypt(c.BcryptCost)
+	if err != nil {
+		return nil, fmt.Errorf("--bcrypt-cost: %w", err)
+	}
+	a := &Authenticator{Passwords: passwords}
+	switch kind, options, _ := strings.Cut(c.Token, ","); {
+	case c.TTL < 0:
+		return nil, errors.New("--auth-token-ttl must not be negative")
+	case c.Token == "" || c.Token == "simple":
+		a.Tokens = NewSimpleTokens(cmp.Or(c.TTL, DefaultTTL))
+	case kind == "jwt":
+		a.Tokens, err = newSignedTokens(options)
+	default:
+		err = errors.New("expected simple, or jwt with options")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--auth-token: %w", err)
+	}
+	return a, nil
+}
+
+// ErrNoPassword is returned for a login of a user who has no password. The text is etcd's.
+var ErrNoPassword = errors.New("auth: authentication failed, password was given for no password user")
+
+// Login checks a password against the newest state of b, and returns a token. The errors are auth.ErrNotEnabled,
+// auth.ErrFailed, ErrNoPassword, and those of b and of a.Tokens.
+func (a *Authenticator) Login(ctx context.Context, b server.Backend, name, password string) (token string, err error) {
+	// After this linearizable read, the status includes every change of a password that has been acknowledged.
+	if _, err := b.Do(server.WithFullAccess(ctx), kv.AuthRequest{Action: kv.AuthStatus}); err != nil {
+		return "", err
+	}
+	state := b.Status().Auth
+	switch user := state.User(name); {
+	case !state.Enabled():
+		return "", auth.ErrNotEnabled
+	case user != nil && user.NoPassword:
+		return "", ErrNoPassword
+	case user == nil || !a.Passwords.Matches(user.Hash, name, password):
+		return "", auth.ErrFailed
+	}
+	// If the password has changed during the slow check, this revision makes the token invalid.
+	return a.Tokens.Issue(name, state.Revision())
+}
+
+// Identify returns a context in which server.Caller is the sender of the gRPC call of ctx. As in etcd, a token takes
+// precedence over a certificate, even if it is invalid.
+func (a *Authenticator) Identify(ctx context.Context) context.Context {
+	for _, key := range [...]string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
+		if values := metadata.ValueFromIncomingContext(ctx, key); len(values) > 0 {
+			token := strings.TrimPrefix(values[0], "Bearer ")
+			return server.WithCaller(ctx, func() auth.Caller { return a.Tokens.Verify(token) })
+		}
+	}
+	if !a.CommonName {
+		return ctx
+	}
+	if name := commonName(ctx); name != "" {
+		return server.WithCaller(ctx, func() auth.Caller { return auth.Caller{Credential: auth.Certificate, User: name} })
+	}
+	return ctx
+}
+
+// commonName returns the common name of the verified client certificate of a gRPC call, or "". The JSON gateway calls
+// without TLS, so its clients never get a name (compare CVE-2018-16886).
+func commonName(ctx context.Context) string {
+	p, ok := peer.FromContext(ctx)
+	if !ok {
+		return ""
+	}
+	info, _ := p.AuthInfo.(credentials.TLSInfo)
+	if chains := info.State.VerifiedChains; len(chains) > 0 && len(chains[0]) > 0 {
+		return chains[0][0].Subject.CommonName
+	}
+	return ""
+}
