@@ -179,8 +179,8 @@ func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
 	return nil
 }
 
-// validateRequest returns an error for requests that the specification does not cover: alarms and, if valuesOnly is
-// set, requests that depend on revisions.
+// validateRequest returns an error for requests that the specification does not cover: alarms, users, roles and, if
+// valuesOnly is set, requests that depend on revisions.
 func validateRequest(r kv.Request, valuesOnly bool) error {
 	switch r := r.(type) {
 	case nil:
@@ -195,7 +195,7 @@ func validateRequest(r kv.Request, valuesOnly bool) error {
 		kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 	case kv.TxnRequest:
 		return validateTxnRequest(r, valuesOnly)
-	case kv.AlarmRequest:
+	case kv.AlarmRequest, kv.AuthRequest:
 		return fmt.Errorf("%q can't be checked: only requests on keys and leases can", r)
 	default:
 		return fmt.Errorf("request of type %T: use one of kv's request types, by value", r)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -38,6 +39,8 @@ type client struct {
 	op int
 	// target selects the member to which the client sends its current request.
 	target action.Target
+	// caller is the sender of the current request, or nil if that is anonymous.
+	caller *auth.Caller
 	// isManual is set if the current operation comes from an Invoke action. arrived is set once its request has
 	// reached the member.
 	isManual, arrived bool
@@ -184,10 +187,13 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 
 // invoke records a new operation of client i in the history, and sends its request to target. fromAction is true if
 // the request comes from an action.Invoke instead of the client's workload.
-func (w *World) invoke(i int, target action.Target, request kv.Request, fromAction bool) {
+func (w *World) invoke(i int, target action.Target, caller auth.Caller, request kv.Request, fromAction bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
-	c.target, c.isManual = target, fromAction
+	c.target, c.caller, c.isManual = target, nil, fromAction
+	if caller.Credential != auth.Anonymous {
+		c.caller = new(caller)
+	}
 	w.sendRequest(i, trace.OpInvoked)
 }
 
@@ -201,7 +207,7 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	w.record.SetOp(c.op, op)
 	w.emit(e)
 	current := newAttempt(c.op, op.Retries)
-	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(current)})
+	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(current), caller: c.caller})
 	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
 }
 
@@ -254,7 +260,11 @@ func (w *World) deliverRequest(x scheduledEvent) {
 	w.emit(e)
 	w.expectResponse(h, a)
 	timeout := time.Duration(w.config.Clients[x.client].Timeout)
-	w.stepMember(h, replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: timeout})
+	in := replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: timeout}
+	if x.caller != nil {
+		in.Caller = *x.caller
+	}
+	w.stepMember(h, in)
 }
 
 // isAwaiting reports whether the client still waits for request attempt a, having neither given up nor retried.
@@ -325,7 +335,8 @@ func (w *World) receiveReply(x scheduledEvent) {
 // each listed alarm. See action.Invoke.FollowUps.
 func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
-		c.queued = slices.Insert(c.queued, i, action.Invoke{Client: op.Name, Member: c.target, Request: request})
+		next := action.Invoke{Client: op.Name, Member: c.target, Request: request, Caller: c.manual.Caller}
+		c.queued = slices.Insert(c.queued, i, next)
 	}
 }
 
@@ -383,7 +394,7 @@ func (w *World) invokeQueued(i int) bool {
 	}
 	next := c.queued[0]
 	c.queued, c.manual = c.queued[1:], next
-	w.invoke(i, next.Member, next.Request, true)
+	w.invoke(i, next.Member, next.Caller, next.Request, true)
 	return true
 }
 

@@ -21,7 +21,7 @@ func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
 		return trace.NoCause
 	}
 	c.manual = a
-	w.invoke(i, a.Member, a.Request, true)
+	w.invoke(i, a.Member, a.Caller, a.Request, true)
 	return trace.NoCause
 }
 
@@ -34,7 +34,7 @@ func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
 		w.cancelStream(i, trace.CauseReplaced)
 	}
 	watch := a.Watch
-	c.watcher = watcher{watch: &watch, target: a.Member, next: watch.Start}
+	c.watcher = watcher{watch: &watch, target: a.Member, caller: a.Caller, next: watch.Start}
 	w.scheduleWatchOpen(i, 0)
 	return trace.NoCause
 }

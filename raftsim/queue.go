@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -238,6 +239,8 @@ type scheduledEvent struct {
 	// name identifies the Raft message, so that an action.MessageFault can select it.
 	name  action.MessageName
 	reply *reply
+	// caller is the sender of the request in a doRequest event, or nil if that is anonymous.
+	caller *auth.Caller
 	// response is the watch response in flight to a client, in a doWatchResponse event.
 	response *watch.Response
 	// cause says why a watch stream broke, in a doStreamLost event.

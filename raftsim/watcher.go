@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -24,6 +25,7 @@ type watcher struct {
 	// watch holds the watched key range and options, or is nil if the client is not watching.
 	watch  *action.Watch
 	target action.Target
+	caller auth.Caller
 	// next is the revision at which the watch would resume: the first not fully received, or 0 if not yet known.
 	next kv.Revision
 	// compactRevision is the oldest available revision if compaction keeps the watch from resuming, and otherwise 0.
@@ -72,7 +74,7 @@ func (w *World) startResync(i int) {
 		return
 	}
 	c.watcher.resyncOpPlusOne = w.record.NumOps() + 1
-	w.invoke(i, c.watcher.target, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
+	w.invoke(i, c.watcher.target, c.watcher.caller, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
 // finishResync handles the end of op, the read with which a client recovers from a compacted watch. On success, the
@@ -125,6 +127,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	case x.kind == doWatchCreate:
 		w.stepMember(h, replica.WatchCreate{
 			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,
+			Caller: c.watcher.caller,
 		})
 		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: cmp.Or(c.watcher.watch.Window, action.DefaultWindow)})
 	case x.kind == doWatchCredit:

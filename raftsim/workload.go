@@ -2,6 +2,7 @@ package raftsim
 
 import (
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/record"
@@ -141,7 +142,7 @@ func (w *World) runTurn(i int) {
 	}
 	request := c.nextRequest
 	c.nextRequest = nil
-	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
+	w.invoke(i, w.config.Clients[i].Endpoint, auth.Caller{}, request, false)
 }
 
 // pollWorkload asks the workload of c, client i, for its next request and stores it in c.nextRequest. It returns false

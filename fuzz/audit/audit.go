@@ -24,7 +24,9 @@ const maxRequests = 300
 func Check(w *raftsim.World) *linearize.Property {
 	var requests []kv.Request
 	for i := range min(w.NumOps(), maxRequests) {
-		requests = append(requests, w.Op(i).Request)
+		if _, isAuth := w.Op(i).Request.(kv.AuthRequest); !isAuth { // the replay has no callers
+			requests = append(requests, w.Op(i).Request)
+		}
 	}
 	c := w.Config()
 	if c.Benign { // its scenario has no seed

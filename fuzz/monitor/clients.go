@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -209,7 +210,7 @@ func (m *monitor) checkQueries(r *replica.Replica) {
 		if q.Index > r.Applied() {
 			continue
 		}
-		if request, _ := kv.DecodeRequestString(q.Query); !mayAwaitRevocation(r, request) {
+		if _, request, _ := auth.DecodeRequest(q.Query); !mayAwaitRevocation(r, request) {
 			m.fail(requests, "does not respond to the query of %s", raft.Name(q.Request.Member))
 		}
 	}

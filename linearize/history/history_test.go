@@ -349,7 +349,8 @@ func TestRoundTrip(t *testing.T) {
 		w := history.NewWriter(&out)
 		var err error
 		alarm := rapid.IntRange(0, len(ops)).Draw(t, "alarm")
-		for _, op := range slices.Insert(slices.Clone(ops), alarm, linearize.Operation{Request: kv.AlarmRequest{}}) {
+		skipped := []kv.Request{kv.AlarmRequest{}, kv.AuthRequest{}}[alarm%2]
+		for _, op := range slices.Insert(slices.Clone(ops), alarm, linearize.Operation{Request: skipped}) {
 			err = errors.Join(err, w.Write(&history.Entry{Operation: op, Name: fmt.Sprint(op.Client)}))
 		}
 		var applied []history.AppliedEntry

@@ -58,9 +58,9 @@ type jsonReader struct {
 	model                    string
 	bands                    []Band
 	applied                  []AppliedEntry
-	// alarms holds the sorted indices of the file's etcd Alarm requests. The reader skips these requests, and must
+	// skippedOps holds the sorted indices of the file's Alarm and Auth requests. The reader skips these, and must
 	// renumber the later operations to match.
-	alarms []int
+	skippedOps []int
 }
 
 // newJSONReader returns a reader for a history in the JSON lines format.
@@ -158,7 +158,7 @@ func (j *jsonReader) nextLine() (*jsonLine, error) {
 
 // isIgnoredType reports whether kind is a line type of castaway run --json that the checkers do not need.
 func isIgnoredType(kind string) bool {
-	return slices.Contains([]string{"scenario", "event", "alarm", "expectation", "result"}, kind)
+	return slices.Contains([]string{"scenario", "event", "alarm", "auth", "expectation", "result"}, kind)
 }
 
 // readMetadata records the model name, fault period, alarm or applied log entry in l. An unknown type is an error.
@@ -172,14 +172,14 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 				l.From, l.To)
 		}
 		j.bands = append(j.bands, Band{l.From, l.To, l.Label})
-	case "alarm":
+	case "alarm", "auth":
 		if l.Op != nil {
-			j.alarms = append(j.alarms, *l.Op)
+			j.skippedOps = append(j.skippedOps, *l.Op)
 		}
 	case "applied":
 		a := AppliedEntry{Line: j.lineNumber, Op: -1, Index: l.Index, Revision: l.Revision}
 		if l.Op != nil {
-			skipped, _ := slices.BinarySearch(j.alarms, *l.Op)
+			skipped, _ := slices.BinarySearch(j.skippedOps, *l.Op)
 			a.Op = *l.Op - skipped
 		}
 		request, err := j.parseRequest(l.Request)

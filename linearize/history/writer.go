@@ -40,7 +40,7 @@ type operationJSON struct {
 }
 
 // Write writes one operation. Write operations in the order of their calls, so that the
-// file can be checked while it is read. A request about alarms gets a line that readers skip.
+// file can be checked while it is read. A request about alarms, users or roles gets a line that readers skip.
 func (w *Writer) Write(e *Entry) (err error) {
 	j := operationJSON{
 		Type: "operation", Op: w.count, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome.String(),
@@ -50,8 +50,13 @@ func (w *Writer) Write(e *Entry) (err error) {
 	if e.Err != nil {
 		j.Error = e.Err.Error()
 	}
-	if _, ok := e.Request.(kv.AlarmRequest); ok {
+	switch e.Request.(type) {
+	case kv.AlarmRequest:
 		j.Type = "alarm"
+	case kv.AuthRequest:
+		j.Type = "auth"
+	}
+	if j.Type != "operation" {
 		if e.Response != nil {
 			j.Result = e.Response.String()
 		}

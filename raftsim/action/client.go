@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -16,6 +17,8 @@ type Invoke struct {
 	Client  string
 	Member  Target
 	Request kv.Request
+	// Caller is who the member takes the client for. It matters only while authentication is enabled.
+	Caller auth.Caller
 	// Then is an optional second request, sent after the response to Request. A compaction is sent only if Request
 	// was a successful transaction, and defaults to that transaction's revision. A request to disarm an alarm is sent
 	// once for each alarm that the response lists.
@@ -32,7 +35,7 @@ type Invoke struct {
 var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
-	text := fmt.Sprintf("client %s@%v %s", a.Client, a.Member, a.command())
+	text := a.FormatAs(a.command())
 	if then, ok := a.Then.(kv.CompactRequest); ok && then.Revision == 0 {
 		text += " --action=compaction"
 	} else if ok {
@@ -44,6 +47,11 @@ func (a Invoke) String() string {
 	return text
 }
 
+// FormatAs is like String, with another spelling of the command.
+func (a Invoke) FormatAs(command string) string {
+	return fmt.Sprintf("client %s@%v %s%s", a.Client, a.Member, formatCaller(a.Caller), command)
+}
+
 // validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
@@ -51,16 +59,14 @@ func (a Invoke) validate(s Scope) error {
 	}
 	// Only the errors below invalidate the action. Other invalid requests are sent, for the member to reject.
 	err := kv.Validate(a.Request)
-	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
+	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrKeyNotFound) ||
+		errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrUnknownAuthAction) {
 		return err
 	}
 	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarmsAllAlarms() {
 		return fmt.Errorf("client %s: %v can't follow: only a compaction can, or the end of an alarm", a.Client, a.Then)
 	}
-	if err := validateClient(s, a.Client); err != nil {
-		return err
-	}
-	return a.Member.Validate(s)
+	return cmp.Or(validateClient(s, a.Client), validateCaller(a.Caller), a.Member.Validate(s))
 }
 
 // disarmsAllAlarms reports whether a is `etcdctl alarm disarm`, which lists the alarms and then disarms each one.

@@ -1,9 +1,11 @@
 package action
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 )
 
 // StartWatch makes Client open Watch at Member, replacing the client's previous watch. The client must be manual,
@@ -12,21 +14,17 @@ type StartWatch struct {
 	Client string
 	Member Target
 	Watch  Watch
+	// Caller is as in Invoke.
+	Caller auth.Caller
 }
 
 func (a StartWatch) String() string {
-	return fmt.Sprintf("client %s@%v watch %v", a.Client, a.Member, &a.Watch)
+	return fmt.Sprintf("client %s@%v %swatch %v", a.Client, a.Member, formatCaller(a.Caller), &a.Watch)
 }
 
 // validate implements Action. It rejects malformed fields, and members or clients that are not in scope s.
 func (a StartWatch) validate(s Scope) error {
-	if err := validateManualClient(s, a.Client); err != nil {
-		return err
-	}
-	if err := a.Watch.Validate(); err != nil {
-		return err
-	}
-	return a.Member.Validate(s)
+	return cmp.Or(validateManualClient(s, a.Client), a.Watch.Validate(), validateCaller(a.Caller), a.Member.Validate(s))
 }
 
 // retarget implements Action. It returns a copy with a.Member replaced by rename(a.Member).

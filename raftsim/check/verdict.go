@@ -99,7 +99,7 @@ func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []
 	return applied
 }
 
-// storeHistory returns fullHistory without alarm requests and commands for the user's state machine. h[i] is
+// storeHistory returns fullHistory with only the requests on keys and leases. h[i] is
 // fullHistory[originalIndexes[i]].
 func storeHistory(fullHistory linearize.History) (h linearize.History, originalIndexes []int) {
 	h, originalIndexes = make(linearize.History, 0, len(fullHistory)), make([]int, 0, len(fullHistory))
@@ -111,11 +111,11 @@ func storeHistory(fullHistory linearize.History) (h linearize.History, originalI
 	return h, originalIndexes
 }
 
-// isStoreRequest reports whether r is about keys or leases. The specification does not model alarms, or commands for
-// the user's state machine.
+// isStoreRequest reports whether r is about keys or leases. The specification does not model alarms, users and
+// roles, or commands for the user's state machine.
 func isStoreRequest(r kv.Request) bool {
 	switch r.(type) {
-	case kv.AlarmRequest, kv.CommandRequest:
+	case kv.AlarmRequest, kv.AuthRequest, kv.CommandRequest:
 		return false
 	default:
 		return true

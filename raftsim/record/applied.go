@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -100,9 +101,11 @@ func (l *Log) Apply(a *replica.AppliedEntry, op int, now unit.Time, step int64) 
 }
 
 // appendApplied records a, an applied Raft entry that client operation op proposed, for the checkers. It skips what
-// they do not model: alarms, commands for a custom state machine, and requests that an alarm or the quota rejected.
+// they do not model: alarms, users and roles, commands for a custom state machine, and requests that an alarm, the
+// quota or a missing permission rejected. If one changed the store, later responses would contradict the log.
 func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
-	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) {
+	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) ||
+		a.Err != nil && slices.Contains(auth.Denials(), a.Err) {
 		return
 	}
 	before := kv.Revision(1)
@@ -110,7 +113,7 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		before = l.applied.At(last).Revision
 	}
 	switch a.Request.(type) {
-	case nil, kv.CommandRequest, kv.AlarmRequest:
+	case nil, kv.CommandRequest, kv.AlarmRequest, kv.AuthRequest:
 		return
 	}
 	x := appliedEntry{
@@ -181,8 +184,7 @@ func (l *Log) entriesBefore(logicalTime int64) iter.Seq[linearize.AppliedEntry] 
 	}
 }
 
-// NumApplied returns how many requests the cluster has applied, excluding alarms and commands for a custom state
-// machine.
+// NumApplied returns how many requests the cluster has applied, excluding those that the checkers do not model.
 func (l *Log) NumApplied() int { return l.applied.Len() }
 
 // HasApplied reports whether the cluster applied any entry before logicalTime.

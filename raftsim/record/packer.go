@@ -70,6 +70,7 @@ const (
 	timeToLiveResponse
 	leaseListResponse
 	alarmResponse
+	authResponse
 )
 
 // writeResponse appends a type tag and r's fields.
@@ -133,9 +134,27 @@ func (p *packer) writeRareResponse(r kv.Response) {
 		for _, a := range r.Alarms {
 			p.writeVarints(int64(a.Member), int64(a.Alarm))
 		}
+	case kv.AuthResponse:
+		p.writeVarints(authResponse, int64(r.Revision))
+		p.writeAuthResult(&r)
 	default:
 		p.writeVarint(otherResponse)
 		p.writeOpaque(r)
+	}
+}
+
+// writeAuthResult appends r without its header.
+func (p *packer) writeAuthResult(r *kv.AuthResponse) {
+	p.writeBool(r.Enabled)
+	p.writeVarints(int64(r.AuthRevision), int64(len(r.Names)))
+	for _, name := range r.Names {
+		p.writeString(name)
+	}
+	p.writeVarint(int64(len(r.Permissions)))
+	for _, x := range r.Permissions {
+		p.writeVarint(int64(x.Access))
+		p.writeString(x.Key)
+		p.writeString(x.End)
 	}
 }
 
@@ -260,6 +279,8 @@ func (u *unpacker) readRareResponse(tag int64) kv.Response {
 			r.Leases = append(r.Leases, kv.LeaseID(u.readVarint()))
 		}
 		return r
+	case authResponse:
+		return u.readAuthResult(h)
 	default:
 		r := kv.AlarmResponse{Header: h}
 		for range u.readVarint() {
@@ -267,6 +288,20 @@ func (u *unpacker) readRareResponse(tag int64) kv.Response {
 		}
 		return r
 	}
+}
+
+// readAuthResult decodes the fields that packer.writeAuthResult has written.
+func (u *unpacker) readAuthResult(h kv.Header) kv.AuthResponse {
+	r := kv.AuthResponse{Header: h, Enabled: u.readBool(), AuthRevision: uint64(u.readVarint())}
+	for range u.readVarint() {
+		r.Names = append(r.Names, u.readString())
+	}
+	for range u.readVarint() {
+		r.Permissions = append(r.Permissions, kv.Permission{
+			Access: kv.Access(u.readVarint()), Span: kv.Span{Key: u.readString(), End: u.readString()},
+		})
+	}
+	return r
 }
 
 // readPrevKV decodes a key-value pair that may be nil.

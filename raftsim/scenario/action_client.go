@@ -22,7 +22,7 @@ func (s *Scenario) parseClientName(name string) (string, error) {
 	return name, nil
 }
 
-// parseInvoke reads the rest of the action `client NAME[@MEMBER] COMMAND`. MEMBER defaults to the leader.
+// parseInvoke reads the rest of the action `client NAME[@MEMBER] [CALLER] COMMAND`. MEMBER defaults to the leader.
 func parseInvoke(r *parser) (parsedAction, error) {
 	text, err := r.Next("a client's name")
 	if err != nil {
@@ -45,20 +45,21 @@ func parseInvoke(r *parser) (parsedAction, error) {
 		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.Offset())
 	}
 	pos := r.Offset()
-	c, err := etcdctl.Read(&r.Reader)
+	caller, c, err := etcdctl.ReadWithCaller(&r.Reader)
 	if err != nil {
 		return parsedAction{}, err
 	}
 	if c.Watch == nil {
-		d := parsedAction{action: action.Invoke{
-			Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
-		}}
-		if c.ShortForm != "" {
-			d.text = fmt.Sprintf("client %s@%v %s", name, member, c.ShortForm)
+		a := action.Invoke{
+			Client: name, Member: member, Caller: caller,
+			Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
 		}
-		return d, nil
+		if c.ShortForm != "" {
+			return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}, nil
+		}
+		return parsedAction{action: a}, nil
 	}
-	watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch}
+	watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}
 	return parsedAction{action: watch}, r.sc.checkManual(name, pos)
 }
 

@@ -35,6 +35,7 @@ func vocabulary() []string {
 		--keys-only --count-only --consistency --lease --prev-kv --ignore-value --ignore-lease --id --once --keys
 		--compare --then --else --key --action put delete create compaction
 		grant revoke keep-alive timetolive list disarm value version mod lease
+		--user --token --jwt --invalid-token --full-access --password-label --no-password
 		| > .. = != <`)...)
 	slices.Sort(words)
 	return slices.Compact(words)

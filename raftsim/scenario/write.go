@@ -132,7 +132,7 @@ func FormatScheduled(network *action.Link, s action.Scheduled) string {
 func formatAction(network *action.Link, a action.Action) string {
 	if x, ok := a.(action.Invoke); ok && x.Request != nil && x.Then == nil {
 		if command, needed := etcdctl.Encoded(x.Request); needed {
-			return fmt.Sprintf("client %s@%v %s", x.Client, x.Member, command)
+			return x.FormatAs(command)
 		}
 	}
 	link, ok := a.(action.SetLink)

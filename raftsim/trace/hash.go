@@ -158,6 +158,16 @@ func HashResponse(h *mix.Hash, r kv.Response) {
 		for _, id := range r.Leases {
 			h.Word(uint64(id))
 		}
+	case kv.AuthResponse:
+		h.Word(r.AuthRevision<<1 | bit(r.Enabled))
+		for _, name := range r.Names {
+			h.String(name)
+		}
+		for _, p := range r.Permissions {
+			h.Word(uint64(p.Access))
+			h.String(p.Key)
+			h.String(p.End)
+		}
 	case kv.TxnResponse:
 		h.Word(uint64(len(r.Responses))<<1 | bit(r.Succeeded))
 		for _, x := range r.Responses {

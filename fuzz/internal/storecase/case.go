@@ -37,6 +37,9 @@ func New(p *generate.Profile, rng generate.Source) fuzz.Case {
 		c.Snapshots.Every, c.Snapshots.Chunk = 16+rng("snapshots", 64), 1<<20
 	}
 	end := max(faultsEnd, scheduleRequests(&c, g)+ms)
+	if rng("auth", 4) == 3 {
+		addAuth(&c, g, end-ms)
+	}
 	fuzz.SortByTime(c.Schedule)
 	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: settle})
 	return fuzz.Case{Config: c, Length: end + settle.Within, Audit: true}

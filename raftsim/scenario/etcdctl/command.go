@@ -13,7 +13,9 @@ import (
 )
 
 // commands lists the supported etcdctl commands. compact is short for compaction.
-var commands = []string{"put", "get", "del", "txn", "compaction", "compact", "lease", "alarm", "watch"}
+var commands = []string{
+	"put", "get", "del", "txn", "compaction", "compact", "lease", "alarm", "auth", "user", "role", "watch",
+}
 
 // Errors in the keys of a command.
 var (
@@ -110,6 +112,8 @@ func parseCommand(r *syntax.Reader, depth int) (Command, error) {
 		c.Request, err = parseLeaseCommand(r)
 	case "alarm":
 		c, err = parseAlarm(r)
+	case "auth", "user", "role":
+		c.Request, err = parseAuthCommand(r, name)
 	case "watch":
 		var watch action.Watch
 		watch, err = ReadWatch(r, nil)

@@ -130,7 +130,7 @@ func TestParseWatchAndFollowUp(t *testing.T) {
 
 func TestParseRequestErrors(t *testing.T) {
 	tests := []struct{ text, want string }{
-		{``, `the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm or watch`},
+		{``, `the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm, auth, user, role or watch`},
 		{`putt a b`, `unknown command "putt": did you mean "put"?`},
 		{`put a`, `put: expected a key and a value, found 1 word`},
 		{`put a b c`, `put: expected a key and a value, found 3 words`},
@@ -191,7 +191,7 @@ func TestParseRequestErrors(t *testing.T) {
 		{`alarm raise`, `alarm: unknown alarm command "raise": expected list or disarm`},
 		{`txn --action=compaction`, `txn: --action: a compaction is a separate request, which is not possible here`},
 		{`txn --then 'lease list'`, `txn: --then: lease can't be in a transaction: expected put, get, del or txn`},
-		{`txn --then ''`, `txn: --then: the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm or watch`},
+		{`txn --then ''`, `txn: --then: the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm, auth, user, role or watch`},
 	}
 	for _, test := range tests {
 		r, err := ParseRequest(test.text)
