@@ -29,7 +29,15 @@ import (
 // Client returns a new client of the cluster. The test may close it, but need not.
 func (c *Cluster) Client() *clientv3.Client {
 	c.t.Helper()
-	client, err := clientv3.New(c.Config())
+	return c.ClientAs("", "")
+}
+
+// ClientAs is like Client for a client that logs in; see AddUser. The test fails if the first login does.
+func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
+	c.t.Helper()
+	config := c.Config()
+	config.Username, config.Password = user, password
+	client, err := clientv3.New(config)
 	if err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}

@@ -104,6 +104,9 @@ func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluste
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.sim.WatchNarrative(c.hasFailed, nil)
 	c.sim.Advertise(c.memberURL)
+	if s.tokenTTL != 0 {
+		c.sim.SetTokenTTL(s.tokenTTL)
+	}
 	clusters.Store(c.domain, c)
 	return c
 }
@@ -148,7 +151,7 @@ func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 			grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
 			grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second}), // as in etcd
 		)
-		api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
+		api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute, Authenticator: m.Authenticator()})
 		c.servers[id] = g
 		c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // returns when the cluster is closed
 	}

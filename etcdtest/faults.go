@@ -21,6 +21,7 @@ import (
 //	disconnect c1                       close a client's connection and its watches
 //	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
 //	transfer S2                         transfer leadership
+//	expire-tokens, expire-tokens S2     all members, or some, refuse the tokens that have been issued so far
 //
 //	when op-invoked of txn drop request          the next transaction never arrives
 //	when op-arrived of put on k drop response    the next put of k takes effect, but its client gets an error

@@ -28,6 +28,8 @@ type settings struct {
 	skip []faults.Kind
 	// timeout is the virtual time that a seed may take, or 0 for the default.
 	timeout time.Duration
+	// tokenTTL is how long a token may stay unused, or 0 for the default.
+	tokenTTL time.Duration
 	// inProcess makes Endpoints return addresses within the process even in real time.
 	inProcess bool
 	// scenario, if set, provides the whole configuration of the cluster.
@@ -113,6 +115,17 @@ func Timeout(d time.Duration) Option {
 	return func(s *settings) error {
 		if s.timeout = d; d <= 0 {
 			return fmt.Errorf("Timeout(%v): expected a positive duration", d)
+		}
+		return nil
+	}
+}
+
+// TokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The default is
+// five minutes.
+func TokenTTL(d time.Duration) Option {
+	return func(s *settings) error {
+		if s.tokenTTL = d; d <= 0 {
+			return fmt.Errorf("TokenTTL(%v): expected a positive duration", d)
 		}
 		return nil
 	}

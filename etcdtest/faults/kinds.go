@@ -43,6 +43,8 @@ const (
 	LeaseOutage Kind = "lease-outage"
 	// Compaction lets some revisions pass and compacts the store while a client that watches is disconnected.
 	Compaction Kind = "compaction"
+	// TokenExpiry makes one member or all refuse the tokens that have been issued so far. It needs a login.
+	TokenExpiry Kind = "token-expiry"
 )
 
 // weightedKind says how often a kind is chosen, and generates such a fault. The result is zero if there is no target.
@@ -68,6 +70,7 @@ var kinds = []weightedKind{
 	{ClientPartition, 3, (*generator).clientPartition},
 	{LeaseOutage, 2, (*generator).leaseOutage},
 	{Compaction, 4, (*generator).compaction},
+	{TokenExpiry, 5, (*generator).tokenExpiry},
 }
 
 // Kinds returns all kinds of faults.
@@ -102,11 +105,13 @@ type generator struct {
 	maxTTL time.Duration
 }
 
-// shuffledKinds returns all kinds in a random order, in which those with more weight tend to come first.
+// shuffledKinds returns the kinds in a random order, in which those with more weight tend to come first.
 func (g *generator) shuffledKinds() []weightedKind {
 	var list []weightedKind
 	for _, k := range kinds {
-		list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
+		if k.kind != TokenExpiry || g.HasTokens { // a longer list would change the faults of every other seed
+			list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
+		}
 	}
 	g.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	return list
@@ -243,4 +248,8 @@ func (g *generator) compaction() Fault {
 		who, end = client, "compact; heal"
 	}
 	return g.lasting("partition client "+who+"; disconnect "+client, end)
+}
+
+func (g *generator) tokenExpiry() Fault {
+	return Fault{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
 }

@@ -170,6 +170,23 @@ func TestRegistration(t *testing.T) {
 	}, seeds)
 }
 
+func TestToken(t *testing.T) {
+	put := choose((*programs.Account).PutWithFirstToken, (*programs.Account).Put)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.AddUser("sensor", "secret", "sensors/")
+		account := &programs.Account{Client: cluster.Client(), User: "sensor", Password: "secret"}
+		for range 20 {
+			_ = put(account, t.Context(), "sensors/door", "open") // a reading may be lost during a fault
+			time.Sleep(time.Second)
+		}
+		cluster.EndFaults()
+		time.Sleep(10 * time.Second)
+		if err := put(account, t.Context(), "sensors/door", "open"); err != nil {
+			t.Errorf("the cluster has recovered, and the sensor has not: %v", err)
+		}
+	}, seeds)
+}
+
 // inParallel calls do concurrently n times, and waits for all calls.
 func inParallel(n int, do func(i int)) {
 	var all sync.WaitGroup

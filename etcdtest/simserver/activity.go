@@ -49,6 +49,8 @@ type Activity struct {
 	Watchers []string
 	// WatchesNeighbour is set if a watch would see the key that the command "pass-revisions" writes.
 	WatchesNeighbour bool
+	// HasTokens is set once a client has logged in.
+	HasTokens bool
 }
 
 // Lease is a lease that a client holds.
@@ -166,7 +168,7 @@ func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	if isUnknown {
 		c.activity.summary.UnknownOutcomes++
 	}
-	c.narrative.addError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)
+	c.narrative.AddError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)
 }
 
 // Summary returns the counts for the run so far.
@@ -195,7 +197,7 @@ func (c *Cluster) Activity() (now Activity) {
 	for x := range c.conns {
 		connected[x.client] = connected[x.client] || !x.isSevered()
 	}
-	now.Clients = slices.Clone(a.recentClients[:])
+	now.Clients, now.HasTokens = slices.Clone(a.recentClients[:]), c.tokens.HasIssued()
 	for _, l := range a.leases {
 		if !connected[l.Client] {
 			l.Client = ""
@@ -215,4 +217,21 @@ func (c *Cluster) Activity() (now Activity) {
 		return cmp.Or(cmp.Compare(a.TTL, b.TTL), strings.Compare(a.Client, b.Client))
 	})
 	return now
+}
+
+// WatchNarrative omits from Narrative the events that occur while isOver returns true, for example those after a test
+// has failed. It calls onChange with the narrative after each fault or consequence, before clients learn of it. Both
+// may be nil, and must not call the Cluster's methods.
+func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.narrative.IsOver, c.narrative.OnChange = isOver, onChange
+}
+
+// Narrative describes the run so far in a few lines: the first faults and their consequences, such as new leaders,
+// failed requests and expired leases, and then the last events. A line with "…" stands for omitted events.
+func (c *Cluster) Narrative() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.narrative.String()
 }

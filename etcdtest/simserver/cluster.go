@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/logins"
+	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/narrative"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -29,6 +31,9 @@ type Cluster struct {
 	closeOnce     sync.Once
 	// config is the configuration with which the simulation started.
 	config raftsim.Config
+	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
+	passwords logins.Passwords
+	tokens    *logins.Tokens
 
 	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
@@ -56,7 +61,7 @@ type Cluster struct {
 	// partitions is the set of links on which no data passes.
 	partitions map[link]bool
 	activity   activity
-	narrative  narrative
+	narrative  *narrative.Narrative
 	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
@@ -109,7 +114,8 @@ func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 		pausedClients: map[string]bool{},
 		partitions:    map[link]bool{},
 		activity:      newActivity(),
-		narrative:     narrative{surprised: map[string]bool{}},
+		narrative:     narrative.New(operator),
+		tokens:        logins.NewTokens(),
 		onEvent:       observe,
 		config:        w.Config(),
 	}
@@ -263,7 +269,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 		client = sub.client
 	}
 	c.activity.observe(e, client)
-	c.narrative.observe(e, client)
+	c.narrative.Observe(e, client)
 	if sub != nil && !sub.handleEvent(e) {
 		c.unsubscribe(e.Client)
 	}

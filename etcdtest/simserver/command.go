@@ -29,17 +29,21 @@ import (
 //	partition client all        the same for all clients, including those that connect later
 //	pass-revisions              another program puts and deletes the key ~castaway/neighbour
 //	compact                     see Compact
+//	expire-tokens               all tokens that have been issued so far expire
+//	expire-tokens S2 S3         the same at some members only
 //
 // It returns an error if the command is invalid. An action that is impossible at the moment is skipped, which is no
 // error.
 func (c *Cluster) Exec(command string) error {
 	switch words := strings.Fields(command); {
 	case len(words) >= 2 && words[0] == "partition" && words[1] == "client":
-		return c.partitionClient(words[2:], c.memberIDs())
+		return c.partitionClient(words[2:])
 	case slices.Equal(words, []string{"pass-revisions"}):
 		_ = c.Operate(kv.PutRequest{Key: neighbourKey}) // if it fails, fewer revisions pass
 		_ = c.Operate(kv.DeleteRangeRequest{Span: kv.Span{Key: neighbourKey}})
 		return nil
+	case len(words) >= 1 && words[0] == "expire-tokens":
+		return c.expireTokens(words[1:])
 	case slices.Equal(words, []string{"compact"}):
 		c.Compact()
 		return nil
@@ -61,6 +65,22 @@ func (c *Cluster) memberIDs() (ids []raft.ID) {
 	return ids
 }
 
+// parseMembers returns the named members, or all if there is no name, and a description of them.
+func (c *Cluster) parseMembers(names []string) (members []raft.ID, text string, err error) {
+	all := c.memberIDs()
+	if len(names) == 0 {
+		return all, "all members", nil
+	}
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(id raft.ID) bool { return raft.Name(id) == name })
+		if i < 0 {
+			return nil, "", fmt.Errorf("expected a member such as S1, found %q", name)
+		}
+		members = append(members, all[i])
+	}
+	return members, strings.Join(names, " "), nil
+}
+
 // allClients stands for every real client in a link.
 const allClients = "all"
 
@@ -76,21 +96,14 @@ func (c *Cluster) isPartitioned(x *serverConn) bool {
 }
 
 // partitionClient executes "partition client" with the given arguments.
-func (c *Cluster) partitionClient(args []string, members []raft.ID) error {
+func (c *Cluster) partitionClient(args []string) error {
 	if len(args) == 0 {
 		return errors.New("partition client: expected a client such as c1, or all")
 	}
-	client, from := args[0], "all members"
-	if len(args) > 1 {
-		var chosen []raft.ID
-		for _, name := range args[1:] {
-			i := slices.IndexFunc(members, func(id raft.ID) bool { return raft.Name(id) == name })
-			if i < 0 {
-				return fmt.Errorf("partition client: expected a member such as S1, found %q", name)
-			}
-			chosen = append(chosen, members[i])
-		}
-		members, from = chosen, strings.Join(args[1:], " ")
+	client := args[0]
+	members, from, err := c.parseMembers(args[1:])
+	if err != nil {
+		return fmt.Errorf("partition client: %w", err)
 	}
 	return c.submitAndWait(input{client: client, content: "partition"}, func(at unit.Time) error {
 		subject := client + " is"
@@ -105,7 +118,7 @@ func (c *Cluster) partitionClient(args []string, members []raft.ID) error {
 		for x := range c.conns {
 			c.updateConn(x)
 		}
-		c.narrative.addText(at, subject+" partitioned from "+from)
+		c.narrative.AddText(at, subject+" partitioned from "+from)
 		return nil
 	})
 }
@@ -140,18 +153,18 @@ func (c *Cluster) Compact() {
 	if c.Operate(kv.CompactRequest{Revision: revision}) == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.narrative.addText(c.world.Now(), fmt.Sprint("the store is compacted up to revision ", revision))
+		c.narrative.AddText(c.world.Now(), fmt.Sprint("the store is compacted up to revision ", revision))
 	}
 }
 
-// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client. It retries for
-// about ten seconds while the cluster is unavailable, and returns the last error.
+// Operate sends an idempotent request to the leader, on behalf of a fault and not of a real client, and with every
+// permission. It retries for about ten seconds while the cluster is unavailable, and returns the last error.
 func (c *Cluster) Operate(request kv.Request) (err error) {
 	for range maxOperatorAttempts {
 		var leader raft.ID
 		c.Observe(func(w *raftsim.World) { leader = max(1, w.Leader()) })
 		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(server.ClientKey, operator))
-		ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
+		ctx, cancel := context.WithTimeout(server.WithFullAccess(ctx), operatorTimeout)
 		_, err = c.Member(leader).Do(ctx, request)
 		retry := isAmbiguous(err) || errors.Is(err, kv.ErrNoLeader)
 		if retry {

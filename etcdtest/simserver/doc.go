@@ -1,7 +1,7 @@
 // Package simserver lets real clients use a simulated cluster: a raftsim.World that advances in step with the clock.
 //
-// Each [Member] is a server.Backend, which server/api can serve. Requests become actions in the world's schedule, so
-// [Cluster.WriteScenario] can write a file that repeats the run without the clients.
+// Each [Member] is a server.Backend, which server/api can serve with [Member.Authenticator]. Requests become actions in
+// the world's schedule, so [Cluster.WriteScenario] can write a file that repeats the run without the clients.
 //
 // The simulator is deterministic, but the goroutines of clients are not: two requests that are sent at the same time
 // may arrive in either order. In a bubble of testing/synctest, however, time advances only when all goroutines are

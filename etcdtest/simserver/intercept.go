@@ -21,6 +21,9 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 		}
 	}()
 	leaderless, err := m.admit(call, requiresLeader(ctx))
+	if err == nil {
+		err = m.awaitLogin(ctx)
+	}
 	if err != nil {
 		return err
 	}

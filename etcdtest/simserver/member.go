@@ -147,6 +147,8 @@ func (c *Cluster) updateMembers(e *trace.Event) {
 		c.member(e.Member).restart(true)
 	case trace.MembersChanged:
 		c.roster.directory.Commit(*e.Members)
+	case trace.ClusterCreated:
+		c.tokens.ForgetEverywhere()
 	case trace.PropertyViolated:
 		for _, m := range c.roster.list {
 			m.joined = true // so that its clients learn that the run has ended
@@ -166,6 +168,9 @@ func (m *Member) restart(up bool) {
 	}
 	if m.joined && errors.Is(m.cluster.world.Member(m.id).DeadReason, replica.ErrRemoved) {
 		m.linger()
+	}
+	if m.up {
+		m.cluster.tokens.Forget(m.id)
 	}
 	m.stopLeaderlessTimer()
 	m.process = process{up: up, startedAt: m.cluster.world.Now(), electedAt: longAgo}
@@ -278,7 +283,7 @@ func (m *Member) Status() (s server.Status) {
 		s = server.Status{
 			Term: core.Term(), Leader: uint64(core.Leader()), Index: core.Commit(), Applied: r.Applied(),
 			Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),
-			Size: state.Size(), Alarms: state.Alarms(),
+			Size: state.Size(), Alarms: state.Alarms(), Auth: state.Auth(),
 			Learner: m.isLearner(r), LeaderChanges: m.leaderChanges,
 			PendingProposals: r.PendingProposals(), FailedProposals: m.failedProposals,
 		}

@@ -40,7 +40,8 @@ func (m *Member) Members(ctx context.Context, linearizable bool) (list []server.
 
 // confirmState waits until the member has applied all that was committed before the call. It does so with a read.
 func (m *Member) confirmState(ctx context.Context) error {
-	_, err := m.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "~castaway/member-list"}, CountOnly: true})
+	read := kv.RangeRequest{Span: kv.Span{Key: "~castaway/member-list"}, CountOnly: true}
+	_, err := m.Do(server.WithFullAccess(ctx), read)
 	return err
 }
 

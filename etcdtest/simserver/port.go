@@ -27,6 +27,8 @@ type ListenConfig struct {
 	FirstPort uint16
 	// TLS makes the members serve https instead of http, unless it is nil.
 	TLS *tls.Config
+	// CommonName makes the common name of a client's certificate its user, like etcd's --client-cert-auth.
+	CommonName bool
 	// NextClientName names the client of a new connection. The default gives c1, c2 and so on. Once more than
 	// 1,000 connections have been closed, new ones get their names instead.
 	NextClientName func() string
@@ -94,9 +96,11 @@ func (p *Ports) add(m *Member) {
 
 // open serves m on the port with the given number.
 func (p *Ports) open(m *Member, number int) error {
+	authenticator := m.Authenticator()
+	authenticator.CommonName = p.config.CommonName
 	server, err := api.New(m, api.Config{
 		Name: raft.Name(m.id), Quota: cmp.Or(p.cluster.config.Quota, machine.DefaultQuota),
-		Unlimited: true, CrashOnPanic: true,
+		Unlimited: true, CrashOnPanic: true, Authenticator: authenticator,
 	})
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/keepalive"
 	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/route"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -36,6 +37,7 @@ var errConnectionLost = status.Error(codes.Unavailable, "connection error: the m
 // Do implements server.Backend, with etcd's errors and their timing. After a connection error or a timeout, the request
 // may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+	request = m.cluster.passwords.Conceal(request)
 	response, err := m.do(ctx, request)
 	if err != nil {
 		client, _ := identifyClient(ctx)
@@ -49,15 +51,19 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 		return nil, err
 	}
 	c := m.cluster
-	call := &pendingCall{ctx: ctx, member: m, request: request, route: route.Of(request)}
+	caller := server.Caller(ctx)
+	if caller.Credential == auth.Invalid && new(m.Status().Auth).Enabled() {
+		return nil, auth.ErrInvalidToken // etcd needs no quorum for that
+	}
+	call := &pendingCall{ctx: ctx, member: m, caller: caller, request: request, route: route.Of(request)}
 	if _, isRange := request.(kv.RangeRequest); call.route == route.Local && !isRange {
-		return m.readLocally(ctx, request)
+		return m.readLocally(ctx, caller, request)
 	}
 	call.client, call.label = identifyClient(ctx)
 	call.reply = make(chan outcome, 1)
 	c.submit(input{
-		member: m.id, client: call.client, label: call.label, content: string(kv.AppendRequest(nil, request)),
-		schedule: call.begin,
+		member: m.id, client: call.client, label: call.label,
+		content: string(auth.AppendRequest(nil, caller, request)), schedule: call.begin,
 	})
 	timeout := time.NewTimer(time.Duration(c.requestTimeout))
 	defer timeout.Stop()
@@ -85,8 +91,11 @@ func (m *Member) KeepAlive(
 }
 
 // readLocally serves a request that needs no quorum in etcd, but would in a replica. It stays out of the history.
-func (m *Member) readLocally(ctx context.Context, request kv.Request) (kv.Response, error) {
+func (m *Member) readLocally(ctx context.Context, caller auth.Caller, request kv.Request) (kv.Response, error) {
 	state, err := m.State(ctx)
+	if err == nil {
+		err = state.Authorize(caller, request)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +108,7 @@ type pendingCall struct {
 	ctx           context.Context //nolint:containedctx // that of the request
 	member        *Member
 	client, label string
+	caller        auth.Caller
 	request       kv.Request
 	route         route.Route
 	began         unit.Time
@@ -137,8 +147,9 @@ func (c *pendingCall) send(at unit.Time) {
 	case m.up && m.leader == 0 && m.cluster.config.Options.Forward && (c.route == route.Log || c.route == route.Lease):
 		m.waiting, c.delayed = append(m.waiting, c), true
 	default:
+		caller := m.cluster.simulatedCaller(c.caller)
 		_, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
-			return action.Invoke{Client: name, Member: action.Target(m.id), Request: c.request}
+			return action.Invoke{Client: name, Member: action.Target(m.id), Request: c.request, Caller: caller}
 		})
 		if err != nil {
 			c.fail(err)
@@ -244,7 +255,8 @@ func (c *pendingCall) arrive() {
 func (c *pendingCall) respondAsIsolatedLeader() {
 	m, w, config := c.member, c.member.cluster.world, &c.member.cluster.config
 	r := w.Replica(m.id)
-	if m.leader != m.id || w.Leader() != m.id || !config.Options.CheckQuorum || m.view().HasQuorum(0) {
+	if m.leader != m.id || w.Leader() != m.id || !config.Options.CheckQuorum || m.view().HasQuorum(0) ||
+		r.Machine().Authorize(c.caller, c.request) != nil {
 		return
 	}
 	now := time.Duration(w.Member(m.id).Clock)

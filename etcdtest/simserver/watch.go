@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver/internal/watchstream"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -16,7 +17,8 @@ import (
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	client, label := identifyClient(ctx)
 	c := m.cluster
-	return watchstream.New(watchHost{c, m, client, label}, &c.mu, c.config.Network.Latency.Range)
+	host := watchHost{c, m, client, label, func() auth.Caller { return server.Caller(ctx) }}
+	return watchstream.New(host, &c.mu, c.config.Network.Latency.Range)
 }
 
 // watchHost implements watchstream.Host for one client and member.
@@ -24,6 +26,8 @@ type watchHost struct {
 	cluster       *Cluster
 	member        *Member
 	client, label string
+	// caller is called for each watcher, because a token can expire while the stream is open.
+	caller func() auth.Caller
 }
 
 func (h watchHost) Submit(sortKey string, f func(at unit.Time)) {
@@ -41,8 +45,9 @@ func (h watchHost) Until(t unit.Time) time.Duration {
 }
 
 func (h watchHost) Start(at unit.Time, w action.Watch, x watchstream.Subscriber) (string, error) {
+	caller := h.cluster.simulatedCaller(h.caller())
 	return h.cluster.startInSlot(h.client, at, watchSubscriber{x}, func(name string) action.Action {
-		return action.StartWatch{Client: name, Member: action.Target(h.member.id), Watch: w}
+		return action.StartWatch{Client: name, Member: action.Target(h.member.id), Watch: w, Caller: caller}
 	})
 }
 

@@ -104,7 +104,9 @@ func (c *cluster) serve(id raft.ID) error {
 		return nil
 	}
 	m := c.sim.Member(id)
-	s, err := api.New(m, api.Config{Name: raft.Name(id), Quota: machine.DefaultQuota, Unlimited: true})
+	s, err := api.New(m, api.Config{
+		Name: raft.Name(id), Quota: machine.DefaultQuota, Unlimited: true, Authenticator: m.Authenticator(),
+	})
 	if c.served[id] = err == nil; err == nil {
 		go s.Serve(m.Listener(), nil) //nolint:errcheck // the listener can't fail
 	}

@@ -32,6 +32,8 @@ type options struct {
 	addr, advertiseAddr string
 	port                uint16
 	tls                 tlsOptions
+	// tokenTTL is in seconds, as in etcd.
+	tokenTTL uint32
 
 	// seed is the first seed, and seeds their number.
 	seed  uint64
@@ -132,6 +134,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.Uint16Var(&o.port, "port", 0,
 		"`port` of the first member, or 0 for free ports (default 2379, with COMMAND 0)")
 	o.tls.addFlags(f)
+	f.Uint32Var(&o.tokenTTL, "auth-token-ttl", 300,
+		"`seconds` after which a member refuses a token that it has not seen")
 
 	f.DurationVar(&o.duration, "for", 0, "without COMMAND: end after this `time`")
 	f.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
@@ -207,6 +211,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
 		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
 		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
+		{"auth-token-ttl", o.tokenTTL == 0, "must be positive"},
 		{"timeout", o.timeout <= 0, "must be positive"},
 		{"for", o.duration <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
@@ -70,6 +71,7 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 		s.printEvent(e)
 	})
 	s.injector.cluster = s.cluster
+	s.cluster.SetTokenTTL(time.Duration(o.tokenTTL) * time.Second)
 	// Until its time is past zero, a run can't be written as a scenario.
 	if err := s.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Now() > 0 }); err != nil {
 		s.close()
@@ -130,6 +132,7 @@ func (s *session) printEvent(e *trace.Event) {
 func (s *session) listen(ctx context.Context) (err error) {
 	s.ports, err = s.cluster.Listen(simserver.ListenConfig{
 		Host: s.addr, AdvertiseHost: s.advertiseAddr, FirstPort: s.port, TLS: s.tls.config,
+		CommonName: s.tls.ClientCertAuth,
 	})
 	if err != nil {
 		return fmt.Errorf("%w; choose another --port or --addr", err)
@@ -254,6 +257,7 @@ const commandHelp = `  isolate leader, partition S1 | S2       partition the net
   partition client c1 S2                  c1 can't reach S2; partition client all cuts off every client
   when op-arrived of put drop response    the next put takes effect, but its response is lost
   compact                                 discard all old revisions
+  expire-tokens, expire-tokens S2         all members, or some, refuse the tokens issued so far
   start-faults                            start random faults
   end-faults                              stop random faults, and end all faults
   status, quit`

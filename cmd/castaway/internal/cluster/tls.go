@@ -33,7 +33,7 @@ type tlsOptions struct {
 
 func (t *tlsOptions) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&t.Auto, "auto-tls", false, "serve TLS with generated certificates, and pass their paths to clients")
-	f.BoolVar(&t.ClientCertAuth, "client-cert-auth", false, "require a certificate from clients")
+	f.BoolVar(&t.ClientCertAuth, "client-cert-auth", false, "require a certificate from clients; its CN is their user")
 	f.StringVar(&t.CertFile, "cert-file", "", "serve TLS with the certificate in this `file`")
 	f.StringVar(&t.KeyFile, "key-file", "", "`file` with the key of --cert-file")
 	f.StringVar(&t.CAFile, "trusted-ca-file", "", "require a certificate from an authority in this `file`")

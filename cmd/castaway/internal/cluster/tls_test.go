@@ -3,11 +3,19 @@ package cluster
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/kv/auth"
 )
 
 // listenTLS starts a session that serves TLS, and returns it with its environment.
@@ -67,4 +75,45 @@ func TestOwnCertificates(t *testing.T) {
 	if certtest.Get(url, ca.ClientConfig(certtest.NewAuthority(t, "other").Issue(t, "client"))) == nil {
 		t.Error("a client of another authority is admitted")
 	}
+}
+
+// A certificate's common name is its user, and a token's time to live is that of the flag.
+func TestAuthFlags(t *testing.T) {
+	ca := certtest.NewAuthority(t, "ca")
+	cert, key := ca.Issue(t, "member").WriteFiles(t)
+	s, env := listenTLS(t, "--members 1 --auth-token-ttl 7 --client-cert-auth --cert-file "+cert+" --key-file "+key+" --trusted-ca-file "+ca.WriteFile(t))
+	connect := func(user string) *clientv3.Client {
+		client, err := clientv3.New(clientv3.Config{
+			Endpoints: []string{env["ETCD_ENDPOINTS"]}, TLS: ca.ClientConfig(ca.Issue(t, user)), Logger: zap.NewNop(),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = client.Close() })
+		return client
+	}
+	root, ctx := connect("root"), t.Context()
+	_, addErr := root.UserAdd(ctx, "root", "secret")
+	_, grantErr := root.UserGrantRole(ctx, "root", "root")
+	_, enableErr := root.AuthEnable(ctx)
+	_, putErr := root.Put(ctx, "k", "v")
+	_, loginErr := root.Authenticate(ctx, "root", "secret")
+	if err := errors.Join(addErr, grantErr, enableErr, putErr, loginErr); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := connect("anna").Put(ctx, "k", "v"); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+		t.Errorf("a put with another name: error = %v", err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		tokens := s.cluster.Member(1).Authenticator().Tokens
+		token, _ := tokens.Issue("root", 1)
+		for _, step := range []struct {
+			idle time.Duration
+			want auth.Credential
+		}{{7 * time.Second, auth.Token}, {8 * time.Second, auth.Invalid}} {
+			if time.Sleep(step.idle); tokens.Verify(token).Credential != step.want {
+				t.Errorf("after %v, want the credential %d", step.idle, step.want)
+			}
+		}
+	})
 }

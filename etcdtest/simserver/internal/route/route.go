@@ -32,7 +32,7 @@ func Of(request kv.Request) Route {
 		return Local
 	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest:
 		return Lease
-	case kv.AlarmRequest:
+	case kv.AlarmRequest, kv.AuthRequest:
 		return Log
 	case kv.RangeRequest:
 		if r.Serializable {

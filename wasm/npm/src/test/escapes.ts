@@ -36,7 +36,7 @@ export class Escapes {
     if (!host) return;
     this.bypass ??= new Error(
       `castaway/test: a client has looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
-        "options(). etcd3 ignores those if it has the option auth: omit that, because there is no authentication",
+        "options(). etcd3 ignores those if it has the option auth: omit that, because castaway/test can't support it",
     );
   }
 

@@ -1,4 +1,5 @@
-package simserver
+// Package narrative tells the story of a run in a few lines, for the report of a failed test.
+package narrative
 
 import (
 	"context"
@@ -21,8 +22,15 @@ import (
 // maxRecent events of any kind. Its lines have at most maxLineBytes.
 const maxNotable, maxRecent, maxLineBytes = 30, 5, 200
 
-// narrative selects the events that explain a failure.
-type narrative struct {
+// Narrative selects the events that explain a failure.
+type Narrative struct {
+	// IsOver, unless it is nil, says when to omit all events. OnChange, unless it is nil, gets the text after each
+	// notable event.
+	IsOver   func() bool
+	OnChange func(text string)
+
+	// operator is the client that sends the requests of faults.
+	operator        string
 	notable, recent []narrated
 	// count is the number of events so far, selected or not.
 	count int
@@ -30,9 +38,11 @@ type narrative struct {
 	lastEndOfFaults int
 	// surprised holds the real clients whose last request failed. What they do next is notable too.
 	surprised map[string]bool
-	// isOver and onChange are as in WatchNarrative.
-	isOver   func() bool
-	onChange func(text string)
+}
+
+// New returns an empty narrative, which omits the requests of the client named operator.
+func New(operator string) *Narrative {
+	return &Narrative{operator: operator, surprised: map[string]bool{}}
 }
 
 // narrated is an event of a narrative, with its position among all events. Unless text is set, event is formatted when
@@ -45,24 +55,24 @@ type narrated struct {
 	isError bool
 }
 
-// observe considers e for the narrative. client is the real client that e concerns, or "".
-func (n *narrative) observe(e *trace.Event, client string) {
+// Observe considers e for the narrative. client is the real client that e concerns, or "".
+func (n *Narrative) Observe(e *trace.Event, client string) {
 	switch e.Kind {
 	case trace.TimerFired, trace.MessageSent, trace.MessageDelivered, trace.MessageDropped, trace.DiskWritten,
 		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.OpRefused, trace.OpUnknown, trace.WatchOpened,
 		trace.WatchClosed:
 	case trace.EntryApplied:
 		if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.First && e.N == 0 && e.Err == nil {
-			n.addText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
+			n.AddText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
 		}
 	case trace.OpCompleted:
-		if client != operator {
+		if client != n.operator {
 			n.add(narrated{event: *e}, n.surprised[client])
 			delete(n.surprised, client)
 		}
 	case trace.WatchDelivered:
 		if r := e.WatchResponse; r.CompactRevision != 0 {
-			n.addText(e.Time, fmt.Sprint(e.Client, ": watch → canceled: compacted up to revision ", r.CompactRevision))
+			n.AddText(e.Time, fmt.Sprint(e.Client, ": watch → canceled: compacted up to revision ", r.CompactRevision))
 		} else if len(r.Events) > 0 || r.Reason != "" {
 			n.add(narrated{event: *e}, r.Reason != "")
 		}
@@ -79,13 +89,13 @@ func (n *narrative) observe(e *trace.Event, client string) {
 	}
 }
 
-// addText adds a notable event that is not one of the simulator's.
-func (n *narrative) addText(at unit.Time, text string) {
+// AddText adds a notable event that is not one of the simulator's.
+func (n *Narrative) AddText(at unit.Time, text string) {
 	n.add(narrated{event: trace.Event{Time: at}, text: text}, true)
 }
 
-// addError adds a request that has failed. isUnknown is set if it is a write that may have taken effect.
-func (n *narrative) addError(at unit.Time, client string, request kv.Request, err error, isUnknown bool) {
+// AddError adds a request that has failed. isUnknown is set if it is a write that may have taken effect.
+func (n *Narrative) AddError(at unit.Time, client string, request kv.Request, err error, isUnknown bool) {
 	text := status.Convert(err).Message()
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		text = "the client stops waiting, or has lost its connection"
@@ -100,8 +110,8 @@ func (n *narrative) addError(at unit.Time, client string, request kv.Request, er
 }
 
 // add appends x, and reports whether it was kept as a notable event.
-func (n *narrative) add(x narrated, isNotable bool) bool {
-	if n.isOver != nil && n.isOver() {
+func (n *Narrative) add(x narrated, isNotable bool) bool {
+	if n.IsOver != nil && n.IsOver() {
 		return false
 	}
 	n.count++
@@ -112,8 +122,8 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
 		}
-		if n.notable = append(n.notable, x); n.onChange != nil {
-			n.onChange(n.String())
+		if n.notable = append(n.notable, x); n.OnChange != nil {
+			n.OnChange(n.String())
 		}
 		return true
 	}
@@ -124,24 +134,8 @@ func (n *narrative) add(x narrated, isNotable bool) bool {
 	return false
 }
 
-// WatchNarrative omits from Narrative the events that occur while isOver returns true, for example those after a test
-// has failed. It calls onChange with the narrative after each fault or consequence, before clients learn of it. Both
-// may be nil, and must not call the Cluster's methods.
-func (c *Cluster) WatchNarrative(isOver func() bool, onChange func(text string)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.narrative.isOver, c.narrative.onChange = isOver, onChange
-}
-
-// Narrative describes the run so far in a few lines: the first faults and their consequences, such as new leaders,
-// failed requests and expired leases, and then the last events. A line with "…" stands for omitted events.
-func (c *Cluster) Narrative() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.narrative.String()
-}
-
-func (n *narrative) String() string {
+// String returns the selected events, one on each line.
+func (n *Narrative) String() string {
 	events := slices.Concat(n.notable, n.recent)
 	if len(n.notable) > 0 {
 		events = slices.DeleteFunc(events, func(x narrated) bool { return x.number < n.notable[0].number })

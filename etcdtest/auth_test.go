@@ -1,0 +1,90 @@
+package etcdtest_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+)
+
+// clientv3 logs in again whenever it must, for requests, watches and keep-alives, and such runs repeat exactly.
+func TestAuthIsDeterministic(t *testing.T) {
+	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.AddUser("anna", "secret", "a/")
+		client := cluster.ClientAs("anna", "secret")
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		client.Watch(ctx, "a/", clientv3.WithPrefix())
+		if lease, err := client.Grant(ctx, 5); err == nil {
+			_, _ = client.KeepAlive(ctx, lease.ID) // it ends with ctx
+		}
+		for range 8 {
+			if _, err := client.Put(ctx, "a/1", "x"); errors.Is(err, rpctypes.ErrPermissionDenied) {
+				t.Error(err)
+			}
+			if _, err := client.Put(ctx, "b/1", "x"); err == nil {
+				t.Error("anna has written b/1")
+			}
+			time.Sleep(time.Second)
+		}
+		cluster.EndFaults()
+		time.Sleep(10 * time.Second)
+		if _, err := client.Put(ctx, "a/1", "x"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestUsers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := etcdtest.New(t, etcdtest.TokenTTL(time.Minute))
+		cluster.AddUser("anna", "secret", "a/")
+		anonymous, ctx := cluster.Client(), t.Context()
+		want := func(what string, err, want error) {
+			t.Helper()
+			if !errors.Is(err, want) {
+				t.Errorf("%s: error = %v, want %v", what, err, want)
+			}
+		}
+		_, err := anonymous.Authenticate(ctx, "root", "")
+		want("a login as root before it has a password", err, rpctypes.ErrAuthFailed)
+		_, err = anonymous.Get(ctx, "a/1")
+		want("an anonymous get", err, rpctypes.ErrUserEmpty)
+
+		cluster.AddUser("root", "other secret")
+		anna, root := cluster.ClientAs("anna", "secret"), cluster.ClientAs("root", "other secret")
+		_, err = anna.UserList(ctx)
+		want("anna lists users", err, rpctypes.ErrPermissionDenied)
+		_, err = anna.MemberList(ctx)
+		want("anna lists members", err, nil)
+		if r := <-anna.Watch(ctx, "b/1"); r.Err() == nil {
+			t.Errorf("anna watches b/1: %+v", r)
+		}
+		events := anna.Watch(ctx, "a/1")
+		put, err := root.Put(ctx, "a/1", "x")
+		want("root writes", err, nil)
+		if r := <-events; len(r.Events) != 1 {
+			t.Errorf("anna watches a/1: %+v", r)
+		}
+		cluster.Compact()
+		_, err = anna.Get(ctx, "a/1", clientv3.WithRev(put.Header.Revision-1))
+		want("a get before the operator's compaction", err, rpctypes.ErrCompacted)
+
+		login, err := anonymous.Authenticate(ctx, "anna", "secret")
+		want("a login", err, nil)
+		withToken := metadata.AppendToOutgoingContext(ctx, "token", login.Token)
+		_, err = anonymous.Get(withToken, "a/1")
+		want("a get with a new token", err, nil)
+		time.Sleep(61 * time.Second)
+		_, err = anonymous.Get(withToken, "a/1")
+		want("a get with an old token", err, rpctypes.ErrInvalidAuthToken)
+		cluster.Check()
+	})
+}
