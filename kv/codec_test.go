@@ -34,7 +34,7 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 	return rapid.Custom(func(t *rapid.T) Request {
 		kinds := []int{
 			kindRange, kindPut, kindDeleteRange, kindTxn, kindCompact, kindLeaseGrant, kindLeaseRevoke,
-			kindLeaseKeepAlive, kindLeaseTimeToLive, kindLeaseList, kindAlarm, kindCommand,
+			kindLeaseKeepAlive, kindLeaseTimeToLive, kindLeaseList, kindAlarm, kindCommand, kindAuth,
 		}
 		if depth == 0 {
 			kinds = slices.DeleteFunc(kinds, func(kind int) bool { return kind == kindTxn })
@@ -74,6 +74,8 @@ func anyRequest(depth int) *rapid.Generator[Request] {
 			return LeaseTimeToLiveRequest{LeaseID(number(t, "id")), flag(t, "keys")}
 		case kindLeaseList:
 			return LeaseListRequest{}
+		case kindAuth:
+			return rapid.Make[AuthRequest]().Draw(t, "auth")
 		case kindAlarm:
 			return AlarmRequest{AlarmAction(rapid.Byte().Draw(t, "action")), rapid.Uint64().Draw(t, "member"), Alarm(rapid.Byte().Draw(t, "alarm"))}
 		case kindCommand:
@@ -176,7 +178,7 @@ func TestDecodeRefuses(t *testing.T) {
 	for _, tc := range []struct{ encoded, why string }{
 		{"", "byte 0 of 0: ends too early"},
 		{"\x00", "unknown kind of request 0"},
-		{"\x0d\x00", "unknown kind of request 13"},
+		{"\x0e\x00", "unknown kind of request 14"},
 		{"\x02", "ends too early"},
 		{"\x02\x00\x00", "byte 2 of 3: 1 bytes after its end"},
 		{"\x02\x07\x01\x00", "a put has no field 7"},

@@ -84,7 +84,8 @@ func (a *authorizer) checkRequest(r kv.Request) error {
 		return a.checkSpan(kv.ReadAccess, r.Span)
 	case kv.PutRequest:
 		key := kv.Span{Key: r.Key}
-		return cmp.Or(a.checkSpan(kv.WriteAccess, key), a.checkLease(kv.WriteAccess, r.Lease), a.checkPrev(r.PrevKV, key))
+		return cmp.Or(
+			a.checkSpan(kv.WriteAccess, key), a.checkLease(kv.WriteAccess, r.Lease), a.checkPrev(r.PrevKV, key))
 	case kv.DeleteRangeRequest:
 		return cmp.Or(a.checkSpan(kv.WriteAccess, r.Span), a.checkPrev(r.PrevKV, r.Span))
 	case kv.TxnRequest:

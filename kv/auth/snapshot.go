@@ -23,8 +23,8 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 		u.Roles = slices.Compact(u.Roles)
 	}
 	for i, r := range roles {
-		// Before version 3.5.8, etcd accepted permissions on no key.
-		roles[i] = newRole(r.Name, slices.DeleteFunc(r.Permissions, func(p kv.Permission) bool { return !hasKeys(p.Span) }))
+		isEmpty := func(p kv.Permission) bool { return !hasKeys(p.Span) } // older versions of etcd accepted those
+		roles[i] = newRole(r.Name, slices.DeleteFunc(r.Permissions, isEmpty))
 	}
 	if root := s.User(Root); enabled && (root == nil || !root.hasRole(Root)) {
 		return State{}, errors.New("authentication is enabled, but there is no user root with the role root")
@@ -100,7 +100,8 @@ func Restore(b *blocks.Reader) State {
 	enabled, revision := b.Uvarint(1) == 1, b.Uvarint(math.MaxInt64)
 	users := readList(b, func() *User {
 		return &User{
-			Name: text(), Hash: text(), NoPassword: b.Uvarint(1) == 1, since: b.Uvarint(revision), Roles: readList(b, text),
+			Name: text(), Hash: text(), NoPassword: b.Uvarint(1) == 1, since: b.Uvarint(revision),
+			Roles: readList(b, text),
 		}
 	})
 	roles := readList(b, func() *Role {

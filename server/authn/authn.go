@@ -120,7 +120,8 @@ func (a *Authenticator) Identify(ctx context.Context) context.Context {
 		return ctx
 	}
 	if name := commonName(ctx); name != "" {
-		return server.WithCaller(ctx, func() auth.Caller { return auth.Caller{Credential: auth.Certificate, User: name} })
+		caller := auth.Caller{Credential: auth.Certificate, User: name}
+		return server.WithCaller(ctx, func() auth.Caller { return caller })
 	}
 	return ctx
 }

@@ -7,11 +7,14 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
+// DefaultBcryptCost is etcd's default. A password then takes about 50 ms to hash or check.
+const DefaultBcryptCost = bcrypt.DefaultCost
+
 // bcryptCost implements Passwords with bcrypt, as etcd does, so that hashes can move between the two.
 type bcryptCost int
 
 func newBcrypt(cost int) (Passwords, error) {
-	if cost = cmp.Or(cost, bcrypt.DefaultCost); cost < bcrypt.MinCost || cost > bcrypt.MaxCost {
+	if cost = cmp.Or(cost, DefaultBcryptCost); cost < bcrypt.MinCost || cost > bcrypt.MaxCost {
 		return nil, fmt.Errorf("expected a number from %d to %d, found %d", bcrypt.MinCost, bcrypt.MaxCost, cost)
 	}
 	return bcryptCost(cost), nil

@@ -32,7 +32,8 @@ var errNoPermission = errors.New("etcdserver: permission not given")
 // errorCodes maps the errors of authentication to the status codes that etcd uses for them.
 var errorCodes = map[codes.Code][]error{
 	codes.InvalidArgument: {
-		auth.ErrUserEmpty, auth.ErrRoleEmpty, auth.ErrFailed, auth.ErrInvalidChange, auth.ErrOldRevision, errNoPermission,
+		auth.ErrUserEmpty, auth.ErrRoleEmpty, auth.ErrFailed, auth.ErrInvalidChange, auth.ErrOldRevision,
+		errNoPermission,
 	},
 	codes.FailedPrecondition: {
 		auth.ErrNoRootUser, auth.ErrNoRootRole, auth.ErrUserExists, auth.ErrUserNotFound, auth.ErrRoleExists,

@@ -85,7 +85,8 @@ func checkRead(ctx context.Context, b server.Backend) error {
 
 // read returns an error if b can't read. It discards the result, so anybody may cause it.
 func read(ctx context.Context, b server.Backend, serializable bool) error {
-	_, err := b.Do(server.WithFullAccess(ctx), kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: serializable})
+	get := kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: serializable}
+	_, err := b.Do(server.WithFullAccess(ctx), get)
 	return err
 }
 

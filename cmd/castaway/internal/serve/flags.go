@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 
@@ -29,6 +30,7 @@ type serveOptions struct {
 	memory, gateway                     bool
 	compactionMode, compactionRetention string
 	electionMillis, validityYears       int
+	tokenSeconds                        uint32
 	tlsMinVersion, tlsMaxVersion        string
 	cipherSuites                        list
 }
@@ -45,11 +47,12 @@ const (
 func newServeOptions() *serveOptions {
 	return &serveOptions{
 		logLevel: "info", logFormat: "json", gateway: true, compactionMode: "periodic", compactionRetention: "0",
-		electionMillis: 1000, validityYears: 1,
+		electionMillis: 1000, validityYears: 1, tokenSeconds: uint32(authn.DefaultTTL.Seconds()),
 		config: embed.Config{
 			Name: "default", ClientURLs: []string{"http://127.0.0.1:2379"},
 			Origins: []string{"*"}, Hosts: []string{"*"},
 			Limits:           server.Limits{Limits: kv.Limits{TxnOps: kv.MaxTxnOps, RequestBytes: kv.MaxRequestBytes}},
+			Auth:             authn.Config{Token: "simple", BcryptCost: authn.DefaultBcryptCost},
 			ProgressInterval: 10 * time.Minute,
 			KeepAliveMinTime: 5 * time.Second, KeepAliveInterval: 2 * time.Hour, KeepAliveTimeout: 20 * time.Second,
 		},
@@ -76,6 +79,7 @@ func (o *serveOptions) finishConfig() (err error) {
 		c.ProgressInterval = max(c.ProgressInterval, minProgressInterval)
 	}
 	c.NoGateway = !o.gateway
+	c.Auth.TTL = time.Duration(o.tokenSeconds) * time.Second
 	c.ElectionTimeout = time.Duration(o.electionMillis) * time.Millisecond
 	c.TLS.AutoValidity = time.Duration(o.validityYears) * 365 * 24 * time.Hour
 	if c.TLS.MinVersion, err = tlsutil.GetTLSVersion(o.tlsMinVersion); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 
@@ -75,6 +76,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		"trusted-ca-file": "ca", "client-cert-auth": "true", "client-crl-file": "crl",
 		"client-cert-allowed-hostname": "h,i", "tls-min-version": "TLS1.2", "tls-max-version": "TLS1.3",
 		"cipher-suites": "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+		"auth-token":    "jwt,sign-method=HS256", "auth-token-ttl": "11", "bcrypt-cost": "12",
 	}
 	want := embed.Config{
 		Name: "n", Dir: "d", AdvertiseURLs: []string{"https://a:1"}, ElectionTimeout: 2 * time.Second,
@@ -84,6 +86,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		Compaction: server.Compaction{Revisions: 9}, ProgressInterval: 10 * time.Second, NoSync: true, Record: "r",
 		ClientURLs: []string{"https://b:1", "unix://c"}, MetricsURLs: []string{"https://d:1"},
 		Origins: []string{"https://e"}, Hosts: []string{"f", "g"}, NoGateway: true, Profile: true, V2: true,
+		Auth: authn.Config{Token: "jwt,sign-method=HS256", TTL: 11 * time.Second, BcryptCost: 12},
 		TLS: embed.TLS{
 			CertFile: "cert", KeyFile: "key", Auto: true, AutoValidity: 2 * 365 * 24 * time.Hour, CAFile: "ca",
 			ClientCertAuth: true, CRLFile: "crl", AllowedHostnames: []string{"h", "i"},
@@ -210,7 +213,7 @@ func TestRejectedInput(t *testing.T) {
 		{input{environment: "ETCD_host_whitelist=a"}, "did you mean ETCD_HOST_WHITELIST?"},
 		{input{flags: "--client-crl-file=", environment: "ETCD_CLIENT_CRL_FILE=crl"}, "can't be overridden"},
 		{input{environment: "ETCD_CONFIG_FILE=other", file: "name: a"}, "can't be overridden"},
-		{input{environment: "ETCD_AUTH_TOKEN=jwt", file: "auth-token: simple"}, "ETCD_AUTH_TOKEN is not supported"},
+		{input{environment: "ETCD_AUTH_TOKEN=jwt", file: "auth-token: simple"}, "ETCD_AUTH_TOKEN"},
 		{input{flags: "--feature-gates LeaseCheckpoint=true", file: "feature-gates: AllBeta=true"}, "not supported"},
 
 		{input{flags: "--config-file missing"}, "--config-file: open missing"},

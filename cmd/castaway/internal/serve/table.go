@@ -84,7 +84,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("self-signed-cert-validity", &o.validityYears, "`years` for which that certificate is valid"),
 		implement("trusted-ca-file", &t.CAFile, "`file` with the authorities from which clients need a certificate").
 			inFile(section + "trusted-ca-file"),
-		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate").
+		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate, whose name is a user's").
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", (*list)(&t.AllowedHostnames),
@@ -93,6 +93,9 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("tls-min-version", &o.tlsMinVersion, "oldest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("tls-max-version", &o.tlsMaxVersion, "newest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("cipher-suites", &o.cipherSuites, "cipher `suites` allowed with TLS 1.2"),
+		implement("auth-token", &c.Auth.Token, "`kind` of token: simple, or jwt,sign-method=RS256,priv-key=FILE"),
+		implement("auth-token-ttl", &o.tokenSeconds, "`seconds` after which an unused simple token expires"),
+		implement("bcrypt-cost", &c.Auth.BcryptCost, "`cost` of hashing a new password, from 4 to 31"),
 	}
 	for _, s := range settings {
 		s.isSecurity = true
@@ -185,9 +188,6 @@ func ignoredSettings() []*setting {
 // value that requests nothing.
 func refusedSettings() []*setting {
 	return slices.Concat(
-		refuse("castaway has no authentication; restrict clients with --trusted-ca-file",
-			text("auth-token").unless("simple"), number("auth-token-ttl").unless("300"),
-			number("bcrypt-cost").unless("10")),
 		refuse("the common name is not checked; use allowed-hostname", text("client-transport-security.allowed-cn")),
 		refuse("it is now called --trusted-ca-file",
 			text("ca-file").inFile("client-transport-security.ca-file")),

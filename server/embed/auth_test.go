@@ -1,0 +1,223 @@
+package embed_test
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/embed"
+)
+
+const alicePassword = "down-the-rabbit-hole"
+
+var cheapHashes = authn.Config{BcryptCost: 4}
+
+func errOf[T any](_ T, err error) error { return err }
+
+// enableForAlice enables authentication. The user alice may read and write the keys below app/.
+func enableForAlice(t testing.TB, c *clientv3.Client) {
+	t.Helper()
+	ctx, readWrite := t.Context(), clientv3.PermissionType(clientv3.PermReadWrite)
+	if err := cmp.Or(
+		errOf(c.UserAdd(ctx, "root", "root")), errOf(c.UserGrantRole(ctx, "root", "root")),
+		errOf(c.RoleAdd(ctx, "app")), errOf(c.RoleGrantPermission(ctx, "app", "app/", "app0", readWrite)),
+		errOf(c.UserAdd(ctx, "alice", alicePassword)), errOf(c.UserGrantRole(ctx, "alice", "app")), errOf(c.AuthEnable(ctx)),
+	); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func dialAs(t *testing.T, s testServer, user, password string, config *tls.Config) *clientv3.Client {
+	t.Helper()
+	c, err := clientv3.New(clientv3.Config{
+		Endpoints: s.ClientURLs(), Username: user, Password: password, TLS: config, Logger: zap.NewNop(),
+	})
+	check(t, err)
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+func httpText(t *testing.T, method, url, token, body string) string {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
+	check(t, err)
+	if request.Close = true; token != "" {
+		request.Header.Set("Authorization", token)
+	}
+	response, err := http.DefaultClient.Do(request)
+	check(t, err)
+	text, err := io.ReadAll(response.Body)
+	check(t, errors.Join(err, response.Body.Close()))
+	return fmt.Sprint(response.StatusCode, " ", string(text))
+}
+
+// Users survive a restart, with and without a snapshot. Simple tokens don't, and etcd's client then logs in again.
+func TestUsersSurviveRestart(t *testing.T) {
+	config := embed.Config{Dir: t.TempDir(), ClientURLs: []string{"unix://" + filepath.Join(t.TempDir(), "s")}, Auth: cheapHashes}
+	s := start(t, config)
+	enableForAlice(t, s.Client())
+	alice := dialAs(t, s, "alice", alicePassword, nil)
+	for range 2 {
+		login, err := s.Client().Authenticate(t.Context(), "alice", alicePassword)
+		check(t, errors.Join(err, s.Close()))
+		s = start(t, config)
+		old := metadata.AppendToOutgoingContext(t.Context(), "token", login.Token)
+		got := [...]error{
+			errOf(alice.Get(t.Context(), "app/k")), errOf(alice.Put(t.Context(), "other", "")),
+			errOf(s.Client().Get(t.Context(), "app/k")),
+			rpctypes.Error(errOf(pb.NewKVClient(s.Client().ActiveConnection()).Range(old, &pb.RangeRequest{Key: []byte("app/k")}))),
+		}
+		if got != [...]error{nil, rpctypes.ErrPermissionDenied, rpctypes.ErrUserEmpty, rpctypes.ErrInvalidAuthToken} {
+			t.Errorf("after a restart: %v", got)
+		}
+		check(t, s.Backend().Defragment(t.Context())) // saves a snapshot
+	}
+}
+
+func TestCommonNameIsUser(t *testing.T) {
+	ca := certtest.NewAuthority(t, "authority")
+	for _, usesName := range []bool{true, false} {
+		config := mutualTLS(t, ca)
+		config.TLS.ClientCertAuth, config.Auth = usesName, cheapHashes
+		s := start(t, config)
+		enableForAlice(t, s.Client())
+		for name, want := range map[string]error{"alice": nil, "stranger": rpctypes.ErrPermissionDenied} {
+			if !usesName {
+				want = rpctypes.ErrUserEmpty
+			}
+			c := dialAs(t, s, "", "", ca.ClientConfig(ca.Issue(t, name)))
+			if _, err := c.Put(t.Context(), "app/k", ""); !errors.Is(err, want) {
+				t.Errorf("%s, with --client-cert-auth=%t: got %v, want %v", name, usesName, err, want)
+			}
+		}
+		c := dialAs(t, s, "alice", alicePassword, ca.ClientConfig(ca.Issue(t, "root")))
+		if _, err := c.UserList(t.Context()); !errors.Is(err, rpctypes.ErrPermissionDenied) {
+			t.Errorf("a token does not take precedence: %v", err)
+		}
+	}
+}
+
+// The server's own work continues while authentication is enabled, the v2 API refuses everything, and no secret is
+// written anywhere but to the data directory.
+func TestServerWithAuthentication(t *testing.T) {
+	record := filepath.Join(t.TempDir(), "history")
+	s := start(t, embed.Config{
+		ClientURLs: []string{freePort}, V2: true, Record: record, Auth: cheapHashes,
+		Compaction: server.Compaction{Age: 10 * time.Millisecond},
+	})
+	enableForAlice(t, s.Client())
+	url, alice := s.ClientURLs()[0], dialAs(t, s, "alice", alicePassword, nil)
+	lease, err := alice.Grant(t.Context(), 1)
+	check(t, err)
+	events := alice.Watch(t.Context(), "app/k", clientv3.WithFilterPut(), clientv3.WithCreatedNotify())
+	<-events
+	check(t, errOf(alice.Put(t.Context(), "app/k", "", clientv3.WithLease(lease.ID))))
+	if expiry := <-events; len(expiry.Events) != 1 {
+		t.Errorf("the lease does not expire: %+v", expiry)
+	}
+	for s.Backend().Status().Compacted < 2 {
+		time.Sleep(time.Millisecond)
+	}
+	login, err := s.Client().Authenticate(t.Context(), "alice", alicePassword)
+	check(t, err)
+	if _, err := s.Client().Authenticate(t.Context(), "alice", alicePassword+"?"); !errors.Is(err, rpctypes.ErrAuthFailed) {
+		t.Errorf("a wrong password: %v", err)
+	}
+	const get = `{"key":"YXBwL2s="}`
+	for want, got := range map[string]string{
+		`200 {"health":"true"`: httpText(t, "GET", url+"/health", "", ""),
+		`200 ok`:               httpText(t, "GET", url+"/readyz", "", ""),
+		`401 {"errorCode":110`: httpText(t, "GET", url+"/v2/keys/app?wait=true&waitIndex=1", login.Token, ""),
+		`200 {"header"`:        httpText(t, "POST", url+"/v3/kv/range", login.Token, get),
+		`401 {"code":16`:       httpText(t, "POST", url+"/v3/kv/range", login.Token+"0", get),
+		`400 {"code":3`:        httpText(t, "POST", url+"/v3/kv/range", "", get),
+	} {
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	check(t, errOf(s.Backend().Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "other"})))
+	history, err := os.ReadFile(record)
+	check(t, err)
+	output := string(history) + httpText(t, "GET", url+"/metrics", "", "")
+	for _, secret := range []string{alicePassword, login.Token, "$2a$"} {
+		if strings.Contains(output, secret) || s.log.count(secret) > 0 {
+			t.Errorf("the history, the metrics or the log contain %s", secret)
+		}
+	}
+}
+
+// While one connection floods the server with logins, another one logs in after only a few of them.
+func TestLoginFloodIsFair(t *testing.T) {
+	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: authn.Config{BcryptCost: 7}})
+	enableForAlice(t, s.Client())
+	const logins = 2000
+	ctx, stop := context.WithCancel(t.Context())
+	flooder, done := pb.NewAuthClient(dialAs(t, s, "", "", nil).ActiveConnection()), make(chan error, logins)
+	var flood sync.WaitGroup
+	for range logins {
+		flood.Go(func() { done <- errOf(flooder.Authenticate(ctx, &pb.AuthenticateRequest{Name: "root"})) })
+	}
+	for range 5 {
+		<-done
+	}
+	check(t, errOf(dialAs(t, s, "alice", alicePassword, nil).Put(t.Context(), "app/k", "")))
+	if len(done) > logins/2 {
+		t.Errorf("the other client has waited for %d of %d logins", len(done), logins)
+	}
+	stop()
+	flood.Wait()
+}
+
+// BenchmarkAuthentication measures a request through gRPC, with the client's work, with and without a simple token.
+func BenchmarkAuthentication(b *testing.B) {
+	for _, operation := range []string{"get", "put"} {
+		for _, mode := range []string{"off", "token"} {
+			b.Run("op="+operation+"/auth="+mode, func(b *testing.B) {
+				s, err := embed.Start(embed.Config{Auth: cheapHashes})
+				if err != nil {
+					b.Fatal(err)
+				}
+				defer s.Close() //nolint:errcheck // it has no files
+				ctx, store := b.Context(), pb.NewKVClient(s.Client().ActiveConnection())
+				if mode == "token" {
+					enableForAlice(b, s.Client())
+					login, _ := s.Client().Authenticate(ctx, "alice", alicePassword)
+					ctx = metadata.AppendToOutgoingContext(ctx, "token", login.Token)
+				}
+				key := []byte("app/k")
+				_, err = store.Put(ctx, &pb.PutRequest{Key: key, Value: key})
+				for b.Loop() {
+					if operation == "get" {
+						err = cmp.Or(err, errOf(store.Range(ctx, &pb.RangeRequest{Key: key})))
+					} else {
+						err = cmp.Or(err, errOf(store.Put(ctx, &pb.PutRequest{Key: key, Value: key})))
+					}
+				}
+				if err != nil {
+					b.Fatal(err)
+				}
+			})
+		}
+	}
+}
