@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -21,6 +22,8 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 	for _, u := range users {
 		slices.Sort(u.Roles)
 		u.Roles = slices.Compact(u.Roles)
+		// etcd does not record when a password last changed, so only a token from the current revision is safe.
+		u.since = cmp.Or(u.since, s.Revision())
 	}
 	for i, r := range roles {
 		isEmpty := func(p kv.Permission) bool { return !hasKeys(p.Span) } // older versions of etcd accepted those

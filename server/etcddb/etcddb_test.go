@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 )
 
@@ -59,7 +60,7 @@ func withoutChecksum(snapshot []byte) []byte { return snapshot[:len(snapshot)-sh
 
 // edited returns the path of a small database with one record replaced, or deleted if the value is nil.
 func edited(t testing.TB, bucket, key, value []byte) string {
-	path := file(t, withoutChecksum(saved(t, someState(t, 2))))
+	path := file(t, withoutChecksum(saved(t, withUsers(t))))
 	db, err := bbolt.Open(path, 0, &bbolt.Options{NoSync: true, NoGrowSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -84,6 +85,94 @@ func TestSaveAndLoad(t *testing.T) {
 		var got, want bytes.Buffer
 		if err := errors.Join(loaded.Save(&got), m.Save(&want)); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
 			t.Errorf("the state at revision %d comes back different: %v", m.Store().Revision(), err)
+		}
+	}
+}
+
+// withUsers returns someState with authentication enabled, after the requests in more.
+func withUsers(t testing.TB, more ...kv.AuthRequest) *machine.Machine {
+	m := someState(t, 2)
+	for _, r := range append([]kv.AuthRequest{
+		{Action: kv.UserAdd, User: "root", Hash: "hash"},
+		{Action: kv.UserGrantRole, User: "root", Role: "root"},
+		{Action: kv.UserAdd, User: "app", NoPassword: true},
+		{Action: kv.RoleAdd, Role: "r"},
+		{Action: kv.RoleGrantPermission, Role: "r", Permission: kv.Permission{Span: kv.Span{Key: "a", End: "\x00"}}},
+		{Action: kv.RoleGrantPermission, Role: "r", Permission: kv.Permission{Access: kv.WriteAccess, Span: kv.Span{Key: "a"}}},
+		{Action: kv.UserGrantRole, User: "app", Role: "r"},
+		{Action: kv.AuthEnable},
+	}, more...) {
+		if _, err := m.Apply(0, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return m
+}
+
+func formatAuth(s auth.State) string {
+	text := fmt.Sprintln(s.Enabled(), s.Revision())
+	for _, u := range s.Users() {
+		text += fmt.Sprintln(u.Name, u.Hash, u.NoPassword, u.Roles)
+	}
+	for _, r := range s.Roles() {
+		text += fmt.Sprintln(r.Name, r.Permissions)
+	}
+	return text
+}
+
+func TestUsersAndRoles(t *testing.T) {
+	enabled, disabled := withUsers(t), withUsers(t, kv.AuthRequest{Action: kv.AuthDisable})
+	notUTF8 := withUsers(t, kv.AuthRequest{Action: kv.RoleAdd, Role: "\xfe"},
+		kv.AuthRequest{Action: kv.UserGrantRole, User: "app", Role: "\xfe"})
+	for _, c := range []struct {
+		from, want *machine.Machine
+		drop       bool
+	}{
+		{enabled, enabled, false}, {disabled, disabled, false}, {notUTF8, notUTF8, false},
+		{enabled, disabled, true}, {disabled, disabled, true},
+	} {
+		loaded, err := Load(file(t, saved(t, c.from)), Options{DropAuth: c.drop})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := formatAuth(loaded.Auth()), formatAuth(c.want.Auth()); got != want {
+			t.Errorf("with DropAuth %t, got\n%swant\n%s", c.drop, got, want)
+		}
+	}
+}
+
+// A snapshot does not say when a password changed. That must not revive the JWTs of the old one.
+func TestRevokedTokenStaysRevoked(t *testing.T) {
+	before := withUsers(t).Auth()
+	m, err := Load(file(t, saved(t, withUsers(t, kv.AuthRequest{Action: kv.UserChangePassword, User: "root"}))), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for revision, want := range map[uint64]error{before.Revision(): auth.ErrOldRevision, before.Revision() + 1: nil} {
+		caller := auth.Caller{Credential: auth.JWT, User: "root", Revision: revision}
+		if err := m.Authorize(caller, kv.AuthRequest{Action: kv.AuthDisable}); !errors.Is(err, want) {
+			t.Errorf("a token of revision %d gets %v, want %v", revision, err, want)
+		}
+	}
+}
+
+func TestNameTooLong(t *testing.T) {
+	m := withUsers(t, kv.AuthRequest{Action: kv.RoleAdd, Role: strings.Repeat("x", bbolt.MaxKeySize+1)})
+	if err := Save(t.Context(), m, nil); err == nil || !strings.Contains(err.Error(), `can't hold the role "xxx`) {
+		t.Error(err)
+	}
+}
+
+// Damaged users and roles must not yield a server that is open to everybody, or to nobody.
+func TestInconsistentAuth(t *testing.T) {
+	for want, path := range map[string]string{
+		"no user root":      edited(t, userBucket, []byte("root"), nil),
+		`the user "app"`:    edited(t, userBucket, []byte("app"), []byte{0xff}),
+		`the role "r"`:      edited(t, roleBucket, []byte("r"), []byte{0xff}),
+		"is not a revision": edited(t, authBucket, authRevisionKey, []byte{1}),
+	} {
+		if _, err := Load(path, Options{NoChecksum: true}); !errors.Is(err, ErrInconsistent) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }

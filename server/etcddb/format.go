@@ -2,12 +2,14 @@
 //
 // A snapshot is a bbolt database, followed by its SHA-256 checksum. These buckets matter here:
 //
-//	key    revision '_' sub-revision, and 't' for a deletion → mvccpb.KeyValue
-//	lease  ID → ID and TTL
-//	meta   storageVersion; scheduledCompactRev and finishedCompactRev, as in the keys of "key"
-//	auth   authEnabled
+//	key        revision '_' sub-revision, and 't' for a deletion → mvccpb.KeyValue
+//	lease      ID → ID and TTL
+//	meta       storageVersion; scheduledCompactRev and finishedCompactRev, as in the keys of "key"
+//	auth       authEnabled and authRevision
+//	authUsers  name → authpb.User, with the hash of the password
+//	authRoles  name → authpb.Role
 //
-// Numbers in keys have 8 bytes and are big-endian. Members, alarms, users and roles are neither written nor read.
+// Numbers in keys have 8 bytes and are big-endian. Members and alarms are neither written nor read.
 //
 // bbolt does not compile for WebAssembly. There, Load does not exist and Save fails.
 package etcddb
@@ -29,9 +31,9 @@ import (
 const storageVersion = "3.6.0"
 
 var (
-	keyBucket, leaseBucket, metaBucket, authBucket = []byte("key"), []byte("lease"), []byte("meta"), []byte("auth")
+	keyBucket, leaseBucket, metaBucket = []byte("key"), []byte("lease"), []byte("meta")
 
-	versionKey, authKey = []byte("storageVersion"), []byte("authEnabled")
+	versionKey = []byte("storageVersion")
 	// compactionKeys hold the scheduled and the finished compaction revision, which differ while etcd is compacting.
 	compactionKeys = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
 )

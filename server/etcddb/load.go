@@ -20,7 +20,6 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
@@ -37,22 +36,20 @@ var (
 	ErrInconsistent = errors.New("its records are inconsistent")
 	// ErrInUse is returned when the file passed to Load is locked by a running etcd.
 	ErrInUse = errors.New("another process uses it")
-	// ErrAuth is returned when the snapshot has authentication enabled, which Castaway would not enforce.
-	ErrAuth = errors.New("it comes from a cluster with authentication")
 )
 
 // knownVersions are the storage versions that Load reads. Up to etcd 3.5, a database has none.
 var knownVersions = []string{"", "3.6.0", "3.7.0"}
 
-// Options lets Load accept etcd snapshots that lack a checksum or have authentication enabled.
+// Options changes what Load accepts and returns.
 type Options struct {
 	// NoChecksum accepts a database without a checksum. A wrong one is never accepted.
 	NoChecksum bool
-	// DropAuth accepts a snapshot in which authentication is enabled.
+	// DropAuth turns authentication off. Users and roles are kept, so that it can be enabled again.
 	DropAuth bool
 }
 
-// Load reads the keys, their history and the leases of a snapshot. It does not change the file.
+// Load reads the keys, their history, the leases, the users and the roles of a snapshot. It does not change the file.
 func Load(path string, o Options) (state *machine.Machine, err error) {
 	// On a corrupt file, bbolt panics or reads past the end of its mmap. Turn both into errors.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
@@ -75,10 +72,10 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 		if err := checkPages(tx); err != nil {
 			return fmt.Errorf("%w: %w", ErrDamaged, err)
 		}
-		if err := o.checkSupported(tx); err != nil {
+		if err := checkSupported(tx); err != nil {
 			return err
 		}
-		if state, err = readState(tx); err != nil {
+		if state, err = o.readState(tx); err != nil {
 			return fmt.Errorf("%w: %w", ErrInconsistent, err)
 		}
 		return nil
@@ -116,9 +113,8 @@ func verifyChecksum(path string) error {
 	return err
 }
 
-// checkSupported returns an error if the database is not etcd's, has an unknown storage version, or has authentication
-// enabled without o.DropAuth.
-func (o Options) checkSupported(tx *bbolt.Tx) error {
+// checkSupported returns an error if the database is not etcd's, or has an unknown storage version.
+func checkSupported(tx *bbolt.Tx) error {
 	if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
 		return ErrNotSnapshot
 	}
@@ -126,14 +122,11 @@ func (o Options) checkSupported(tx *bbolt.Tx) error {
 		return fmt.Errorf("it has the storage version %.20q, and the newest known one is %s",
 			v, slices.Max(knownVersions))
 	}
-	if auth := tx.Bucket(authBucket); auth != nil && bytes.Equal(auth.Get(authKey), []byte{1}) && !o.DropAuth {
-		return ErrAuth
-	}
 	return nil
 }
 
-// readState builds a state machine from the keys, history and leases in an etcd database.
-func readState(tx *bbolt.Tx) (*machine.Machine, error) {
+// readState builds a state machine from an etcd database.
+func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	compacted := kv.Revision(-1)
 	for _, key := range compactionKeys {
 		if value := tx.Bucket(metaBucket).Get(key); value != nil {
@@ -157,9 +150,13 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key forever if its lease is missing
 		}
 	}
+	users, err := readAuth(tx, o.DropAuth)
+	if err != nil {
+		return nil, err
+	}
 	config := machine.DefaultConfig(0)
 	config.Lease.MinTTL = 1
-	return machine.Assemble(config, store, maps.All(leases), auth.State{})
+	return machine.Assemble(config, store, maps.All(leases), users)
 }
 
 // readHistory iterates over the key versions and tombstones in etcd's "key" bucket, in revision order.

@@ -25,6 +25,7 @@ const (
 
 // Save streams a snapshot of state in parts, each with the number of database bytes that remain. The checksum is the
 // last part. Save builds the database in os.TempDir, and returns errors from that file, from ctx and from send.
+// It also fails if the name of a user or a role is too long for etcd.
 func Save(ctx context.Context, state *machine.Machine, send func(part []byte, remaining int64) error) error {
 	file, err := os.CreateTemp("", "castaway-snapshot-")
 	if err != nil {
@@ -43,6 +44,9 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 	if err := writeBuckets(ctx, db, state); err != nil {
 		return tempFileError(err)
 	}
+	if err := writeAuth(ctx, db, state.Auth()); err != nil {
+		return err
+	}
 	return db.View(func(tx *bbolt.Tx) error { return sendParts(io.NewSectionReader(file, 0, tx.Size()), send) })
 }
 
@@ -52,7 +56,7 @@ func tempFileError(err error) error {
 		os.TempDir(), err)
 }
 
-// writeBuckets writes state to db in the bucket layout of an etcd database.
+// writeBuckets writes the keys and leases of state to db, in the bucket layout of an etcd database.
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
 	for c := range store.Versions() {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/etcddb"
@@ -34,8 +35,8 @@ func newRestoreCommand() *cobra.Command {
 		Use:   "restore FILE",
 		Short: "Create a data directory from an etcd or castaway snapshot",
 		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save.
-Keys, revisions, leases and the history since the last compaction are kept. The
-directory must be empty or not exist.
+Keys, revisions, leases, users, roles and the history since the last compaction are
+kept. The directory must be empty or not exist.
 
 Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for invalid
 input.`,
@@ -52,7 +53,7 @@ input.`,
 	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"),
 		"`directory` to create; also ETCD_DATA_DIR")
 	f.BoolVar(&o.DropAuth, "drop-auth", false,
-		"accept a snapshot with authentication: every client can then read and change its data")
+		"turn authentication off, for example to replace a lost root password; users and roles are kept")
 	f.BoolVar(&o.NoChecksum, "skip-hash-check", false,
 		"accept a file without a checksum, such as member/snap/db of a stopped etcd")
 	f.Uint64Var(&o.bump, "bump-revision", 0,
@@ -81,10 +82,22 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
 	}
-	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\n"+
+	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\n%s"+
 		"To serve it: castaway serve --data-dir %s%s\n",
-		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), o.dataDir, quota)
+		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), formatAuth(state.Auth()),
+		o.dataDir, quota)
 	return err
+}
+
+// formatAuth returns a line that says whether the data is protected, or "" if there are no users and roles.
+func formatAuth(state auth.State) string {
+	users, roles, protection := len(state.Users()), len(state.Roles()), "off: every client can read and change the data"
+	if users+roles == 0 {
+		return ""
+	} else if state.Enabled() {
+		protection = "on"
+	}
+	return fmt.Sprintf("users: %d, roles: %d; authentication is %s\n", users, roles, protection)
 }
 
 // snapshotError wraps err, an error from etcddb.Load, with the snapshot's file name and advice for the user.
@@ -93,8 +106,6 @@ func snapshotError(file string, err error) error {
 	switch {
 	case errors.As(err, new(*fs.PathError)):
 		return err
-	case errors.Is(err, etcddb.ErrAuth):
-		advice = "castaway has none, and would serve the data to every client; --drop-auth accepts that"
 	case errors.Is(err, etcddb.ErrNoChecksum):
 		advice = "if it is incomplete, save it again; if it comes from etcd's data directory, add --skip-hash-check"
 	case errors.Is(err, etcddb.ErrInconsistent):
