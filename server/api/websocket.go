@@ -20,6 +20,11 @@ func (x *exchange) serveWebSocket(gateway http.Handler, r *http.Request) {
 		origin := r.Header.Get("Origin")
 		return origin == "" || allows(x.server.config.Origins, origin)
 	}}
+	// Browsers can't set headers either. As in etcd, they offer the subprotocols "Bearer" and the token instead.
+	if offer := websocket.Subprotocols(r); len(offer) == 2 && offer[0] == "Bearer" {
+		upgrader.Subprotocols = offer[:1]
+		r.Header.Set("Authorization", offer[1])
+	}
 	conn, err := upgrader.Upgrade(x.ResponseWriter, r, nil)
 	if err != nil {
 		return // Upgrade has responded
