@@ -47,6 +47,12 @@ const (
 	maxTxnOps       = 128
 )
 
+// Tokens expire soon and passwords are hashed weakly, because both cost CPU time.
+const (
+	tokenTTL   = 2 * time.Second
+	bcryptCost = 4
+)
+
 func init() {
 	// Each test program starts a new etcd, which by default preallocates a 64 MB WAL segment.
 	wal.SegmentSizeBytes = 64 * 1024
@@ -58,8 +64,8 @@ func init() {
 //go:linkname watchResyncPeriod go.etcd.io/etcd/server/v3/storage/mvcc.watchResyncPeriod
 var watchResyncPeriod time.Duration
 
-// StartEtcd starts an in-process etcd with an empty store, on a RAM disk if available. It does not run p, which is
-// only included in the panic message if etcd fails fatally.
+// StartEtcd starts an in-process etcd with an empty store, on a RAM disk if available. It does not run p, which only
+// selects the kind of token, and is included in the panic message if etcd fails fatally.
 func StartEtcd(p Program) (e *Etcd, err error) {
 	parent := "/dev/shm"
 	if info, err := os.Stat(parent); err != nil || !info.IsDir() {
@@ -74,7 +80,7 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	if e.dir, err = os.MkdirTemp(parent, "castaway-compat-"); err != nil {
 		return nil, err
 	}
-	if e.server, err = etcdserver.NewServer(serverConfig(e.dir, fatalHook(p).logger())); err != nil {
+	if e.server, err = etcdserver.NewServer(serverConfig(e.dir, p)); err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)
 	}
 	e.server.Start()
@@ -126,8 +132,9 @@ func (w fatalHook) logger() *zap.Logger {
 }
 
 // serverConfig returns the configuration of a single-member etcd that keeps its data in dir and never fsyncs.
-func serverConfig(dir string, logger *zap.Logger) config.ServerConfig {
+func serverConfig(dir string, p Program) config.ServerConfig {
 	const name = "etcd"
+	logger := fatalHook(p).logger()
 	urls := types.MustNewURLs([]string{"http://127.0.0.1:1"}) // required by the configuration, but never used
 	return config.ServerConfig{
 		Name:                   name,
@@ -147,7 +154,9 @@ func serverConfig(dir string, logger *zap.Logger) config.ServerConfig {
 		MaxTxnOps:              maxTxnOps,
 		MaxRequestBytes:        maxRequestBytes,
 		MaxConcurrentStreams:   1 << 20,
-		AuthToken:              "simple",
+		AuthToken:              p.authToken(),
+		TokenTTL:               uint(tokenTTL / time.Second),
+		BcryptCost:             bcryptCost,
 		UnsafeNoFsync:          true,
 		Logger:                 logger,
 		ServerFeatureGate:      features.NewDefaultServerFeatureGate(name, logger),

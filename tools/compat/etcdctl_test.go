@@ -106,6 +106,7 @@ func withoutHeader(message string) string {
 // etcd's own client prints the same, whichever server it talks to.
 func TestEtcdctl(t *testing.T) {
 	t.Run("etcdctl.sh", func(t *testing.T) { comparePrinted(t) })
+	t.Run("etcdctl-auth.sh", func(t *testing.T) { comparePrinted(t, cheapAuth...) })
 	t.Run("etcdctl-full.sh", func(t *testing.T) {
 		if testing.Short() {
 			t.Skip("without -short")
@@ -139,7 +140,7 @@ func comparePrinted(t *testing.T, flags ...string) {
 	}
 }
 
-// Commands that need a cluster or authentication are refused with a clear message.
+// Commands that need a cluster are refused with a clear message.
 func TestEtcdctlRefused(t *testing.T) {
 	castaway := etcdctl{buildEtcdctl(t), startCastaway(t).endpoint(), t.TempDir()}
 	for line, want := range map[string]string{
@@ -148,8 +149,6 @@ func TestEtcdctlRefused(t *testing.T) {
 		"etcdctl member update $(member) --peer-urls http://127.0.0.1:1":     "this server is a cluster of one member, which can't change",
 		"etcdctl member remove $(member)":                                    "this server is a cluster of one member, which can't change",
 		"etcdctl member promote $(member)":                                   "this server is a cluster of one member, which can't change",
-		"etcdctl user add me:secret":                                         "this server has no authentication: it serves every client",
-		"etcdctl role add reader":                                            "this server has no authentication: it serves every client",
 		"etcdctl downgrade validate 3.6":                                     "this server does not support downgrades",
 		"etcdctl downgrade enable 3.6":                                       "this server does not support downgrades",
 		"etcdctl downgrade cancel":                                           "this server does not support downgrades",

@@ -123,6 +123,58 @@ func TestMigration(t *testing.T) {
 	t.Run("bump", func(t *testing.T) { testBump(t, shell) })
 }
 
+// usersScript creates users and roles, and enables authentication.
+const usersScript = `
+etcdctl user add root:secret; etcdctl user grant-role root root
+etcdctl user add app:old; echo new | etcdctl user passwd app --interactive=false
+etcdctl user add machine --no-password
+etcdctl role add app; etcdctl user grant-role app app
+etcdctl role grant-permission app readwrite app/ --prefix; etcdctl role grant-permission app read z --from-key
+etcdctl auth enable
+`
+
+// loginsScript prints what the users of usersScript may do.
+const loginsScript = `{ set +e
+etcdctl auth status
+etcdctl --user root:secret user get app --detail
+etcdctl --user app:new put app/key 1
+etcdctl --user app:new put z 1
+etcdctl --user app:old get z
+etcdctl --user machine:x get z
+etcdctl get z
+} 2>&1 | grep -v '^{'`
+
+// Users move from castaway to etcd, and from etcd to castaway, and log in there with their passwords.
+func TestMigrationOfUsers(t *testing.T) {
+	build(t, "etcdutl", ".", "go.etcd.io/etcd/etcdutl/v3")
+	shell := etcdctl{program: buildEtcdctl(t), dir: t.TempDir()}
+	castaway, etcd := shell.at(startCastaway(t, cheapAuth...).endpoint()), shell.at(startRealEtcd(t, cheapAuth...).endpoint())
+	t.Setenv("ETCD_LOG_LEVEL", "error")
+	castaway.succeed(t, usersScript+"etcdctl --user root:secret snapshot save ours.db")
+	etcd.succeed(t, usersScript+"etcdctl --user root:secret snapshot save theirs.db")
+	want := etcd.succeed(t, loginsScript)
+	if !strings.Contains(want, "\nOK\nError: etcdserver: permission denied\nError: etcdserver: authentication failed") {
+		t.Fatalf("etcd prints\n%s", indent(want))
+	}
+
+	restored := shell.succeed(t, "castaway restore theirs.db --data-dir on; castaway restore theirs.db --data-dir off --drop-auth")
+	if got := submatches(`users: 3, roles: 1; authentication is (\w+)`, restored); fmt.Sprint(got) != "[on off]" {
+		t.Errorf("castaway restore prints\n%s", indent(restored))
+	}
+	shell.background(t, "etcdutl snapshot restore ours.db >log 2>&1; etcd --listen-peer-urls unix://etcd:2380 "+
+		"--listen-client-urls unix://etcd:2379 --advertise-client-urls unix://etcd:2379")
+	shell.background(t, "castaway serve --data-dir on --listen-client-urls unix://on:2379")
+	shell.background(t, "castaway serve --data-dir off --listen-client-urls unix://off:2379 --bcrypt-cost 4")
+	const awaitStart = "until etcdctl auth status >status 2>&1; do sleep 0.05; done\n"
+	for _, endpoint := range []string{"unix://etcd:2379", "unix://on:2379"} {
+		if got := shell.at(endpoint).succeed(t, awaitStart+loginsScript); got != want {
+			t.Errorf("%s prints\n%s\nwant\n%s", endpoint, indent(got), indent(want))
+		}
+	}
+	shell.at("unix://off:2379").succeed(t, awaitStart+`echo found | etcdctl user passwd root --interactive=false
+		etcdctl auth enable; etcdctl --user root:found user list; etcdctl --user app:new put app/key 2`)
+}
+
 // testBump migrates a store whose current revision has no change.
 func testBump(t *testing.T, shell etcdctl) {
 	ours, theirs := shell.at("unix://ours:2379"), shell.at("unix://theirs:2379")
@@ -146,11 +198,8 @@ func testBump(t *testing.T, shell etcdctl) {
 func testRestore(t *testing.T, etcd etcdctl) {
 	etcd.succeed(t, `
 		etcdutl snapshot restore move.db --data-dir bumped --bump-revision 1000 --mark-compacted
-		head -c 10000 move.db >short.db
-		etcdctl user add root:secret; etcdctl auth enable; etcdctl --user root:secret snapshot save auth.db`)
+		head -c 10000 move.db >short.db`)
 	for _, c := range []struct{ args, want string }{
-		{"auth.db", "would serve the data to every client; --drop-auth accepts that\n2"},
-		{"auth.db --drop-auth", "keys: 6, leases: 1\n"},
 		{"short.db", "short.db: it does not end with a checksum"},
 		{"short.db --skip-hash-check", "short.db: it is damaged"},
 		{"lease", "lease: it is not a snapshot of etcd"},

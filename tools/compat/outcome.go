@@ -1,11 +1,13 @@
 package compat
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
@@ -16,6 +18,8 @@ import (
 type Outcome struct {
 	// Response is the formatted response or error. It is empty for steps without one, such as watch requests.
 	Response string
+	// IsDenied is set if the response is an error of authorization.
+	IsDenied bool
 	// Deliveries holds the watch responses that arrived during this step.
 	Deliveries []Delivery
 }
@@ -91,6 +95,19 @@ func canonical(response proto.Message) proto.Message {
 		})
 	case *pb.WatchResponse:
 		canonicalHeader(&r.Header)
+	case *pb.AuthenticateResponse:
+		canonicalHeader(&r.Header)
+		r.Token = ""
+	case *pb.AuthRoleGetResponse:
+		canonicalHeader(&r.Header)
+		// etcd sorts only by key, and not stably.
+		slices.SortStableFunc(r.Perm, func(a, b *authpb.Permission) int {
+			return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.RangeEnd, b.RangeEnd))
+		})
+	case interface{ GetHeader() *pb.ResponseHeader }:
+		if h := r.GetHeader(); h != nil {
+			h.ClusterId, h.MemberId, h.RaftTerm = 0, 0, 0
+		}
 	default:
 		panic(fmt.Sprintf("compat: unknown response %T", response))
 	}

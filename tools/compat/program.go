@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 // Program is a sequence of etcd requests and waits (steps) to run on an empty store. Its text form has one line per
@@ -21,9 +22,15 @@ type Program []Step
 //	put key:"a" value:"1"
 //	watch 0 create_request:{key:"a" start_revision:1}
 //	wait seconds:3
+//	login name:"ann" password:"1"
+//	as ann range key:"a"
 type Step struct {
-	// Request is the etcd request to send, or a *durationpb.Duration if the step only waits for that long.
+	// Request is the etcd request to send, or a *durationpb.Duration if the step only waits for that long. In the
+	// first step, a *wrapperspb.StringValue gives the servers' --auth-token.
 	Request proto.Message
+	// User selects the token of the last login with that name. There is none if that login has failed. A watch stream
+	// keeps the token of its first request.
+	User string
 	// Stream selects the watch stream, numbered from 0, on which a *pb.WatchRequest is sent.
 	Stream int
 }
@@ -45,7 +52,25 @@ var verbs = []struct {
 	{"leases", &pb.LeaseLeasesRequest{}},
 	{"alarm", &pb.AlarmRequest{}},
 	{"watch", &pb.WatchRequest{}},
+	{"login", &pb.AuthenticateRequest{}},
+	{"status", &pb.AuthStatusRequest{}},
+	{"enable", &pb.AuthEnableRequest{}},
+	{"disable", &pb.AuthDisableRequest{}},
+	{"useradd", &pb.AuthUserAddRequest{}},
+	{"userget", &pb.AuthUserGetRequest{}},
+	{"users", &pb.AuthUserListRequest{}},
+	{"userdelete", &pb.AuthUserDeleteRequest{}},
+	{"passwd", &pb.AuthUserChangePasswordRequest{}},
+	{"grantrole", &pb.AuthUserGrantRoleRequest{}},
+	{"revokerole", &pb.AuthUserRevokeRoleRequest{}},
+	{"roleadd", &pb.AuthRoleAddRequest{}},
+	{"roleget", &pb.AuthRoleGetRequest{}},
+	{"roles", &pb.AuthRoleListRequest{}},
+	{"roledelete", &pb.AuthRoleDeleteRequest{}},
+	{"permit", &pb.AuthRoleGrantPermissionRequest{}},
+	{"forbid", &pb.AuthRoleRevokePermissionRequest{}},
 	{"wait", &durationpb.Duration{}},
+	{"tokens", &wrapperspb.StringValue{}},
 }
 
 // String formats the step as one line that Parse accepts.
@@ -53,6 +78,9 @@ func (s Step) String() string {
 	text := s.verb()
 	if text == "watch" {
 		text += " " + strconv.Itoa(s.Stream)
+	}
+	if s.User != "" {
+		text = "as " + s.User + " " + text
 	}
 	if fields := formatProto(s.Request); fields != "" {
 		text += " " + fields
@@ -100,6 +128,16 @@ func (p Program) String() string {
 	return b.String()
 }
 
+// authToken returns the kind of token that the servers must issue for p, in the syntax of --auth-token.
+func (p Program) authToken() string {
+	if len(p) > 0 {
+		if kind, ok := p[0].Request.(*wrapperspb.StringValue); ok {
+			return kind.Value
+		}
+	}
+	return "simple"
+}
+
 // Parse parses the format of Program.String. Errors include the line number.
 func Parse(text string) (Program, error) {
 	var p Program
@@ -120,6 +158,12 @@ func Parse(text string) (Program, error) {
 // parseStep parses one line of a test program, such as `put key:"a" value:"1"`.
 func parseStep(line string) (Step, error) {
 	word, fields, _ := strings.Cut(line, " ")
+	if word == "as" {
+		user, rest, _ := strings.Cut(fields, " ")
+		step, err := parseStep(rest)
+		step.User = user
+		return step, err
+	}
 	for _, v := range verbs {
 		if v.word != word {
 			continue

@@ -14,18 +14,18 @@ import (
 // TestCases runs the programs in testdata: the rules of etcd that are easy to get
 // wrong, and what random programs have found.
 func TestCases(t *testing.T) {
-	eachCase(t, func(t *testing.T, p Program) {
+	eachCase(t, "testdata", func(t *testing.T, p Program) {
 		if err := Compare(t, p); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-// eachCase runs a test for each program in testdata.
-func eachCase(t *testing.T, test func(*testing.T, Program)) {
-	files, err := filepath.Glob("testdata/*.txt")
+// eachCase runs a test for each program in dir.
+func eachCase(t *testing.T, dir string, test func(*testing.T, Program)) {
+	files, err := filepath.Glob(dir + "/*.txt")
 	if err != nil || len(files) == 0 {
-		t.Fatal("no cases in testdata", err)
+		t.Fatal("no cases in", dir, err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {

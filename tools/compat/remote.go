@@ -7,10 +7,17 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/castaway-kv/castaway/kv/auth"
 )
 
 // Remote executes test programs through etcd's gRPC API. The server must run in the same synctest bubble.
@@ -21,8 +28,11 @@ type Remote struct {
 	lease       pb.LeaseClient
 	watch       pb.WatchClient
 	maintenance pb.MaintenanceClient
-	keepAlive   pb.Lease_LeaseKeepAliveClient
+	conn        grpc.ClientConnInterface
 	streams     map[int]*watchStream
+	// tokens has the token of each user who is logged in, and keepAlives the keep-alive stream of each token.
+	tokens     map[string]string
+	keepAlives map[string]pb.Lease_LeaseKeepAliveClient
 }
 
 // watchStream is a gRPC watch stream whose responses a goroutine buffers in a channel.
@@ -42,6 +52,9 @@ func NewRemote(conn grpc.ClientConnInterface) *Remote {
 		watch:       pb.NewWatchClient(conn),
 		maintenance: pb.NewMaintenanceClient(conn),
 		streams:     map[int]*watchStream{},
+		conn:        conn,
+		tokens:      map[string]string{},
+		keepAlives:  map[string]pb.Lease_LeaseKeepAliveClient{},
 	}
 }
 
@@ -52,16 +65,19 @@ func (r *Remote) Close() { r.cancel() }
 func (r *Remote) Do(step Step) (Outcome, error) {
 	var o Outcome
 	var err error
+	token := r.tokens[step.User]
 	switch request := step.Request.(type) {
+	case *wrapperspb.StringValue: // the server was started with it
 	case *durationpb.Duration:
 		time.Sleep(request.AsDuration())
 	case *pb.WatchRequest:
-		err = r.doWatch(step.Stream, request)
+		err = r.doWatch(token, step.Stream, request)
 	default:
 		var response proto.Message
-		response, err = r.call(request)
+		response, err = r.call(token, request)
 		if s, ok := status.FromError(err); err != nil && ok {
 			o.Response, err = errorLine(s.Code(), s.Message()), nil
+			o.IsDenied = auth.DenialByText(s.Message()) != nil
 		} else if err == nil {
 			o.Response = formatProto(canonical(response))
 		}
@@ -80,54 +96,89 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 	return o, nil
 }
 
-// call sends request with the RPC that matches its type, and returns the response.
-func (r *Remote) call(request proto.Message) (proto.Message, error) {
-	switch request := request.(type) {
-	case *pb.RangeRequest:
-		return r.kv.Range(r.ctx, request)
-	case *pb.PutRequest:
-		return r.kv.Put(r.ctx, request)
-	case *pb.DeleteRangeRequest:
-		return r.kv.DeleteRange(r.ctx, request)
-	case *pb.TxnRequest:
-		return r.kv.Txn(r.ctx, request)
-	case *pb.CompactionRequest:
-		return r.kv.Compact(r.ctx, request)
-	case *pb.LeaseGrantRequest:
-		return r.lease.LeaseGrant(r.ctx, request)
-	case *pb.LeaseRevokeRequest:
-		return r.lease.LeaseRevoke(r.ctx, request)
-	case *pb.LeaseKeepAliveRequest:
-		return r.renew(request)
-	case *pb.LeaseTimeToLiveRequest:
-		return r.lease.LeaseTimeToLive(r.ctx, request)
-	case *pb.LeaseLeasesRequest:
-		return r.lease.LeaseLeases(r.ctx, request)
-	case *pb.AlarmRequest:
-		return r.maintenance.Alarm(r.ctx, request)
-	default:
-		panic(fmt.Sprintf("compat: unknown request %T", request))
+// withToken returns the context for the calls with a token, which may be empty.
+func (r *Remote) withToken(token string) context.Context {
+	if token == "" {
+		return r.ctx
 	}
+	return metadata.AppendToOutgoingContext(r.ctx, rpctypes.TokenFieldNameGRPC, token)
 }
 
-// renew sends request on the lease keep-alive stream, opening it on first use, and waits for the response.
-func (r *Remote) renew(request *pb.LeaseKeepAliveRequest) (proto.Message, error) {
-	if r.keepAlive == nil {
-		stream, err := r.lease.LeaseKeepAlive(r.ctx)
+// call sends request with the RPC that matches its type, and returns the response.
+func (r *Remote) call(token string, request proto.Message) (proto.Message, error) {
+	ctx := r.withToken(token)
+	switch request := request.(type) {
+	case *pb.RangeRequest:
+		return r.kv.Range(ctx, request)
+	case *pb.PutRequest:
+		return r.kv.Put(ctx, request)
+	case *pb.DeleteRangeRequest:
+		return r.kv.DeleteRange(ctx, request)
+	case *pb.TxnRequest:
+		return r.kv.Txn(ctx, request)
+	case *pb.CompactionRequest:
+		return r.kv.Compact(ctx, request)
+	case *pb.LeaseGrantRequest:
+		return r.lease.LeaseGrant(ctx, request)
+	case *pb.LeaseRevokeRequest:
+		return r.lease.LeaseRevoke(ctx, request)
+	case *pb.LeaseKeepAliveRequest:
+		return r.renew(token, request)
+	case *pb.LeaseTimeToLiveRequest:
+		return r.lease.LeaseTimeToLive(ctx, request)
+	case *pb.LeaseLeasesRequest:
+		return r.lease.LeaseLeases(ctx, request)
+	case *pb.AlarmRequest:
+		return r.maintenance.Alarm(ctx, request)
+	case *pb.AuthenticateRequest:
+		response, err := pb.NewAuthClient(r.conn).Authenticate(ctx, request)
+		if request.Name != "" { // that is the User of anonymous steps
+			r.tokens[request.Name] = response.GetToken()
+		}
+		return response, err
+	default:
+		m := authMethod(request)
+		responseType, err := protoregistry.GlobalTypes.FindMessageByName(m.Output().FullName())
 		if err != nil {
 			return nil, err
 		}
-		r.keepAlive = stream
+		response := responseType.New().Interface()
+		return response, r.conn.Invoke(ctx, fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), request, response)
 	}
-	if err := r.keepAlive.Send(request); err != nil {
+}
+
+// authMethod returns the method of the Auth service that takes request, or nil.
+func authMethod(request proto.Message) protoreflect.MethodDescriptor {
+	methods := pb.File_rpc_proto.Services().ByName("Auth").Methods()
+	for i := range methods.Len() {
+		if methods.Get(i).Input() == request.ProtoReflect().Descriptor() {
+			return methods.Get(i)
+		}
+	}
+	return nil
+}
+
+// renew sends request on the keep-alive stream of a token, opening it if there is none, and waits for the response.
+func (r *Remote) renew(token string, request *pb.LeaseKeepAliveRequest) (response proto.Message, err error) {
+	stream := r.keepAlives[token]
+	if stream == nil {
+		if stream, err = r.lease.LeaseKeepAlive(r.withToken(token)); err != nil {
+			return nil, err
+		}
+		r.keepAlives[token] = stream
+	}
+	if err := stream.Send(request); err != nil {
 		return nil, err
 	}
-	return r.keepAlive.Recv()
+	if response, err = stream.Recv(); err != nil {
+		delete(r.keepAlives, token) // an error ends the stream
+	}
+	return response, err
 }
 
 // doWatch sends request on the watch stream with the given Step.Stream number.
-func (r *Remote) doWatch(number int, request *pb.WatchRequest) error {
-	stream, err := r.stream(number)
+func (r *Remote) doWatch(token string, number int, request *pb.WatchRequest) error {
+	stream, err := r.stream(token, number)
 	if err != nil {
 		return err
 	}
@@ -135,12 +186,12 @@ func (r *Remote) doWatch(number int, request *pb.WatchRequest) error {
 }
 
 // stream returns the watch stream for the given Step.Stream number, opening it on first use.
-func (r *Remote) stream(number int) (*watchStream, error) {
+func (r *Remote) stream(token string, number int) (*watchStream, error) {
 	stream, ok := r.streams[number]
 	if ok {
 		return stream, nil
 	}
-	stream, err := r.openStream()
+	stream, err := r.openStream(token)
 	if err == nil {
 		r.streams[number] = stream
 	}
@@ -148,8 +199,8 @@ func (r *Remote) stream(number int) (*watchStream, error) {
 }
 
 // openStream opens a gRPC watch stream, and starts a goroutine that buffers its responses.
-func (r *Remote) openStream() (*watchStream, error) {
-	client, err := r.watch.Watch(r.ctx)
+func (r *Remote) openStream(token string) (*watchStream, error) {
+	client, err := r.watch.Watch(r.withToken(token))
 	if err != nil {
 		return nil, err
 	}

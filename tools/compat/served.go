@@ -4,12 +4,15 @@ import (
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // Served executes test programs on our full server through gRPC, in a synctest bubble. The embedded state machine
-// mirrors each request, to provide Revision, Compacted and Check.
+// mirrors each permitted request on keys and leases, to provide Revision, Compacted and Check.
 type Served struct {
 	*Castaway
 	node   *server.Node
@@ -17,13 +20,17 @@ type Served struct {
 	remote *Remote
 }
 
-// NewServed starts an in-memory server with the same minimum lease TTL as StartEtcd.
-func NewServed() (*Served, error) {
+// NewServed starts an in-memory server with the same settings as StartEtcd.
+func NewServed(p Program) (*Served, error) {
+	authenticator, err := authn.New(authn.Config{Token: p.authToken(), TTL: tokenTTL, BcryptCost: bcryptCost})
+	if err != nil {
+		return nil, err
+	}
 	node, err := server.Open(server.Config{ElectionTimeout: electionTicks * tickMs * time.Millisecond})
 	if err != nil {
 		return nil, err
 	}
-	s, err := api.New(node, api.Config{})
+	s, err := api.New(node, api.Config{Authenticator: authenticator})
 	if err != nil {
 		return nil, errors.Join(err, node.Close())
 	}
@@ -32,10 +39,12 @@ func NewServed() (*Served, error) {
 
 // Do executes step on both the embedded state machine and the server, and returns the server's outcome.
 func (s *Served) Do(step Step) (Outcome, error) {
-	if _, err := s.Castaway.Do(step); err != nil {
-		return Outcome{}, err
+	o, err := s.remote.Do(step)
+	_, isSetting := step.Request.(*wrapperspb.StringValue)
+	if err == nil && !o.IsDenied && !isSetting && authMethod(step.Request) == nil {
+		_, err = s.Castaway.Do(step)
 	}
-	return s.remote.Do(step)
+	return o, err
 }
 
 // Close stops the server.

@@ -77,6 +77,9 @@ func (p process) socket(scheme string) string {
 
 func (p process) endpoint() string { return "unix://" + p.plain }
 
+// cheapAuth holds the flags that make logins and changes of users fast.
+var cheapAuth = []string{"--bcrypt-cost", "4", "--unsafe-no-fsync"}
+
 // startCastaway starts the command, which has the types of etcd 3.6.
 func startCastaway(t *testing.T, flags ...string) process {
 	t.Helper()

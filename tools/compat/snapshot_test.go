@@ -37,7 +37,7 @@ func TestSnapshots(t *testing.T) {
 		defer etcd.Close()
 		theirs := NewRemote(etcd.Conn)
 		defer theirs.Close()
-		ours, err := NewServed()
+		ours, err := NewServed(p)
 		must(t, err)
 		defer func() { must(t, ours.Close()) }()
 		for _, step := range p {

@@ -58,8 +58,8 @@ soak-rafttest: ## Run our small Rafts, etcd's and hashicorp's with 2,000 seeds, 
 	$(SOAK_TEST) ./rafttest/internal/rafts/practical
 	cd tools/compat && $(SOAK_TEST) ./libraries -castaway.seeds=$(or $(RUNS),2000)
 
-soak-compat: ## Run 10,000 random programs on etcd and on our store.
-	cd tools/compat && $(SOAK_TEST) . -v -run '^TestPrograms$$' -rapid.checks=$(or $(RUNS),10000)
+soak-compat: ## Run 10,000 random programs on etcd and on our store, and 2,000 with users and tokens.
+	cd tools/compat && $(SOAK_TEST) . -v -run '^Test(Auth)?Programs$$' -rapid.checks=$(or $(RUNS),10000)
 
 soak-faults: ## Apply the same faults to three etcd processes and to the simulation, and compare what clients get.
 	cd tools/compat && $(SOAK_TEST) . -v -run '^TestFaults$$' -all-faults

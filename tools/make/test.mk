@@ -49,7 +49,7 @@ test-compat: ## The store, the server and the Raft core, compared with etcd's.
 	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
 	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing the v2 API with Python" python3-etcd || true
 	@$(NEED) "testing the v2 API with curl" curl || true # the tests skip it
-	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestMigration$$') . ./etcdraft ./hosts
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestMigration') . ./etcdraft ./hosts
 	$(Q)cd tools/compat && $(GO_TEST) -short ./libraries -castaway.seeds=3
 
 test-etcdtest: ## etcd clients against simulated clusters with faults.
