@@ -1,7 +1,14 @@
 package etcdtest
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
@@ -35,4 +42,58 @@ func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 			c.t.Fatalf("etcdtest: AddUser(%q): %v: %v", name, r, err)
 		}
 	}
+}
+
+// loginKey is equal for the logins of one client that nothing tells apart.
+type loginKey struct {
+	at                    int64
+	label, user, password string
+}
+
+// sharedLogin is a login in flight. Its other fields are set when done is closed.
+type sharedLogin struct {
+	done chan struct{}
+	// isAbandoned is set if the context of the sender has ended.
+	isAbandoned bool
+	header      *pb.ResponseHeader
+	token       string
+	err         error
+}
+
+// shareLogin calls send, which fills reply, once for all equal logins of an instant. clientv3 logs in for each stream
+// that it opens and each request whose token is refused, often at the same time. If those logins ended at different
+// times, the order of goroutines would decide which stream or request continues first.
+func (x *client) shareLogin(
+	ctx context.Context, r *pb.AuthenticateRequest, reply *pb.AuthenticateResponse, send func(label string) error,
+) error {
+	md, _ := metadata.FromOutgoingContext(ctx)
+	deadline, _ := ctx.Deadline()
+	label := fmt.Sprintf("%s%+q,%d", pprofLabels(ctx), md, deadline.UnixMicro())
+	key := loginKey{time.Now().UnixNano(), label, r.Name, r.Password}
+	x.mu.Lock()
+	login, isShared := x.logins[key]
+	if !isShared {
+		login = &sharedLogin{done: make(chan struct{})}
+		x.logins[key] = login
+	}
+	x.mu.Unlock()
+	if !isShared {
+		login.err = send(label)
+		login.isAbandoned, login.header, login.token = ctx.Err() != nil, reply.Header, reply.Token
+		x.mu.Lock()
+		delete(x.logins, key)
+		x.mu.Unlock()
+		close(login.done)
+		return login.err
+	}
+	select {
+	case <-ctx.Done():
+		return status.FromContextError(ctx.Err()).Err()
+	case <-login.done:
+	}
+	if login.isAbandoned {
+		return x.shareLogin(ctx, r, reply, send)
+	}
+	reply.Header, reply.Token = login.header, login.token
+	return login.err
 }

@@ -3,6 +3,7 @@ package etcdtest_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,12 +27,16 @@ func TestAuthIsDeterministic(t *testing.T) {
 			_, _ = client.KeepAlive(ctx, lease.ID) // it ends with ctx
 		}
 		for range 8 {
+			var other sync.WaitGroup // so that two requests find their token expired in the same instant
+			other.Go(func() {
+				if _, err := client.Put(ctx, "b/1", "x"); err == nil {
+					t.Error("anna has written b/1")
+				}
+			})
 			if _, err := client.Put(ctx, "a/1", "x"); errors.Is(err, rpctypes.ErrPermissionDenied) {
 				t.Error(err)
 			}
-			if _, err := client.Put(ctx, "b/1", "x"); err == nil {
-				t.Error("anna has written b/1")
-			}
+			other.Wait()
 			time.Sleep(time.Second)
 		}
 		cluster.EndFaults()

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -141,6 +142,8 @@ type client struct {
 	// waiting holds the calls that have no turn yet.
 	waiting  []*call
 	nextTurn uint64
+	// logins holds the calls of Authenticate that are in flight.
+	logins map[loginKey]*sharedLogin
 }
 
 // newClient names a new client.
@@ -149,7 +152,7 @@ func (c *Cluster) newClient() *client {
 	rng := rand.New(rand.NewPCG(c.seed, -uint64(number))) //nolint:gosec // must be reproducible
 	return &client{
 		cluster: c, number: int(number), name: fmt.Sprint("c", number),
-		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()),
+		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()), logins: map[loginKey]*sharedLogin{},
 	}
 }
 
@@ -249,12 +252,18 @@ func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
-	label := pprofLabels(ctx)
-	if label != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, label)
+	send := func(label string) error {
+		ctx := ctx
+		if label != "" {
+			ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, label)
+		}
+		turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
+		return invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
 	}
-	turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
-	return invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
+	if login, ok := request.(*pb.AuthenticateRequest); ok {
+		return x.shareLogin(ctx, login, reply.(*pb.AuthenticateResponse), send)
+	}
+	return send(pprofLabels(ctx))
 }
 
 // interceptStream is the client's grpc.StreamClientInterceptor.

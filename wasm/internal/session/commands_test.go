@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	recorded "github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -320,7 +321,10 @@ func TestExport(t *testing.T) {
 			got = append(got, e.Operation)
 		}
 		seekTo(t, s, 3*second)
-		want := s.timeline.World().History()
+		want := slices.DeleteFunc(s.timeline.World().History(), func(op linearize.Operation) bool {
+			_, isAuth := op.Request.(kv.AuthRequest) // readers skip these
+			return isAuth
+		})
 		if len(got) != len(want) {
 			t.Fatalf("%s: %d operations, want %d", name, len(got), len(want))
 		}
