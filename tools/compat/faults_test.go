@@ -31,9 +31,6 @@ import (
 var allFaults = flag.Bool("all-faults", false,
 	"let TestFaults also compare the outcomes that take minutes, or need a machine that is not overloaded")
 
-// differences lists the outcomes in which the simulation is meant to differ. See docs/reference/compatibility.md.
-var differences = []string{"healthy: user add"}
-
 // TestFaults applies the same faults to three etcd processes and to simulated clusters, and compares what clients get.
 // The simulation runs twice: in virtual time with etcdtest's client, and on TCP ports with the stock client.
 func TestFaults(t *testing.T) {
@@ -60,20 +57,16 @@ func TestFaults(t *testing.T) {
 	if runs.Wait(); etcd == nil || virtual == nil || ports == nil {
 		return // a run has failed, or was not selected
 	}
-	equal := 0
 	for _, name := range slices.Sorted(maps.Keys(etcd)) {
 		want := etcd[name]
 		inBubble, probed := virtual[name] // it has no HTTP
 		same := ports[name] == want && (!probed || inBubble == want)
-		if t.Logf("%-72s %s", name, want); same == slices.Contains(differences, name) {
+		if t.Logf("%-72s %s", name, want); !same {
 			t.Errorf("%s:\n  etcd:            %s\n  on ports:        %s\n  in virtual time: %s",
 				name, want, ports[name], inBubble)
 		}
-		if same {
-			equal++
-		}
 	}
-	t.Logf("%d of %d outcomes are equal", equal, len(etcd))
+	t.Logf("compared %d outcomes", len(etcd))
 }
 
 // fault is an action of the scenario language that applies to one member.
