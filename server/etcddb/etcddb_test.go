@@ -128,8 +128,11 @@ func TestUsersAndRoles(t *testing.T) {
 		from, want *machine.Machine
 		drop       bool
 	}{
-		{enabled, enabled, false}, {disabled, disabled, false}, {notUTF8, notUTF8, false},
-		{enabled, disabled, true}, {disabled, disabled, true},
+		{enabled, enabled, false},
+		{disabled, disabled, false},
+		{notUTF8, notUTF8, false},
+		{enabled, disabled, true},
+		{disabled, disabled, true},
 	} {
 		loaded, err := Load(file(t, saved(t, c.from)), Options{DropAuth: c.drop})
 		if err != nil {

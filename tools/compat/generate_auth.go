@@ -25,9 +25,22 @@ var (
 	someRoles = []string{"r", "s", "t"}
 	// someSpans overlap, touch, and leave gaps of a single key between the values of someKeys and someEnds.
 	someSpans = [][2]string{
-		{"a", "b"}, {"b", "c"}, {"a", ""}, {"a\x00", "b"}, {"a", "ab"}, {"ab", "b333"}, {"b333", "\x00"}, {"b", ""},
-		{"c", ""}, {"c", "\xff"}, {"\xff", "\x00"}, {"\x00", "a"}, {"a", "\x00"}, {"\x00", "\x00"},
-		{"a", "c"}, {"b", "\x00"},
+		{"a", "b"},
+		{"b", "c"},
+		{"a", ""},
+		{"a\x00", "b"},
+		{"a", "ab"},
+		{"ab", "b333"},
+		{"b333", "\x00"},
+		{"b", ""},
+		{"c", ""},
+		{"c", "\xff"},
+		{"\xff", "\x00"},
+		{"\x00", "a"},
+		{"a", "\x00"},
+		{"\x00", "\x00"},
+		{"a", "c"},
+		{"b", "\x00"},
 	}
 )
 
