@@ -32,10 +32,13 @@ func addAuth(c *raftsim.Config, g *requestGenerator, end unit.Time) {
 	}
 	begin := min(c.Timing.Election.Max, end)
 	for _, r := range []kv.AuthRequest{
-		{Action: kv.UserAdd, User: auth.Root}, {Action: kv.UserGrantRole, User: auth.Root, Role: auth.Root},
-		{Action: kv.UserAdd, User: "anna"}, {Action: kv.RoleAdd, Role: "anna"},
+		{Action: kv.UserAdd, User: auth.Root},
+		{Action: kv.UserGrantRole, User: auth.Root, Role: auth.Root},
+		{Action: kv.UserAdd, User: "anna"},
+		{Action: kv.RoleAdd, Role: "anna"},
 		{Action: kv.UserGrantRole, User: "anna", Role: "anna"},
-		{Action: kv.RoleGrantPermission, Role: "anna", Permission: g.permission()}, {Action: kv.AuthEnable},
+		{Action: kv.RoleGrantPermission, Role: "anna", Permission: g.permission()},
+		{Action: kv.AuthEnable},
 	} {
 		add(begin, auth.Caller{}, r)
 	}
@@ -67,7 +70,8 @@ func (g *requestGenerator) authRequest() kv.AuthRequest {
 	}
 	if r.Action == kv.RoleGrantPermission {
 		r.Permission = g.permission()
-	} else if r.Action == kv.RoleRevokePermission {
+	}
+	if r.Action == kv.RoleRevokePermission {
 		r.Permission.Span = g.span()
 	}
 	return r

@@ -56,7 +56,8 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 	}
 	want := cli.StatusBadInput // an empty history never passes
 	for _, op := range r.History {
-		if _, ok := op.Request.(kv.AlarmRequest); ok {
+		switch op.Request.(type) {
+		case kv.AlarmRequest, kv.AuthRequest:
 			continue
 		}
 		want = cli.StatusOK
