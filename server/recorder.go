@@ -99,6 +99,9 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	case kv.AlarmRequest, kv.AuthRequest:
 		return r.Backend.Do(ctx, request) // not recorded: the checker accepts refusals without knowing their reasons
 	}
+	if err := new(r.Status().Auth).RequireUser(Caller(ctx)); err != nil {
+		return nil, err // not recorded, so that strangers can't fill the disk
+	}
 	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)
 	outcome := linearize.Completed

@@ -217,6 +217,16 @@ func TestTokensAfterChanges(t *testing.T) {
 	}
 }
 
+func TestDeletedUserHasNoTokens(t *testing.T) {
+	before := enabled(t)
+	s := apply(t, before, kv.AuthRequest{Action: kv.UserDelete, User: "alice"})
+	for _, credential := range []auth.Credential{auth.Token, auth.JWT} {
+		if s.RequireUser(auth.Caller{Credential: credential, User: "alice", Revision: before.Revision()}) == nil {
+			t.Errorf("the credential %d still works", credential)
+		}
+	}
+}
+
 // A span or a lease is permitted exactly if each of its keys is, and a restored state decides alike.
 func TestPermissionsAgainstEachKey(t *testing.T) {
 	bounds := []string{"\x00", "a", "a\x00", "a\x00\x00", "b", "c", "d"}

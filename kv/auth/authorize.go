@@ -18,7 +18,7 @@ type Leases interface {
 //   - A transaction needs the permissions for both branches, and for all nested transactions.
 //   - Renewing a lease, revoking it or attaching a key needs the permission to write all its keys.
 //   - Listing the keys of a lease needs the permission to read them, and listing leases that for all attached keys.
-//   - Any user may grant a lease, list alarms, and read the own user and its roles. Anybody may ask for AuthStatus.
+//   - Any user may grant a lease, list alarms, and read their own user and roles. Anybody may request AuthStatus.
 //   - Everything else needs the role root.
 func (s *State) Authorize(c Caller, r kv.Request, leases Leases) error {
 	if !s.enabled || c.Credential == Internal {
@@ -66,7 +66,7 @@ type authorizer struct {
 // identify returns an error if c has no valid credential.
 func (s *State) identify(c Caller) (authorizer, error) {
 	a := authorizer{state: s, user: s.User(c.User), isOutdated: c.Credential == JWT && c.Revision < s.Revision()}
-	isRevoked := a.user != nil && c.Revision < a.user.since
+	isRevoked := a.user == nil && a.isOutdated || a.user != nil && c.Revision < a.user.minTokenRevision
 	switch {
 	case c.Credential == Anonymous:
 		return a, ErrUserEmpty

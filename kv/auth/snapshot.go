@@ -23,7 +23,7 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 		slices.Sort(u.Roles)
 		u.Roles = slices.Compact(u.Roles)
 		// etcd does not record when a password last changed, so only a token from the current revision is safe.
-		u.since = cmp.Or(u.since, s.Revision())
+		u.minTokenRevision = cmp.Or(u.minTokenRevision, s.Revision())
 	}
 	for i, r := range roles {
 		isEmpty := func(p kv.Permission) bool { return !hasKeys(p.Span) } // older versions of etcd accepted those
@@ -60,7 +60,7 @@ type Writer interface {
 // Save writes the state for Restore:
 //
 //	enabled · revision
-//	users · name hash no-password since roles · name …
+//	users · name hash no-password min-token-revision roles · name …
 //	roles · name permissions · access key end …
 //
 // Each list begins with its length.
@@ -79,7 +79,7 @@ func (s *State) Save(w Writer) {
 		w.Text(u.Name)
 		w.Text(u.Hash)
 		flag(u.NoPassword)
-		w.Uvarint(u.since)
+		w.Uvarint(u.minTokenRevision)
 		w.Uvarint(uint64(len(u.Roles)))
 		for _, name := range u.Roles {
 			w.Text(name)
@@ -103,7 +103,7 @@ func Restore(b *blocks.Reader) State {
 	enabled, revision := b.Uvarint(1) == 1, b.Uvarint(math.MaxInt64)
 	users := readList(b, func() *User {
 		return &User{
-			Name: text(), Hash: text(), NoPassword: b.Uvarint(1) == 1, since: b.Uvarint(revision),
+			Name: text(), Hash: text(), NoPassword: b.Uvarint(1) == 1, minTokenRevision: b.Uvarint(revision),
 			Roles: readList(b, text),
 		}
 	})

@@ -24,9 +24,9 @@ type User struct {
 	NoPassword bool
 	// Roles lists the names of the user's roles in ascending order.
 	Roles []string
-	// since is the revision at which the user's tokens last became invalid: the user was added, the password changed,
+	// minTokenRevision is the revision at which the user was added, the password last changed,
 	// or authentication was disabled.
-	since uint64
+	minTokenRevision uint64
 }
 
 // Role is a named set of permissions. Its slices must not be modified.
@@ -114,7 +114,7 @@ func (s *State) change(r kv.AuthRequest) (changed bool, err error) {
 		return true, s.enable()
 	case kv.AuthDisable:
 		changed, s.enabled = s.enabled, false
-		s.editUsers(func(u *User) { u.since = s.Revision() })
+		s.editUsers(func(u *User) { u.minTokenRevision = s.Revision() })
 		return changed, nil
 	case kv.UserAdd:
 		return true, s.addUser(r)
@@ -157,7 +157,7 @@ func (s *State) addUser(r kv.AuthRequest) error {
 }
 
 func (u *User) setPassword(hash string, revision uint64) {
-	if u.since = revision; !u.NoPassword {
+	if u.minTokenRevision = revision; !u.NoPassword {
 		u.Hash = hash
 	}
 }

@@ -44,6 +44,7 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 // guard returns m with each call passed through admit. It also gives the errors of the Auth service their codes.
 func (s *service) guard(m method) method {
 	unary, stream := m.unary, m.stream
+	m.admit = func(ctx context.Context) (context.Context, error) { return s.admit(ctx, m.audience) }
 	if unary != nil {
 		m.unary = func(ctx context.Context, request any) (response any, err error) {
 			if ctx, err = s.admit(ctx, m.audience); err != nil {

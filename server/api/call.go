@@ -159,7 +159,7 @@ func (c *call) serveUnary() error {
 	if err != nil {
 		return err
 	}
-	if d.keys <= maxFewKeys && d.scans || c.method.is(hashes) { // those who hold the memory may wait for this slot
+	if d.keys <= maxFewKeys && d.scans || c.method.is(usesPassword) { // the memory's holders may wait for this slot
 		c.slot.Release()
 	}
 	wait := (*admission.Budget).Acquire
@@ -188,20 +188,24 @@ func (c *call) RecvMsg(message any) error {
 	}
 	// A request that the client can make the server keep for any length of time must be subject to eviction.
 	c.request = grant
-	c.request.SetPending(c.method.is(blocking | endless | clones))
+	c.request.SetPending(c.method.is(blocking | endless | clones | usesPassword))
 	if !c.method.is(endless) {
 		c.working = true
 		c.conn.BeginWork()
 	}
+	if c.method.is(clones | usesPassword) { // a call that is denied must not wait for one of their few slots
+		_, err = c.method.admit(c.Context())
+	}
 	switch b := &c.server.budgets; {
+	case err != nil:
 	case c.server.stopping.Err() != nil:
 		err = rpctypes.ErrGRPCStopped
 	case c.method.is(clones):
 		c.slot, err = acquire(c.Context(), b.clones, c.conn, cloneBytes)
-	case c.method.is(hashes):
-		c.slot, err = acquire(c.Context(), b.hashes, c.conn, slotBytes)
+	case c.method.is(usesPassword):
+		c.slot, err = acquire(c.Context(), b.passwords, c.conn, slotBytes)
 	}
-	return err
+	return wireError(err)
 }
 
 // read returns the next encoded request and its grant, which the caller must release even after an error.

@@ -66,8 +66,8 @@ type budgets struct {
 	results *admission.Budget
 	// clones has a slot for each snapshot or hash.
 	clones *admission.Budget
-	// hashes has a slot for each password that is being hashed or checked, for half of the CPUs.
-	hashes *admission.Budget
+	// passwords has a slot for each password that is being hashed or checked, for half of the CPUs.
+	passwords *admission.Budget
 	// small, large and streamed are the memory for encoded responses that clients have yet to read. They are separate
 	// so that neither large responses nor stalled streams can hold up a small response.
 	small, large, streamed *admission.Budget
@@ -86,21 +86,22 @@ func newBudgets() budgets {
 		bodies: admission.NewBudget(admission.Limits{
 			Total: 64 << 20, Share: 32 << 20, WaiterHolds: streamWindowBytes, AllWaitersHold: 128 << 20,
 		}),
-		decoded:  budget(64<<20, 16<<20, 256<<10),
-		scans:    budget(64*slotBytes, 16*slotBytes, slotBytes),
-		results:  budget(64*slotBytes, 16*slotBytes, 0),
-		clones:   budget(2*cloneBytes, cloneBytes, 0),
-		hashes:   budget(int64(max(1, runtime.GOMAXPROCS(0)/2))*slotBytes, slotBytes, 0),
-		small:    budget(128<<20, 32<<20, 256<<10),
-		large:    budget(256<<20, 64<<20, 1<<20),
-		streamed: budget(256<<20, 64<<20, 2<<20),
+		decoded:   budget(64<<20, 16<<20, 256<<10),
+		scans:     budget(64*slotBytes, 16*slotBytes, slotBytes),
+		results:   budget(64*slotBytes, 16*slotBytes, 0),
+		clones:    budget(2*cloneBytes, cloneBytes, 0),
+		passwords: budget(int64(max(1, runtime.GOMAXPROCS(0)/2))*slotBytes, slotBytes, 0),
+		small:     budget(128<<20, 32<<20, 256<<10),
+		large:     budget(256<<20, 64<<20, 1<<20),
+		streamed:  budget(256<<20, 64<<20, 2<<20),
 	}
 }
 
 // stop ends all waiting for the budgets.
 func (b *budgets) stop() {
 	for _, budget := range []*admission.Budget{
-		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.hashes, b.small, b.large, b.streamed,
+		b.calls, b.requests, b.bodies, b.decoded, b.scans, b.results, b.clones, b.passwords,
+		b.small, b.large, b.streamed,
 	} {
 		budget.Stop()
 	}

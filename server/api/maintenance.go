@@ -9,6 +9,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/etcddb"
 )
 
@@ -58,20 +60,30 @@ func (s *maintenanceService) Defragment(ctx context.Context, _ *pb.DefragmentReq
 	return &pb.DefragmentResponse{}, nil
 }
 
+// stateForRoot returns a clone of the state, if that authorizes the caller. A client can delay its request for any
+// length of time after the call has been admitted.
+func (s *maintenanceService) stateForRoot(ctx context.Context) (*machine.Machine, error) {
+	state, err := s.backend.State(ctx)
+	if err == nil {
+		err = new(state.Auth()).RequireRoot(server.Caller(ctx))
+	}
+	return state, wireError(err)
+}
+
 // Hash returns a hash of all replicated state, including leases and alarms.
 func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.HashResponse, error) {
-	state, err := s.backend.State(ctx)
+	state, err := s.stateForRoot(ctx)
 	if err != nil {
-		return nil, wireError(err)
+		return nil, err
 	}
 	return &pb.HashResponse{Header: s.newHeader(), Hash: foldHash(state.Hash())}, nil
 }
 
 // HashKV returns etcd's hash of the key history up to r.Revision, or up to the current revision if that is 0.
 func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
-	state, err := s.backend.State(ctx)
+	state, err := s.stateForRoot(ctx)
 	if err != nil {
-		return nil, wireError(err)
+		return nil, err
 	}
 	store := state.Store()
 	at := kv.Revision(r.Revision)
@@ -104,9 +116,9 @@ func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderReq
 
 // Snapshot streams the state in etcd's snapshot format.
 func (s *maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
-	state, err := s.backend.State(stream.Context())
+	state, err := s.stateForRoot(stream.Context())
 	if err != nil {
-		return wireError(err)
+		return err
 	}
 	send := func(blob []byte, remaining int64) error {
 		return stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(remaining), Blob: blob, Version: storageVersion})

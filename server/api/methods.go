@@ -25,6 +25,8 @@ type method struct {
 	name     string
 	traits   trait
 	audience audience
+	// admit checks the audience. The handlers call it too.
+	admit func(context.Context) (context.Context, error)
 	// A unary method has newRequest and unary, and a streaming method has stream.
 	newRequest func() any
 	unary      func(ctx context.Context, request any) (any, error)
@@ -43,8 +45,8 @@ const (
 	blocking
 	// clones: the method works on a clone of the whole state.
 	clones
-	// hashes: the method hashes a password.
-	hashes
+	// usesPassword: the method hashes a password.
+	usesPassword
 	// plainErrors: the handler leaves it to its caller to give errors their status codes.
 	plainErrors
 )
@@ -82,10 +84,11 @@ func (s service) methods() (all []method) {
 		unary("MemberAdd", c.MemberAdd), unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
 		unary("MemberPromote", c.MemberPromote),
 	})
-	add("etcdserverpb.Auth", plainErrors, openTo(anybody, unary("Authenticate", a.Authenticate).with(hashes),
+	add("etcdserverpb.Auth", plainErrors, openTo(anybody, unary("Authenticate", a.Authenticate).with(usesPassword),
 		unary("AuthStatus", a.AuthStatus), unary("UserGet", a.UserGet), unary("RoleGet", a.RoleGet)), []method{
 		unary("AuthEnable", a.AuthEnable), unary("AuthDisable", a.AuthDisable),
-		unary("UserAdd", a.UserAdd).with(hashes), unary("UserChangePassword", a.UserChangePassword).with(hashes),
+		unary("UserAdd", a.UserAdd).with(usesPassword),
+		unary("UserChangePassword", a.UserChangePassword).with(usesPassword),
 		unary("UserList", a.UserList), unary("UserDelete", a.UserDelete),
 		unary("UserGrantRole", a.UserGrantRole), unary("UserRevokeRole", a.UserRevokeRole),
 		unary("RoleAdd", a.RoleAdd), unary("RoleList", a.RoleList), unary("RoleDelete", a.RoleDelete),

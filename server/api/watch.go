@@ -55,7 +55,7 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
 	events := r.Events
 	if r.Events = nil; r.Reason != "" && auth.DenialByText(r.Reason) != nil {
-		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // clientv3 logs in again after exactly this text
+		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
 	}
 	message := WatchToWire(r)
 	s.fillHeader(message.Header)

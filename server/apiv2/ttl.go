@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // The ID of a lease that this package grants is the bytes "v2:" plus random bits. Other leases are never revoked.
@@ -96,10 +95,11 @@ func markerDeadline(pair *kv.KeyValue) (t time.Time) {
 // retryAfter is how long the deletion of expired directories waits before it retries after a backend error.
 const retryAfter = time.Second
 
-// Run deletes expired directories until the context is done.
+// Run deletes expired directories until the context is done. It is anonymous, and so pauses while authentication is
+// enabled: otherwise a user who may write only a directory's own key could have all keys in it deleted.
 func (h *Handler) Run(ctx context.Context) {
 	for again := true; again; again = waitBeforeRetry(ctx) {
-		h.trackDeadlines(server.WithFullAccess(ctx))
+		h.trackDeadlines(ctx)
 	}
 }
 

@@ -109,6 +109,14 @@ func TestForgedTokens(t *testing.T) {
 	}
 }
 
+// Checking this hash would take days.
+func TestCostlyHashIsNotChecked(t *testing.T) {
+	passwords := must(authn.New(authn.Config{BcryptCost: 4})).Passwords
+	if hash := must(passwords.Hash("", "secret")); passwords.Matches(strings.Replace(hash, "$04$", "$31$", 1), "", "secret") {
+		t.Error("the password matches")
+	}
+}
+
 func TestInvalidSettings(t *testing.T) {
 	private, _ := ecdsaKeys(t)
 	_, otherPublic := ecdsaKeys(t)

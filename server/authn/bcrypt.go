@@ -21,12 +21,18 @@ func newBcrypt(cost int) (Passwords, error) {
 }
 
 // Hash implements Passwords. It fails if the password has more than 72 bytes.
-func (cost bcryptCost) Hash(_, password string) (string, error) {
-	hash, err := bcrypt.GenerateFromPassword([]byte(password), int(cost))
+func (c bcryptCost) Hash(_, password string) (string, error) {
+	hash, err := bcrypt.GenerateFromPassword([]byte(password), int(c))
 	return string(hash), err
 }
 
-// Matches implements Passwords.
-func (bcryptCost) Matches(hash, _, password string) bool {
-	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
+// maxForeignCost is the highest cost of a hash that was made elsewhere, about two seconds. At the cost 31, one login
+// would occupy a CPU for days.
+const maxForeignCost = 15
+
+// Matches implements Passwords. No password matches a hash whose cost exceeds both c and maxForeignCost.
+func (c bcryptCost) Matches(hash, _, password string) bool {
+	cost, err := bcrypt.Cost([]byte(hash))
+	return err == nil && cost <= max(int(c), maxForeignCost) &&
+		bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
 }

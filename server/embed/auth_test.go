@@ -19,6 +19,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
@@ -164,6 +165,19 @@ func TestServerWithAuthentication(t *testing.T) {
 		if strings.Contains(output, secret) || s.log.count(secret) > 0 {
 			t.Errorf("the history, the metrics or the log contain %s", secret)
 		}
+	}
+}
+
+// A client that opens a stream before authentication is enabled gets no snapshot for a request that it sends later.
+func TestDelayedSnapshotRequest(t *testing.T) {
+	s := start(t, embed.Config{Auth: cheapHashes})
+	stream, err := s.Client().ActiveConnection().NewStream(t.Context(),
+		&grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, "/etcdserverpb.Maintenance/Snapshot")
+	check(t, err)
+	enableForAlice(t, s.Client())
+	_ = stream.SendMsg(&pb.SnapshotRequest{}) // RecvMsg returns its error
+	if err := stream.RecvMsg(&pb.SnapshotResponse{}); !errors.Is(err, rpctypes.ErrGRPCUserEmpty) {
+		t.Errorf("got the error %v", err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/queue"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server"
 )
 
 // sessionTTL is the TTL in seconds of the lease that is granted if a request names none, as in etcd.
@@ -80,9 +81,10 @@ func (s *Service) awaitTurn(ctx context.Context, w queue.Waiter, request proto.M
 	return err
 }
 
-// leave deletes w's key, even if ctx has ended. If that fails, the key still expires with its lease.
+// leave deletes w's key, even if ctx has ended or its token has expired during the wait. If that fails, the key still
+// expires with its lease.
 func (s *Service) leave(ctx context.Context, w queue.Waiter) {
-	_, _ = s.backend.Do(context.WithoutCancel(ctx), w.Leave())
+	_, _ = s.backend.Do(server.WithFullAccess(context.WithoutCancel(ctx)), w.Leave())
 }
 
 func (s *Service) awaitPredecessors(ctx context.Context, w queue.Waiter) error {

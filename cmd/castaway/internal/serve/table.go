@@ -84,7 +84,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("self-signed-cert-validity", &o.validityYears, "`years` for which that certificate is valid"),
 		implement("trusted-ca-file", &t.CAFile, "`file` with the authorities from which clients need a certificate").
 			inFile(section + "trusted-ca-file"),
-		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate, which names the user").
+		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate; it names the user").
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", (*list)(&t.AllowedHostnames),
