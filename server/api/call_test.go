@@ -65,7 +65,7 @@ func TestWithoutTransportStream(t *testing.T) {
 	}
 	withServer(t, Config{}, func(f *fixture) {
 		g, p := f.server.newGRPCServer(grpc.StreamInterceptor(hide)), port{bufconn.Listen(64 << 10), f, nil}
-		s := service{config: f.server.config, backend: f.node, stopping: f.server.stopping}
+		s := newService(f.server.stopping, f.node, f.server.config, nil)
 		register(g, s.methods(), f.server.describe(true))
 		go func() { _ = g.Serve(p) }() // ends with Stop
 		defer g.Stop()
