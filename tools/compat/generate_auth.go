@@ -2,6 +2,7 @@ package compat
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -152,7 +153,8 @@ func generateAdmin(t *rapid.T) proto.Message {
 		&pb.AuthUserGrantRoleRequest{User: user, Role: role}, &pb.AuthUserRevokeRoleRequest{Name: user, Role: role},
 		&pb.AuthUserAddRequest{Name: user, Password: password, Options: options},
 		&pb.AuthUserDeleteRequest{Name: user},
-		&pb.AuthUserChangePasswordRequest{Name: user, Password: password}, &pb.AuthUserGetRequest{Name: user},
+		&pb.AuthUserChangePasswordRequest{Name: user, Password: password},
+		&pb.AuthUserGetRequest{Name: cmp.Or(user, "eve")}, // etcd takes "" for an anonymous client's own name
 		&pb.AuthenticateRequest{Name: user, Password: password}, &pb.AuthenticateRequest{Name: user, Password: password},
 		pick[proto.Message](t, &pb.AuthStatusRequest{}, &pb.AuthUserListRequest{}, &pb.AuthRoleListRequest{}),
 		pick[proto.Message](t, &pb.AuthEnableRequest{}, &pb.AuthDisableRequest{}), &pb.AuthEnableRequest{})
