@@ -155,7 +155,8 @@ func generateAdmin(t *rapid.T) proto.Message {
 		&pb.AuthUserDeleteRequest{Name: user},
 		&pb.AuthUserChangePasswordRequest{Name: user, Password: password},
 		&pb.AuthUserGetRequest{Name: cmp.Or(user, "eve")}, // etcd takes "" for an anonymous client's own name
-		&pb.AuthenticateRequest{Name: user, Password: password}, &pb.AuthenticateRequest{Name: user, Password: password},
+		&pb.AuthenticateRequest{Name: user, Password: password},
+		&pb.AuthenticateRequest{Name: user, Password: password},
 		pick[proto.Message](t, &pb.AuthStatusRequest{}, &pb.AuthUserListRequest{}, &pb.AuthRoleListRequest{}),
 		pick[proto.Message](t, &pb.AuthEnableRequest{}, &pb.AuthDisableRequest{}), &pb.AuthEnableRequest{})
 }
@@ -195,6 +196,8 @@ func (b *authBuilder) add(step Step) {
 	case *pb.AuthUserAddRequest:
 		revoked = []string{r.Name}
 	case *pb.AuthUserChangePasswordRequest:
+		revoked = []string{r.Name}
+	case *pb.AuthUserDeleteRequest:
 		revoked = []string{r.Name}
 	case *pb.AuthDisableRequest:
 		revoked = someUsers
