@@ -24,8 +24,10 @@ func TestCrashesWithAuthentication(t *testing.T) {
 		n := open(t, config)
 		if round == 0 {
 			for _, r := range []kv.AuthRequest{
-				{Action: kv.UserAdd, User: "root"}, {Action: kv.UserGrantRole, User: "root", Role: "root"},
-				{Action: kv.UserAdd, User: "alice", Hash: "hash"}, {Action: kv.AuthEnable},
+				{Action: kv.UserAdd, User: "root"},
+				{Action: kv.UserGrantRole, User: "root", Role: "root"},
+				{Action: kv.UserAdd, User: "alice", Hash: "hash"},
+				{Action: kv.AuthEnable},
 			} {
 				if _, err := n.Do(root, r); err != nil {
 					t.Fatal(err)

@@ -35,10 +35,10 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 		return ctx, nil
 	}
 	state := s.backend.Status().Auth
-	if a == anyUser {
-		return ctx, state.RequireUser(server.Caller(ctx))
+	if a == rootOnly {
+		return ctx, state.RequireRoot(server.Caller(ctx))
 	}
-	return ctx, state.RequireRoot(server.Caller(ctx))
+	return ctx, state.RequireUser(server.Caller(ctx))
 }
 
 // guard returns m with each call passed through admit. It also gives the errors of the Auth service their codes.

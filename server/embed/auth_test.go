@@ -193,7 +193,9 @@ func TestLoginFloodIsFair(t *testing.T) {
 		flood.Go(func() { done <- errOf(flooder.Authenticate(ctx, &pb.AuthenticateRequest{Name: "root"})) })
 	}
 	for range 5 {
-		<-done
+		if err := <-done; !errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
+			t.Fatal(err)
+		}
 	}
 	check(t, errOf(dialAs(t, s, "alice", alicePassword, nil).Put(t.Context(), "app/k", "")))
 	if len(done) > logins/2 {
