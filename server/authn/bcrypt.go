@@ -7,7 +7,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// DefaultBcryptCost is etcd's default. A password then takes about 50 ms to hash or check.
+// DefaultBcryptCost is etcd's default. Each step up doubles the time to hash or check a password.
 const DefaultBcryptCost = bcrypt.DefaultCost
 
 // bcryptCost implements Passwords with bcrypt, as etcd does, so that hashes can move between the two.
@@ -26,8 +26,8 @@ func (c bcryptCost) Hash(_, password string) (string, error) {
 	return string(hash), err
 }
 
-// maxForeignCost is the highest cost of a hash that was made elsewhere, about two seconds. At the cost 31, one login
-// would occupy a CPU for days.
+// maxForeignCost is the highest cost of a hash that was made elsewhere: 32 times the default's work. At the cost 31,
+// one login would take two million times as long as by default.
 const maxForeignCost = 15
 
 // Matches implements Passwords. No password matches a hash whose cost exceeds both c and maxForeignCost.
