@@ -10,7 +10,10 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/etcdtest"
 )
@@ -72,6 +75,9 @@ func TestUsers(t *testing.T) {
 		if r := <-anna.Watch(ctx, "b/1"); r.Err() == nil {
 			t.Errorf("anna watches b/1: %+v", r)
 		}
+		// As in etcd, the errors of locks have no status code. An empty message encodes a lock with the empty name.
+		err = anna.ActiveConnection().Invoke(ctx, "/v3lockpb.Lock/Lock", &emptypb.Empty{}, &emptypb.Empty{})
+		want("anna locks", err, status.Error(codes.Unknown, rpctypes.ErrPermissionDenied.Error()))
 		events := anna.Watch(ctx, "a/1")
 		put, err := root.Put(ctx, "a/1", "x")
 		want("root writes", err, nil)

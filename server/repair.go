@@ -20,9 +20,11 @@ import (
 type RepairPlan struct {
 	// Damage says what is wrong.
 	Damage *DamagedError
-	// Revision and Keys describe the repaired store, which is rolled back to just before the first missing entry.
-	Revision kv.Revision
-	Keys     int64
+	// Revision, Keys and AuthEnabled describe the repaired store, which is rolled back to just before the first missing
+	// entry.
+	Revision    kv.Revision
+	Keys        int64
+	AuthEnabled bool
 	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
 	First, Last raft.Index
 	// Backup is the path to which the directory is copied before the repair.
@@ -94,7 +96,7 @@ func (r *RepairPlan) plan(path string) error {
 	if err := report.replay(path, &wal.Recovery{Base: &r.base}); err != nil {
 		return err
 	}
-	r.Revision, r.Keys = report.Revision, report.Keys
+	r.Revision, r.Keys, r.AuthEnabled = report.Revision, report.Keys, report.AuthEnabled
 	return nil
 }
 

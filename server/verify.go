@@ -28,6 +28,8 @@ type Report struct {
 	Last     raft.Position
 	Revision kv.Revision
 	Keys     int64
+	// AuthEnabled says whether clients need to authenticate.
+	AuthEnabled bool
 	// Torn is the size in bytes of the torn tail that a crash left. It contains no acknowledged data, and the next
 	// start removes it.
 	Torn int64
@@ -97,7 +99,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 			_, _ = state.ApplyWithin(time.Duration(0), in.Request, new(mvcc.Budget))
 		}
 	}
-	r.Revision, r.Keys = state.Store().Revision(), state.Store().Len()
+	r.Revision, r.Keys, r.AuthEnabled = state.Store().Revision(), state.Store().Len(), new(state.Auth()).Enabled()
 	return nil
 }
 

@@ -154,7 +154,7 @@ type wireResponse interface{ GetHeader() *pb.ResponseHeader }
 func execute[R wireResponse](ctx context.Context, s *service, request any) (r R, err error) {
 	resp, err := s.backend.Do(ctx, RequestFromWire(request))
 	if err != nil {
-		return r, wireError(err)
+		return r, err
 	}
 	r = ResponseToWire(resp).(R)
 	s.fillHeader(r.GetHeader())

@@ -41,28 +41,25 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 	return ctx, state.RequireUser(server.Caller(ctx))
 }
 
-// guard returns m with each call passed through admit. It also gives the errors of the Auth service their codes.
+// guard returns m with each call passed through admit, and with a status code for each error of its handler.
 func (s *service) guard(m method) method {
 	unary, stream := m.unary, m.stream
 	m.admit = func(ctx context.Context) (context.Context, error) { return s.admit(ctx, m.audience) }
 	if unary != nil {
 		m.unary = func(ctx context.Context, request any) (response any, err error) {
-			if ctx, err = s.admit(ctx, m.audience); err != nil {
-				return nil, wireError(err)
+			if ctx, err = m.admit(ctx); err == nil {
+				response, err = unary(ctx, request)
 			}
-			if response, err = unary(ctx, request); m.is(plainErrors) {
-				err = wireError(err)
-			}
-			return response, err
+			return response, m.wireError(err)
 		}
 		return m
 	}
 	m.stream = func(call grpc.ServerStream) error {
-		ctx, err := s.admit(call.Context(), m.audience)
-		if err != nil {
-			return wireError(err)
+		ctx, err := m.admit(call.Context())
+		if err == nil {
+			err = stream(withContext(call, ctx))
 		}
-		return stream(withContext(call, ctx))
+		return m.wireError(err)
 	}
 	return m
 }

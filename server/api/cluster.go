@@ -42,7 +42,7 @@ func (s *clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest
 	if s.cluster != nil {
 		list, err = s.cluster.Members(ctx, r.Linearizable)
 	}
-	return &pb.MemberListResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
+	return &pb.MemberListResponse{Header: s.header(), Members: membersToWire(list)}, err
 }
 
 func (s *clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
@@ -54,7 +54,7 @@ func (s *clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) 
 	if i := slices.IndexFunc(list, func(m server.Member) bool { return m.ID == id }); i >= 0 {
 		resp.Member = &pb.Member{ID: id, PeerURLs: list[i].PeerURLs, IsLearner: r.IsLearner}
 	}
-	return resp, wireError(err)
+	return resp, err
 }
 
 func (s *clusterService) MemberRemove(
@@ -64,7 +64,7 @@ func (s *clusterService) MemberRemove(
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.RemoveMember(ctx, r.ID)
-	return &pb.MemberRemoveResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
+	return &pb.MemberRemoveResponse{Header: s.header(), Members: membersToWire(list)}, err
 }
 
 func (s *clusterService) MemberUpdate(
@@ -74,7 +74,7 @@ func (s *clusterService) MemberUpdate(
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.UpdateMember(ctx, r.ID, r.PeerURLs)
-	return &pb.MemberUpdateResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
+	return &pb.MemberUpdateResponse{Header: s.header(), Members: membersToWire(list)}, err
 }
 
 func (s *clusterService) MemberPromote(
@@ -84,7 +84,7 @@ func (s *clusterService) MemberPromote(
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.PromoteMember(ctx, r.ID)
-	return &pb.MemberPromoteResponse{Header: s.header(), Members: membersToWire(list)}, wireError(err)
+	return &pb.MemberPromoteResponse{Header: s.header(), Members: membersToWire(list)}, err
 }
 
 // interceptedBy returns m with each call passed through b.Intercept.

@@ -55,7 +55,7 @@ func (*maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb
 // Defragment frees the disk space of deleted and compacted data.
 func (s *maintenanceService) Defragment(ctx context.Context, _ *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
 	if err := s.backend.Defragment(ctx); err != nil {
-		return nil, wireError(err)
+		return nil, err
 	}
 	return &pb.DefragmentResponse{}, nil
 }
@@ -67,7 +67,7 @@ func (s *maintenanceService) stateForRoot(ctx context.Context) (*machine.Machine
 	if err == nil {
 		err = new(state.Auth()).RequireRoot(server.Caller(ctx))
 	}
-	return state, wireError(err)
+	return state, err
 }
 
 // Hash returns a hash of all replicated state, including leases and alarms.
@@ -92,7 +92,7 @@ func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*
 	}
 	hash, err := etcddb.Hash(store, at)
 	if err != nil {
-		return nil, wireError(err)
+		return nil, err
 	}
 	return &pb.HashKVResponse{
 		Header: s.newHeader(), Hash: hash, HashRevision: int64(at), CompactRevision: max(-1, int64(store.Compacted())),
@@ -106,7 +106,7 @@ func foldHash(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
 func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
 	if s.cluster != nil {
 		if err := s.cluster.MoveLeader(ctx, r.TargetID); err != nil {
-			return nil, wireError(err)
+			return nil, err
 		}
 	} else if r.TargetID != s.backend.Identity().Member {
 		return nil, status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
@@ -123,5 +123,5 @@ func (s *maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenan
 	send := func(blob []byte, remaining int64) error {
 		return stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(remaining), Blob: blob, Version: storageVersion})
 	}
-	return wireError(etcddb.Save(stream.Context(), state, send))
+	return etcddb.Save(stream.Context(), state, send)
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/server"
@@ -47,11 +48,19 @@ const (
 	clones
 	// usesPassword: the method hashes a password.
 	usesPassword
-	// plainErrors: the handler leaves it to its caller to give errors their status codes.
-	plainErrors
+	// clientOfStore: etcd implements the method with a client of the store, whose errors lose their status codes.
+	clientOfStore
 )
 
 func (m *method) is(t trait) bool { return m.traits&t != 0 }
+
+// wireError converts an error of the method's handler to a gRPC status error. It returns nil for nil.
+func (m *method) wireError(err error) error {
+	if _, isStatus := status.FromError(err); !isStatus && m.is(clientOfStore) {
+		return status.FromContextError(err).Err()
+	}
+	return wireError(err)
+}
 
 // methods returns all methods of etcd's gRPC services and of the gRPC health service.
 func (s service) methods() (all []method) {
@@ -84,7 +93,7 @@ func (s service) methods() (all []method) {
 		unary("MemberAdd", c.MemberAdd), unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
 		unary("MemberPromote", c.MemberPromote),
 	})
-	add("etcdserverpb.Auth", plainErrors, openTo(anybody, unary("Authenticate", a.Authenticate).with(usesPassword),
+	add("etcdserverpb.Auth", 0, openTo(anybody, unary("Authenticate", a.Authenticate).with(usesPassword),
 		unary("AuthStatus", a.AuthStatus), unary("UserGet", a.UserGet), unary("RoleGet", a.RoleGet)), []method{
 		unary("AuthEnable", a.AuthEnable), unary("AuthDisable", a.AuthDisable),
 		unary("UserAdd", a.UserAdd).with(usesPassword),
@@ -94,8 +103,9 @@ func (s service) methods() (all []method) {
 		unary("RoleAdd", a.RoleAdd), unary("RoleList", a.RoleList), unary("RoleDelete", a.RoleDelete),
 		unary("RoleGrantPermission", a.RoleGrantPermission), unary("RoleRevokePermission", a.RoleRevokePermission),
 	})
-	add(coordination.LockService, 0, openTo(anybody, unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock)))
-	add(coordination.ElectionService, 0, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
+	add(coordination.LockService, clientOfStore, openTo(anybody, unary("Lock", co.Lock).with(blocking),
+		unary("Unlock", co.Unlock)))
+	add(coordination.ElectionService, clientOfStore, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
 		unary("Proclaim", co.Proclaim), unary("Leader", co.Leader), unary("Resign", co.Resign),
 		method{name: "Observe", traits: endless, stream: co.Observe}))
 	add("grpc.health.v1.Health", 0, openTo(anybody, unary("Check", h.Check), unary("List", h.List),

@@ -29,7 +29,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	read := func() (kv.RangeResponse, int64, error) {
 		resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
 		result, _ := resp.(kv.RangeResponse)
-		return result, int64(1+len(result.KVs)) * pairBytes, wireError(err)
+		return result, int64(1+len(result.KVs)) * pairBytes, err
 	}
 	var rest kv.RangeResponse
 	var err error

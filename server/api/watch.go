@@ -36,12 +36,12 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 			}
 			recvErr = nil // the client has half-closed the stream, and still receives
 		case <-stream.Context().Done():
-			return wireError(stream.Context().Err())
+			return stream.Context().Err()
 		case <-tick.C:
 			w.Tick()
 		case r, open := <-w.Responses():
 			if !open {
-				return wireError(w.Err())
+				return w.Err()
 			}
 			if err := s.send(stream, r); err != nil {
 				return err
@@ -62,7 +62,7 @@ func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error
 	head := newResponse(message)
 	data := make([]byte, head.size)
 	if err := head.marshalTo(data); err != nil {
-		return wireError(err)
+		return err
 	}
 	return stream.SendMsg(s.encoder.Response(data, events))
 }
@@ -72,7 +72,7 @@ func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error
 func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) error {
 	for {
 		if err := w.AwaitCapacity(stream.Context()); err != nil {
-			return wireError(err)
+			return err
 		}
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {

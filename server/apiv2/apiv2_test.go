@@ -148,6 +148,22 @@ func TestDirectoryExpires(t *testing.T) {
 	})
 }
 
+// Otherwise a user who may write only a directory's own key could have all keys in it deleted.
+func TestNoDirectoryExpiresUnderAuthentication(t *testing.T) {
+	inVirtualTime(t, func(c client) {
+		ctx := server.WithFullAccess(c.t.Context())
+		c.expect("PUT /d?dir=true&ttl=5", "set /d@2(5s)[]")
+		c.v3(kv.AuthRequest{Action: kv.UserAdd, User: "root", NoPassword: true})
+		c.v3(kv.AuthRequest{Action: kv.UserGrantRole, User: "root", Role: "root"})
+		c.v3(kv.AuthRequest{Action: kv.AuthEnable})
+		time.Sleep(time.Minute)
+		if resp, err := c.backend.Do(ctx, kv.AuthRequest{Action: kv.AuthDisable}); err != nil || resp.At() != 2 {
+			c.t.Fatalf("got %+v, %v; want revision 2", resp, err)
+		}
+		c.expect("GET /d?wait=true&waitIndex=3", "expire /d@3[]")
+	})
+}
+
 func TestKeysOfV3(t *testing.T) {
 	inVirtualTime(t, func(c client) {
 		var txn kv.TxnRequest

@@ -10,18 +10,19 @@ import (
 // DefaultBcryptCost is etcd's default. Each step up doubles the time to hash or check a password.
 const DefaultBcryptCost = bcrypt.DefaultCost
 
-// bcryptCost implements Passwords with bcrypt, as etcd does, so that hashes can move between the two.
-type bcryptCost int
+// Bcrypt implements Passwords with bcrypt, as etcd does, so that hashes can move between the two. Its value is the cost
+// of new hashes.
+type Bcrypt int
 
 func newBcrypt(cost int) (Passwords, error) {
 	if cost = cmp.Or(cost, DefaultBcryptCost); cost < bcrypt.MinCost || cost > bcrypt.MaxCost {
 		return nil, fmt.Errorf("expected a number from %d to %d, found %d", bcrypt.MinCost, bcrypt.MaxCost, cost)
 	}
-	return bcryptCost(cost), nil
+	return Bcrypt(cost), nil
 }
 
 // Hash implements Passwords. It fails if the password has more than 72 bytes.
-func (c bcryptCost) Hash(_, password string) (string, error) {
+func (c Bcrypt) Hash(_, password string) (string, error) {
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), int(c))
 	return string(hash), err
 }
@@ -31,7 +32,7 @@ func (c bcryptCost) Hash(_, password string) (string, error) {
 const maxForeignCost = 15
 
 // Matches implements Passwords. No password matches a hash whose cost exceeds both c and maxForeignCost.
-func (c bcryptCost) Matches(hash, _, password string) bool {
+func (c Bcrypt) Matches(hash, _, password string) bool {
 	cost, err := bcrypt.Cost([]byte(hash))
 	return err == nil && cost <= max(int(c), maxForeignCost) &&
 		bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil

@@ -93,6 +93,12 @@ func TestUsersSurviveRestart(t *testing.T) {
 		}
 		check(t, s.Backend().Defragment(t.Context())) // saves a snapshot
 	}
+	check(t, errors.Join(s.Close(), os.WriteFile(filepath.Join(config.Dir, "synced.json"), nil, 0o600)))
+	plan, err := server.PlanRepair(config.Dir)
+	check(t, err)
+	if check(t, plan.Close()); !plan.AuthEnabled {
+		t.Error("a repair would turn authentication off")
+	}
 }
 
 func TestCommonNameIsUser(t *testing.T) {
@@ -144,6 +150,9 @@ func TestServerWithAuthentication(t *testing.T) {
 	if _, err := s.Client().Authenticate(t.Context(), "alice", alicePassword+"?"); !errors.Is(err, rpctypes.ErrAuthFailed) {
 		t.Errorf("a wrong password: %v", err)
 	}
+	if _, err := s.Client().Put(t.Context(), "from-a-stranger", ""); !errors.Is(err, rpctypes.ErrUserEmpty) {
+		t.Errorf("an anonymous put: %v", err)
+	}
 	const get = `{"key":"YXBwL2s="}`
 	for want, got := range map[string]string{
 		`200 {"health":"true"`: httpText(t, "GET", url+"/health", "", ""),
@@ -160,6 +169,9 @@ func TestServerWithAuthentication(t *testing.T) {
 	check(t, errOf(s.Backend().Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "other"})))
 	history, err := os.ReadFile(record)
 	check(t, err)
+	if !strings.Contains(string(history), "app/k") || strings.Contains(string(history), "from-a-stranger") {
+		t.Errorf("the history must have the requests of users, and no others:\n%s", history)
+	}
 	output := string(history) + httpText(t, "GET", url+"/metrics", "", "")
 	for _, secret := range []string{alicePassword, login.Token, "$2a$"} {
 		if strings.Contains(output, secret) || s.log.count(secret) > 0 {

@@ -57,9 +57,13 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
 			r.First, r.Last)
 	}
-	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n"+
+	access := "Authentication will be off: every client may read and write everything."
+	if r.AuthEnabled {
+		access = "Authentication will be on, with the users, passwords and permissions of that time."
+	}
+	if _, err := fmt.Fprintf(stdout, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n%s\n"+
 		"The directory as it is now will be kept in %s.\n",
-		dir, r.Damage.Detail, r.Revision, r.Keys, lost, r.Backup); err != nil {
+		dir, r.Damage.Detail, r.Revision, r.Keys, lost, access, r.Backup); err != nil {
 		return err
 	}
 	if !skipPrompt {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // maxPasswordBytes is the limit of bcrypt, and so of etcd.
@@ -42,7 +43,7 @@ func (p *Passwords) Hash(user, password string) (string, error) {
 func (p *Passwords) Matches(hash, user, password string) bool {
 	s, ok := p.find(user, hash)
 	if s.isHash {
-		return bcrypt.CompareHashAndPassword([]byte(s.text), []byte(password)) == nil
+		return authn.Bcrypt(authn.DefaultBcryptCost).Matches(s.text, user, password)
 	}
 	return ok && s.text == password
 }

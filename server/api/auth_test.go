@@ -1,0 +1,55 @@
+package api
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/internal/coordination"
+)
+
+// enableAuth enables authentication, and returns a context with a token of root.
+func (f *fixture) enableAuth() context.Context {
+	f.apply(kv.AuthRequest{Action: kv.UserAdd, User: "root", NoPassword: true},
+		kv.AuthRequest{Action: kv.UserGrantRole, User: "root", Role: "root"}, kv.AuthRequest{Action: kv.AuthEnable})
+	token := must(f.server.config.Authenticator.Tokens.Issue("root", new(f.node.Status().Auth).Revision()))
+	return metadata.AppendToOutgoingContext(f.ctx, "token", token)
+}
+
+// With all slots taken, a call that waited for one would get no response.
+func TestDeniedCallsTakeNoSlot(t *testing.T) {
+	withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
+		root := f.enableAuth()
+		f.server.budgets.clones = budget(cloneBytes, cloneBytes, 0)
+		must(f.node.Do(server.WithFullAccess(f.ctx), put("k", string(make([]byte, 1<<20)))))
+		p := f.listen(nil)
+		stalled := must(pb.NewMaintenanceClient(p.grpcClient()).Snapshot(root, &pb.SnapshotRequest{}))
+		synctest.Wait()
+		began := time.Now()
+		_, err := pb.NewMaintenanceClient(p.grpcClient()).Hash(f.ctx, &pb.HashRequest{})
+		f.expect("anonymous hash", []any{err, time.Since(began)}, []any{rpctypes.ErrGRPCUserEmpty, time.Duration(0)})
+		f.noError(errorOf(stalled.Recv()))
+	})
+}
+
+// A key that stayed in the queue would block the next waiter until its lease expires.
+func TestWaiterLeavesAfterItsTokenHasExpired(t *testing.T) {
+	withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
+		f.apply(put("m/holder", ""), kv.LeaseGrantRequest{ID: 1, TTL: 3600})
+		ctx, cancel := context.WithTimeout(f.enableAuth(), 2*authn.DefaultTTL)
+		defer cancel()
+		request := &coordination.LockRequest{Name: []byte("m"), Lease: 1}
+		_ = f.server.Conn().Invoke(ctx, "/v3lockpb.Lock/Lock", request, &coordination.LockResponse{}) // it times out
+		synctest.Wait()
+		queue := must(f.node.Do(server.WithFullAccess(f.ctx), kv.RangeRequest{Span: kv.Prefix("m/")}))
+		f.expect("queue and revision", []any{queue, queue.At()}, `[m/holder="" 4]`)
+	})
+}
