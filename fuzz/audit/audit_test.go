@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/internal/storecase"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
@@ -72,5 +74,26 @@ func TestReplayFindsWrongRules(t *testing.T) {
 		if t.Logf("%s: %v", name, err); err == nil {
 			t.Errorf("%s is not noticed", name)
 		}
+	}
+}
+
+// A member's watchers never learn of a write that bypasses its state machine.
+func TestChecksOfMembers(t *testing.T) {
+	c, err := fuzz.Parse("castaway 1\nmembers 1\nat 1s client you@S1 watch x\nat 2s settle 5s\nrun 3s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+	if violated := audit.Check(w); violated != nil {
+		t.Fatalf("before the write: %+v", violated)
+	}
+	if _, err := w.Store(1).Apply(kv.PutRequest{Key: "x"}); err != nil {
+		t.Fatal(err)
+	}
+	if violated := audit.Check(w); violated == nil || !strings.HasPrefix(violated.Reason, "S1: the store is at revision 2") {
+		t.Errorf("the invariants: %+v", violated)
+	}
+	if err := audit.CheckSilence(w); err == nil || !strings.Contains(err.Error(), "S1 does not send its events") {
+		t.Errorf("the watch: %v", err)
 	}
 }

@@ -1,3 +1,6 @@
 package audit
 
-var Replay = replay
+var (
+	Replay       = replay
+	CheckSilence = checkSilence
+)
