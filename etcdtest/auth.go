@@ -7,17 +7,20 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server/api"
 )
 
 // AddUser enables authentication, and adds a user with a role of the same name, which may read and write the keys with
 // the given prefixes. The user "root" may do everything, such as managing other users with clientv3.
 //
-// These requests don't start the random faults, so call AddUser before the first client's request.
+// Its requests don't start the random faults. Each waits for up to two minutes while the cluster is unavailable.
 func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	c.t.Helper()
 	hash, err := c.sim.Member(1).Authenticator().Passwords.Hash(name, password)
@@ -37,9 +40,28 @@ func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 		requests = append(requests, kv.AuthRequest{Action: kv.RoleGrantPermission, Role: name, Permission: p})
 	}
 	for _, r := range append(requests, kv.AuthRequest{Action: kv.AuthEnable}) {
-		err := c.sim.Operate(r)
+		err := retryWhileUnavailable(func() error { return c.sim.Operate(r) })
 		if err != nil && !errors.Is(err, auth.ErrUserExists) && !errors.Is(err, auth.ErrRoleExists) {
 			c.t.Fatalf("etcdtest: AddUser(%q): %v: %v", name, r, err)
+		}
+	}
+}
+
+// maxSetUpDelay is how long the set-up of users and clients waits for the end of a fault.
+const maxSetUpDelay = 2 * time.Minute
+
+// retryWhileUnavailable repeats a step of a test's set-up, whose failure would be blamed on the program under test.
+func retryWhileUnavailable(attempt func() error) error {
+	for began := time.Now(); ; time.Sleep(time.Second) {
+		err := attempt()
+		code := status.Code(err)
+		if fromClient, ok := errors.AsType[rpctypes.EtcdError](err); ok {
+			code = fromClient.Code()
+		} else if code == codes.Unknown {
+			code = api.Code(err)
+		}
+		if code != codes.Unavailable && code != codes.DeadlineExceeded || time.Since(began) > maxSetUpDelay {
+			return err
 		}
 	}
 }

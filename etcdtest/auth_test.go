@@ -50,6 +50,24 @@ func TestAuthIsDeterministic(t *testing.T) {
 	})
 }
 
+// An outage during the set-up of users and clients is not the fault of the program under test.
+func TestSetUpOutlastsAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := etcdtest.New(t, etcdtest.Members(3))
+		during := func(fault, end string) {
+			cluster.Do(fault)
+			time.AfterFunc(30*time.Second, func() { cluster.Do(end) })
+		}
+		cluster.AddUser("anna", "secret", "a/")
+		during("crash S1 S2 S3", "restart")
+		cluster.AddUser("ben", "secret", "b/")
+		during("partition S1 | S2 | S3", "heal")
+		if _, err := cluster.ClientAs("ben", "secret").Put(t.Context(), "b/1", "x"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestUsers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := etcdtest.New(t, etcdtest.TokenTTL(time.Minute))

@@ -33,13 +33,17 @@ func (c *Cluster) Client() *clientv3.Client {
 	return c.ClientAs("", "")
 }
 
-// ClientAs is like Client for a client that logs in; see AddUser. The test fails if the first login does.
+// ClientAs is like Client for a client that logs in; see AddUser. It waits for up to two minutes while the cluster is
+// unavailable. The test fails if the login does.
 func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
 	config.Username, config.Password = user, password
-	client, err := clientv3.New(config)
-	if err != nil {
+	var client *clientv3.Client
+	if err := retryWhileUnavailable(func() (err error) {
+		client, err = clientv3.New(config)
+		return err
+	}); err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}
 	c.mu.Lock()

@@ -8,19 +8,20 @@ import (
 
 // Tally adds up what a program has experienced in the seeds that it has passed. The zero value is empty.
 type Tally struct {
-	// Seeds, Requests and Faults are totals.
-	Seeds, Requests, Faults int
+	// Seeds, Requests, Denied and Faults are totals.
+	Seeds, Requests, Denied, Faults int
 	// SeedsWith counts, for each field of a summary, the seeds in which it was not 0.
 	SeedsWith simserver.Summary
 }
 
 // Add adds a seed with the given summary and number of faults.
 func (t *Tally) Add(s simserver.Summary, numFaults int) {
-	t.Seeds, t.Requests, t.Faults = t.Seeds+1, t.Requests+s.Requests, t.Faults+numFaults
+	t.Seeds, t.Requests, t.Denied, t.Faults = t.Seeds+1, t.Requests+s.Requests, t.Denied+s.Denied, t.Faults+numFaults
 	with := &t.SeedsWith
 	with.Requests += min(1, s.Requests)
 	with.Watches += min(1, s.Watches)
 	with.Leases += min(1, s.Leases)
+	with.Denied += min(1, s.Denied)
 	with.UnknownOutcomes += min(1, s.UnknownOutcomes)
 	with.SessionsLost += min(1, s.SessionsLost)
 	with.WatchesCompacted += min(1, s.WatchesCompacted)
@@ -30,6 +31,9 @@ func (t *Tally) Add(s simserver.Summary, numFaults int) {
 func (t *Tally) String() string {
 	text := fmt.Sprintf("%s passed, with %s and %s.",
 		formatCount(t.Seeds, "seed"), formatCount(t.Requests, "request"), formatCount(t.Faults, "fault"))
+	if t.Denied > 0 {
+		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", t.Denied)
+	}
 	if t.Faults == 0 {
 		return text
 	}

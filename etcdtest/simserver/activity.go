@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -29,12 +30,18 @@ type Summary struct {
 	SessionsLost int `json:"sessions_lost"`
 	// WatchesCompacted counts the watches that were canceled because the revisions that they needed were compacted.
 	WatchesCompacted int `json:"watches_compacted"`
+	// Denied counts the requests that were refused for their token or their permissions.
+	Denied int `json:"denied,omitempty"`
 }
 
 // String formats s on one line.
 func (s Summary) String() string {
-	return fmt.Sprintf("requests: %d, unknown outcomes: %d, sessions lost: %d of %d, watches compacted: %d of %d",
+	text := fmt.Sprintf("requests: %d, unknown outcomes: %d, sessions lost: %d of %d, watches compacted: %d of %d",
 		s.Requests, s.UnknownOutcomes, s.SessionsLost, s.Leases, s.WatchesCompacted, s.Watches)
+	if s.Denied > 0 {
+		text += fmt.Sprint(", denied: ", s.Denied)
+	}
+	return text
 }
 
 // Activity is what the real clients of a cluster are doing, so that faults can be aimed at them. Its order is
@@ -68,6 +75,8 @@ type activity struct {
 	leases        map[kv.LeaseID]heldLease
 	// watches holds the open watches by the name of their simulated client.
 	watches map[string]openWatch
+	// hasChangedUsers is set once anybody has tried to change users or roles.
+	hasChangedUsers bool
 }
 
 type heldLease struct {
@@ -90,6 +99,9 @@ func newActivity() activity {
 func (a *activity) observe(e *trace.Event, client string) {
 	if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok && e.Kind == trace.EntryApplied && e.First {
 		a.endLease(revoke.ID, e.Time)
+	}
+	if r, ok := e.Request.(kv.AuthRequest); ok && !kv.ReadOnly(r) {
+		a.hasChangedUsers = true
 	}
 	if client == "" || client == operator || isHealthCheck(e.Request) {
 		return
@@ -167,6 +179,9 @@ func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	isUnknown := !replica.IsRead(request) && isAmbiguous(err)
 	if isUnknown {
 		c.activity.summary.UnknownOutcomes++
+	}
+	if auth.DenialByText(err.Error()) != nil && !isHealthCheck(request) {
+		c.activity.summary.Denied++
 	}
 	c.narrative.AddError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)
 }

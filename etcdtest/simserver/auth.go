@@ -2,9 +2,12 @@ package simserver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -39,6 +42,19 @@ func (m *Member) awaitLogin(ctx context.Context) error {
 	})
 }
 
+// noteFailedLogin returns the error of a call. It adds a wrong password to the narrative, because the simulation sees
+// only the read with which a login begins.
+func (m *Member) noteFailedLogin(ctx context.Context, err error) error {
+	if errors.Is(err, rpctypes.ErrGRPCAuthFailed) {
+		c := m.cluster
+		client, _ := identifyClient(ctx)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.narrative.AddText(unit.Time(time.Since(c.epoch)), client+": login → "+auth.ErrFailed.Error())
+	}
+	return err
+}
+
 // simulatedCaller returns the caller of an action. The cluster's own requests are anonymous as long as there are no
 // users, so that runs without authentication don't mention it. It needs c.mu.
 func (c *Cluster) simulatedCaller(caller auth.Caller) auth.Caller {
@@ -46,7 +62,7 @@ func (c *Cluster) simulatedCaller(caller auth.Caller) auth.Caller {
 		r := c.world.Replica(m.id)
 		return r != nil && !new(r.Machine().Auth()).IsNew()
 	}
-	if caller.Credential == auth.Internal && !slices.ContainsFunc(c.roster.list, knowsUsers) {
+	if caller.Credential == auth.Internal && !c.activity.hasChangedUsers && !slices.ContainsFunc(c.roster.list, knowsUsers) {
 		return auth.Caller{}
 	}
 	return caller

@@ -28,7 +28,7 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 		return err
 	}
 	if leaderless == nil {
-		return handle(ctx)
+		return m.noteFailedLogin(ctx, handle(ctx))
 	}
 	streamCtx, cancel := context.WithCancel(ctx)
 	defer cancel()

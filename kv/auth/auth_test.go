@@ -246,6 +246,17 @@ func TestDeletedUserHasNoTokens(t *testing.T) {
 	}
 }
 
+// A restore or a repair can take the state back to before a token was issued.
+func TestTokenFromTheFuture(t *testing.T) {
+	s := enabled(t)
+	for ahead, want := range []error{nil, auth.ErrOldRevision} {
+		c := auth.Caller{Credential: auth.JWT, User: "root", Revision: s.Revision() + uint64(ahead)}
+		if err := s.RequireRoot(c); !errors.Is(err, want) {
+			t.Errorf("%d revisions ahead: got %v, want %v", ahead, err, want)
+		}
+	}
+}
+
 // A span or a lease is permitted exactly if each of its keys is, and a restored state decides alike.
 func TestPermissionsAgainstEachKey(t *testing.T) {
 	bounds := []string{"\x00", "a", "a\x00", "a\x00\x00", "b", "c", "d"}

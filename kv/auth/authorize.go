@@ -72,7 +72,9 @@ func (s *State) identify(c Caller) (authorizer, error) {
 		return a, ErrUserEmpty
 	case c.Credential == Invalid, c.Credential == Token && (a.user == nil || isRevoked):
 		return a, ErrInvalidToken
-	case c.Credential == JWT && isRevoked: // etcd would still let the token manage the cluster, until it expires
+	// etcd would still let such a token manage the cluster. One from the future, such as from before a restore, would
+	// outlive every change of its password.
+	case c.Credential == JWT && (isRevoked || c.Revision > s.Revision()):
 		return a, ErrOldRevision
 	}
 	return a, nil

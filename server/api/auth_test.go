@@ -8,7 +8,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
@@ -16,11 +18,14 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
 
-// enableAuth enables authentication, and returns a context with a token of root.
+// enableAuth enables authentication, and returns a context with a token of the user admin, who has the role root.
 func (f *fixture) enableAuth() context.Context {
-	f.apply(kv.AuthRequest{Action: kv.UserAdd, User: "root", NoPassword: true},
-		kv.AuthRequest{Action: kv.UserGrantRole, User: "root", Role: "root"}, kv.AuthRequest{Action: kv.AuthEnable})
-	token := must(f.server.config.Authenticator.Tokens.Issue("root", new(f.node.Status().Auth).Revision()))
+	for _, user := range []string{"root", "admin"} {
+		f.apply(kv.AuthRequest{Action: kv.UserAdd, User: user, NoPassword: true},
+			kv.AuthRequest{Action: kv.UserGrantRole, User: user, Role: "root"})
+	}
+	f.apply(kv.AuthRequest{Action: kv.AuthEnable})
+	token := must(f.server.config.Authenticator.Tokens.Issue("admin", new(f.node.Status().Auth).Revision()))
 	return metadata.AppendToOutgoingContext(f.ctx, "token", token)
 }
 
@@ -40,16 +45,34 @@ func TestDeniedCallsTakeNoSlot(t *testing.T) {
 	})
 }
 
-// A key that stayed in the queue would block the next waiter until its lease expires.
-func TestWaiterLeavesAfterItsTokenHasExpired(t *testing.T) {
-	withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
-		f.apply(put("m/holder", ""), kv.LeaseGrantRequest{ID: 1, TTL: 3600})
-		ctx, cancel := context.WithTimeout(f.enableAuth(), 2*authn.DefaultTTL)
-		defer cancel()
-		request := &coordination.LockRequest{Name: []byte("m"), Lease: 1}
-		_ = f.server.Conn().Invoke(ctx, "/v3lockpb.Lock/Lock", request, &coordination.LockResponse{}) // it times out
-		synctest.Wait()
-		queue := must(f.node.Do(server.WithFullAccess(f.ctx), kv.RangeRequest{Span: kv.Prefix("m/")}))
-		f.expect("queue and revision", []any{queue, queue.At()}, `[m/holder="" 4]`)
+// A key that stayed in the queue would block the next waiter until its lease expires. But a user who has lost the
+// permission must not delete it: another client with the same lease may be about to get the lock.
+func TestWaiterLeavesIfItsUserMay(t *testing.T) {
+	for isDeleted, want := range map[bool]string{false: `[m/holder="" 4]`, true: `[m/1="" m/holder="" 3]`} {
+		withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
+			f.apply(put("m/holder", ""), kv.LeaseGrantRequest{ID: 1, TTL: 3600})
+			ctx, cancel := context.WithTimeout(f.enableAuth(), 2*authn.DefaultTTL) // the token expires first
+			defer cancel()
+			go func() {
+				request := &coordination.LockRequest{Name: []byte("m"), Lease: 1}
+				_ = f.server.Conn().Invoke(ctx, "/v3lockpb.Lock/Lock", request, &coordination.LockResponse{})
+			}()
+			if synctest.Wait(); isDeleted {
+				must(f.node.Do(server.WithFullAccess(f.ctx), kv.AuthRequest{Action: kv.UserDelete, User: "admin"}))
+			}
+			<-ctx.Done()
+			synctest.Wait()
+			queue := must(f.node.Do(server.WithFullAccess(f.ctx), kv.RangeRequest{Span: kv.Prefix("m/")}))
+			f.expect("queue and revision", []any{queue, queue.At()}, want)
+		})
+	}
+}
+
+// etcd's API could not list such a user or role.
+func TestNamesAreUTF8(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		f.expect("user", status.Code(errorOf(f.UserAdd(f.ctx, &pb.AuthUserAddRequest{Name: "\xff"}))), codes.Internal)
+		f.expect("role", status.Code(errorOf(f.RoleAdd(f.ctx, &pb.AuthRoleAddRequest{Name: "\xff"}))), codes.Internal)
+		f.noError(errorOf(f.RoleAdd(f.ctx, &pb.AuthRoleAddRequest{Name: "rôle"})))
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"math"
+	"unicode/utf8"
 
 	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/internal/shape"
 )
 
 // Service implements etcd's Auth service. The backend authorizes each request.
@@ -58,6 +60,10 @@ func Code(err error) codes.Code {
 
 // do executes a request, and returns its result with the header for the response.
 func (s *Service) do(ctx context.Context, r kv.AuthRequest) (kv.AuthResponse, *pb.ResponseHeader, error) {
+	// etcd 3.7 checks that when it decodes a request. Its clients could not decode a list with such a name.
+	if !utf8.ValidString(r.User) || !utf8.ValidString(r.Role) {
+		return kv.AuthResponse{}, nil, shape.Malformed(errors.New("string field contains invalid UTF-8"))
+	}
 	response, err := s.Backend.Do(ctx, r)
 	result, _ := response.(kv.AuthResponse)
 	return result, s.Header(), err

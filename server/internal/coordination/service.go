@@ -90,7 +90,7 @@ func (s *Service) Campaign(
 		return nil, err
 	}
 	if stored != value { // the caller was already a candidate
-		if _, err := s.updateValue(ctx, w, value); err != nil {
+		if _, err := s.updateValue(ctx, w.Waiter, value); err != nil {
 			s.leave(ctx, w)
 			return nil, err
 		}

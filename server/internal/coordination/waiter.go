@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/queue"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
@@ -30,15 +31,22 @@ func (s *Service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error
 	return resp.(kv.LeaseGrantResponse).ID, nil
 }
 
+// waiter is a client's place in a queue.
+type waiter struct {
+	queue.Waiter
+	// caller is the client as it was identified when it joined.
+	caller auth.Caller
+}
+
 // enqueue joins the queue of a lock or election, by creating the key name/leaseID unless it exists. If leaseID is 0,
 // it grants a new lease. stored is the value that the key has afterwards.
 func (s *Service) enqueue(
 	ctx context.Context, name, value string, leaseID kv.LeaseID,
-) (w queue.Waiter, stored string, err error) {
+) (w waiter, stored string, err error) {
 	if leaseID, err = s.session(ctx, leaseID); err != nil {
 		return w, "", err
 	}
-	w = queue.NewWaiter(name, leaseID)
+	w = waiter{queue.NewWaiter(name, leaseID), server.Caller(ctx)}
 	resp, err := s.scan(ctx, w.Join(value))
 	if err != nil {
 		return w, "", err
@@ -63,7 +71,7 @@ const maxFreeNameBytes = 4 << 10
 
 // awaitTurn blocks until the keys of all clients ahead of w have been deleted. It first clears the request, which can
 // have a large value or unknown fields. On failure, w leaves the queue.
-func (s *Service) awaitTurn(ctx context.Context, w queue.Waiter, request proto.Message) error {
+func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message) error {
 	proto.Reset(request)
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok && len(w.Queue) <= maxFreeNameBytes {
 		release()
@@ -71,7 +79,7 @@ func (s *Service) awaitTurn(ctx context.Context, w queue.Waiter, request proto.M
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.stopping, cancel)()
-	err := s.awaitPredecessors(waiting, w)
+	err := s.awaitPredecessors(waiting, w.Waiter)
 	if err == nil {
 		return nil
 	}
@@ -81,10 +89,10 @@ func (s *Service) awaitTurn(ctx context.Context, w queue.Waiter, request proto.M
 	return err
 }
 
-// leave deletes w's key, even if ctx has ended or its token has expired during the wait. If that fails, the key still
-// expires with its lease.
-func (s *Service) leave(ctx context.Context, w queue.Waiter) {
-	_, _ = s.backend.Do(server.WithFullAccess(context.WithoutCancel(ctx)), w.Leave())
+// leave deletes w's key, even if ctx has ended or its token has expired during the wait. The user must still have the
+// permission, because another client may share the key. If that fails, the key still expires with its lease.
+func (s *Service) leave(ctx context.Context, w waiter) {
+	_, _ = s.backend.Do(server.WithCaller(context.WithoutCancel(ctx), func() auth.Caller { return w.caller }), w.Leave())
 }
 
 func (s *Service) awaitPredecessors(ctx context.Context, w queue.Waiter) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/server/authn"
 )
 
-// maxPasswordBytes is the limit of bcrypt, and so of etcd.
+// maxPasswordBytes is the limit of bcrypt, and so of etcd. A login ignores further bytes.
 const maxPasswordBytes = 72
 
 // Passwords implements authn.Passwords with labels. Each user's labels count from 1, so that they don't depend on the
@@ -45,7 +45,7 @@ func (p *Passwords) Matches(hash, user, password string) bool {
 	if s.isHash {
 		return authn.Bcrypt(authn.DefaultBcryptCost).Matches(s.text, user, password)
 	}
-	return ok && s.text == password
+	return ok && s.text == password[:min(len(password), maxPasswordBytes)]
 }
 
 // Conceal returns r with a label in place of a hash that the client has supplied. Other requests are unchanged.
