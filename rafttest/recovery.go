@@ -298,7 +298,7 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		} else if own, _ := c.oldestStuckCall(pending.to); own != nil {
 			check.BlockedByRPC.Explain(f)
 		}
-	case c.recovery.deposed != nil && c.lastRequest < (c.recovery.start+c.now())/2:
+	case (c.recovery.deposed != nil || c.checker.Leader() < 0) && c.lastRequest < (c.recovery.start+c.now())/2:
 		f.Notes = append(f.Notes, check.NoElection)
 		fallthrough
 	default:

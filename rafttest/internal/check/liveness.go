@@ -84,7 +84,8 @@ func (c *Checker) explainStuckFollower(f *trace.Finding, m *memberModel, since t
 	case first.at == 0 && m.lastApply.at < since && learned > c.logIndex(m.nextApply)+maxNoOps:
 		NotApplied.Explain(f, m.lastAppend.step("learns that entries up to %d are committed, but does not apply them",
 			learned))
-	case leader.lastApply.at < since && c.maxCommittable(leader) > last.Commit+maxNoOps:
+	case leader.lastApply.at < since && // its heartbeats may omit the commit index
+		c.maxCommittable(leader) > max(last.Commit, c.logIndex(leader.nextApply)-1)+maxNoOps:
 		NotCommitted.Explain(f, m.lastAppend.step("is told that only entries up to %d are committed; "+
 			"a majority has those up to %d", last.Commit, c.maxCommittable(leader)))
 	default:

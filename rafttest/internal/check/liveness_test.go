@@ -35,6 +35,16 @@ func TestExplainNoProgress(t *testing.T) {
 		},
 		"nothing is applied":   {NotApplied, replicated, func(s script, _ int) { s.send(0, 1, log, 8, 8, 1) }},
 		"nothing is committed": {NotCommitted, replicated, func(s script, _ int) { s.send(0, 1, log, 8, 0, 1) }},
+		"heartbeats omit what the leader has committed": {
+			nil,
+			func(s script) {
+				replicated(s)
+				for index := range 8 {
+					s.apply(log, index+1, 0)
+				}
+			},
+			func(s script, _ int) { s.send(0, 1, log, 8, 0, 1) },
+		},
 		"a former leader is not told what it could have committed": {
 			NotCommitted,
 			func(s script) {

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// NoElection is the note of a finding in which the leader was stopped, and nobody has tried to replace it.
-const NoElection = "The leader is down, and no member starts an election."
+// NoElection is the note of a finding in which the cluster has no leader, and nobody tries to become one.
+const NoElection = "There is no leader, and no member starts an election."
 
 // ExplainByFaults names the mistake of a run that has none yet, from the faults without which it does not fail. The run
 // must have been shrunk, so that it needs each fault in needed.
@@ -28,6 +28,7 @@ func ExplainByFaults(run *trace.Run, needed []faults.Fault) {
 	case f.Property == "ApplyOrder" && needs(faults.SlowApply):
 		ConcurrentApply.Explain(f)
 	case slices.Contains(f.Notes, NoElection) && needs(faults.ReplayStale):
+		f.Summary = strings.Replace(f.Summary, "faults ended", "faults ended, except for old requests", 1)
 		TimerAlwaysReset.Explain(f)
 	case needs(faults.Snapshots):
 		f.Notes = append(f.Notes, "Without snapshots, this run does not fail in this way.")
