@@ -3,6 +3,8 @@ package linearize
 import (
 	"fmt"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/english"
 )
 
 // Explanation is a Verdict prepared for display, as text or as JSON.
@@ -67,7 +69,7 @@ func NewExplanation(v Verdict, c Contradiction, describeOp func(i int) CoreOpera
 // String returns the explanation as a few lines of text, without a newline at the end.
 func (e Explanation) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s (%d operations", e.Result, e.Operations)
+	fmt.Fprintf(&b, "%s (%s", e.Result, english.Count(e.Operations, "operation"))
 	if e.Refused > 0 {
 		fmt.Fprintf(&b, ", %d refused ones skipped", e.Refused)
 	}

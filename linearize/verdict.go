@@ -3,6 +3,7 @@ package linearize
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -118,9 +119,9 @@ type Verdict struct {
 // String returns the verdict on one line.
 func (v Verdict) String() string {
 	if v.Result == Linearizable {
-		return fmt.Sprintf("%v (%d operations)", v.Result, v.Operations)
+		return fmt.Sprintf("%v (%s)", v.Result, english.Count(v.Operations, "operation"))
 	}
-	return fmt.Sprintf("%v (%d operations): %s", v.Result, v.Operations, v.Reason)
+	return fmt.Sprintf("%v (%s): %s", v.Result, english.Count(v.Operations, "operation"), v.Reason)
 }
 
 // Count updates the counters Operations, Completed and Refused for one operation with outcome o.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/english"
 )
 
 // Tally adds up what a program has experienced in the seeds that it has passed. The zero value is empty.
@@ -30,7 +31,7 @@ func (t *Tally) Add(s simserver.Summary, numFaults int) {
 // String returns a sentence with the totals and, if there were faults, a line for each of their consequences.
 func (t *Tally) String() string {
 	text := fmt.Sprintf("%s passed, with %s and %s.",
-		formatCount(t.Seeds, "seed"), formatCount(t.Requests, "request"), formatCount(t.Faults, "fault"))
+		english.Count(t.Seeds, "seed"), english.Count(t.Requests, "request"), english.Count(t.Faults, "fault"))
 	if t.Denied > 0 {
 		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", t.Denied)
 	}
@@ -47,11 +48,4 @@ func (t *Tally) String() string {
 			with.WatchesCompacted, with.Watches)
 	}
 	return text
-}
-
-func formatCount(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
 }

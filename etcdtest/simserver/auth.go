@@ -62,7 +62,8 @@ func (c *Cluster) simulatedCaller(caller auth.Caller) auth.Caller {
 		r := c.world.Replica(m.id)
 		return r != nil && !new(r.Machine().Auth()).IsNew()
 	}
-	if caller.Credential == auth.Internal && !c.activity.hasChangedUsers && !slices.ContainsFunc(c.roster.list, knowsUsers) {
+	if caller.Credential == auth.Internal && !c.activity.hasChangedUsers &&
+		!slices.ContainsFunc(c.roster.list, knowsUsers) {
 		return auth.Caller{}
 	}
 	return caller

@@ -1,7 +1,10 @@
 // Package english has helpers for generated sentences.
 package english
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // List returns "a", "a and b" or "a, b and c".
 func List(items []string) string {
@@ -17,4 +20,12 @@ func Capitalize(text string) string {
 		return text
 	}
 	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+// Count returns n and a regular noun, such as "1 seed" or "2 seeds".
+func Count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
@@ -150,7 +151,7 @@ func (v Verdict) Reason() string {
 
 // String returns the verdict in one line.
 func (v Verdict) String() string {
-	text := fmt.Sprintf("%v (%d operations)", v.Result, v.Operations())
+	text := fmt.Sprintf("%v (%s)", v.Result, english.Count(v.Operations(), "operation"))
 	if reason := v.Reason(); reason != "" {
 		text += ": " + reason
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -38,7 +39,7 @@ func (r *Result) String() string {
 }
 
 func (r *Result) formatVerdict() string {
-	words := fmt.Sprintf("%s (%d operations)", r.VerdictName(), r.Verdict.Operations)
+	words := fmt.Sprintf("%s (%s)", r.VerdictName(), english.Count(r.Verdict.Operations, "operation"))
 	if reason := r.Reason(); reason != "" {
 		words += ": " + reason
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -173,6 +174,12 @@ func TestGrade(t *testing.T) {
 	carol.Seconds = rows["carol"].Seconds
 	if carol != rows["carol"] {
 		t.Errorf("the same submission has another result:\n%+v\n%+v", rows["carol"], carol)
+	}
+
+	// A pass with fewer runs must not count for more.
+	err = run(t.Context(), append([]string{"-out", out, "-runs", "9999"}, submissions...), io.Discard)
+	if err == nil || !strings.Contains(err.Error(), "are for -part snapshots -runs ") {
+		t.Errorf("with other flags: %v", err)
 	}
 }
 

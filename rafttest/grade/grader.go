@@ -29,13 +29,19 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return nil, err
 	}
-	if o.test != "" {
-		if _, err := os.Stat(o.test); err != nil {
-			return nil, fmt.Errorf("-test: %w", err)
-		}
+	if _, err := os.Stat(o.test); err != nil && o.test != "" {
+		return nil, fmt.Errorf("-test: %w", err)
 	}
 	t, err := openTable(filepath.Join(o.out, "results.csv"))
-	return &grader{options: o, stdout: stdout, table: t, started: time.Now()}, err
+	if err != nil {
+		return nil, err
+	}
+	name, flags := filepath.Join(o.out, "flags.txt"), fmt.Appendf(nil, "-part %v -runs %d", &o.part, o.runs)
+	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {
+		t.close()
+		return nil, fmt.Errorf("the results in %s are for %s: repeat these flags, or choose another -out", o.out, old)
+	}
+	return &grader{options: o, stdout: stdout, table: t, started: time.Now()}, os.WriteFile(name, flags, 0o644)
 }
 
 // gradeAll tests, in parallel, the submissions that have no row in results.csv yet.

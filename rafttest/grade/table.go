@@ -53,14 +53,10 @@ func (r *row) fields() []string {
 // groupName returns the heading under which index.html groups this row: usually the likely mistake, or "" if the
 // submission has not failed.
 func (r *row) groupName() string {
-	switch {
-	case r.Result != resultFailed:
+	if r.Result != resultFailed {
 		return ""
-	case r.Mistake != "":
-		return r.Mistake
-	default:
-		return r.Property + " is violated"
 	}
+	return cmp.Or(r.Mistake, r.Property+" is violated")
 }
 
 // formatResult summarizes a submission's result for the line that is printed when it has been graded.
@@ -74,8 +70,7 @@ func parseRow(fields []string) (r row, err error) {
 		*f = fields[i]
 	}
 	r.Page, r.Remark = fields[9], fields[10]
-	r.Runs, err = strconv.Atoi(fields[7])
-	if err != nil {
+	if r.Runs, err = strconv.Atoi(fields[7]); err != nil {
 		return r, err
 	}
 	r.Seconds, err = strconv.ParseFloat(fields[8], 64)
@@ -110,8 +105,7 @@ func openTable(name string) (*table, error) {
 		}
 		t.rows = append(t.rows, r)
 	}
-	t.file, err = os.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o644)
-	if err != nil {
+	if t.file, err = os.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o644); err != nil {
 		return nil, err
 	}
 	if err := t.file.Truncate(int64(len(text))); err != nil {

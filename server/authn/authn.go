@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"golang.org/x/crypto/bcrypt"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
@@ -61,24 +62,29 @@ type Config struct {
 	BcryptCost int
 }
 
-// New returns an authenticator with the given settings. It reads the key files of JWTs. Errors name etcd's flag.
-func New(c Config) (*Authenticator, error) {
-	passwords, err := newBcrypt(c.BcryptCost)
-	if err != nil {
-		return nil, fmt.Errorf("--bcrypt-cost: %w", err)
-	}
-	a := &Authenticator{Passwords: passwords}
-	switch kind, options, _ := strings.Cut(c.Token, ","); {
+// Validate checks c, except for the options of JWTs, which name files. Errors name etcd's flag.
+func (c Config) Validate() error {
+	switch kind, _, _ := strings.Cut(c.Token, ","); {
+	case c.BcryptCost != 0 && (c.BcryptCost < bcrypt.MinCost || c.BcryptCost > bcrypt.MaxCost):
+		return fmt.Errorf("--bcrypt-cost: expected a number from %d to %d, found %d",
+			bcrypt.MinCost, bcrypt.MaxCost, c.BcryptCost)
 	case c.TTL < 0:
-		return nil, errors.New("--auth-token-ttl must not be negative")
-	case c.Token == "" || c.Token == "simple":
-		a.Tokens = NewSimpleTokens(cmp.Or(c.TTL, DefaultTTL))
-	case kind == "jwt":
-		a.Tokens, err = newSignedTokens(options)
-	default:
-		err = errors.New("expected simple, or jwt with options")
+		return errors.New("--auth-token-ttl must not be negative")
+	case c.Token != "" && c.Token != "simple" && kind != "jwt":
+		return errors.New("--auth-token: expected simple, or jwt with options")
 	}
-	if err != nil {
+	return nil
+}
+
+// New returns an authenticator with the given settings. It reads the key files of JWTs. Errors name etcd's flag.
+func New(c Config) (_ *Authenticator, err error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	a := &Authenticator{Passwords: Bcrypt(cmp.Or(c.BcryptCost, DefaultBcryptCost))}
+	if kind, options, _ := strings.Cut(c.Token, ","); kind != "jwt" {
+		a.Tokens = NewSimpleTokens(cmp.Or(c.TTL, DefaultTTL))
+	} else if a.Tokens, err = newSignedTokens(options); err != nil {
 		return nil, fmt.Errorf("--auth-token: %w", err)
 	}
 	return a, nil

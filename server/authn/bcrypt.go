@@ -1,9 +1,6 @@
 package authn
 
 import (
-	"cmp"
-	"fmt"
-
 	"golang.org/x/crypto/bcrypt"
 )
 
@@ -13,13 +10,6 @@ const DefaultBcryptCost = bcrypt.DefaultCost
 // Bcrypt implements Passwords with bcrypt, as etcd does, so that hashes can move between the two. Its value is the cost
 // of new hashes.
 type Bcrypt int
-
-func newBcrypt(cost int) (Passwords, error) {
-	if cost = cmp.Or(cost, DefaultBcryptCost); cost < bcrypt.MinCost || cost > bcrypt.MaxCost {
-		return nil, fmt.Errorf("expected a number from %d to %d, found %d", bcrypt.MinCost, bcrypt.MaxCost, cost)
-	}
-	return Bcrypt(cost), nil
-}
 
 // Hash implements Passwords. It fails if the password has more than 72 bytes.
 func (c Bcrypt) Hash(_, password string) (string, error) {

@@ -107,7 +107,7 @@ func (c *Config) Validate() error {
 	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
 		return errors.New("--auto-compaction-retention must be at least 1ms")
 	}
-	return c.TLS.validate(clients, metrics)
+	return cmp.Or(c.Auth.Validate(), c.TLS.validate(clients, metrics))
 }
 
 // requestTimeout returns how long a request may wait for the node, by etcd's formula.

@@ -92,7 +92,8 @@ func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message
 // leave deletes w's key, even if ctx has ended or its token has expired during the wait. The user must still have the
 // permission, because another client may share the key. If that fails, the key still expires with its lease.
 func (s *Service) leave(ctx context.Context, w waiter) {
-	_, _ = s.backend.Do(server.WithCaller(context.WithoutCancel(ctx), func() auth.Caller { return w.caller }), w.Leave())
+	ctx = server.WithCaller(context.WithoutCancel(ctx), func() auth.Caller { return w.caller })
+	_, _ = s.backend.Do(ctx, w.Leave())
 }
 
 func (s *Service) awaitPredecessors(ctx context.Context, w queue.Waiter) error {

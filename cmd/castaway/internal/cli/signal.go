@@ -19,6 +19,10 @@ const statusSignal = 128
 // because a write to a full pipe may block forever.
 const exitGracePeriod = 50 * time.Millisecond
 
+// duplicatePeriod is how long further signals count as copies of the first. The program timeout, for example, sends
+// one to its child and another to its process group.
+const duplicatePeriod = 100 * time.Millisecond
+
 // exitMu keeps the signal handler from exiting in the middle of a write. Writers hold the read lock. The handler takes
 // the write lock and never releases it.
 var exitMu sync.RWMutex
@@ -42,7 +46,9 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 		s := <-signals
 		if gracefulShutdown.Load() {
 			cancel(errors.Join(context.Canceled, ExitStatus(statusSignal+s.(syscall.Signal))))
-			s = <-signals
+			for began := time.Now(); time.Since(began) < duplicatePeriod; {
+				s = <-signals
+			}
 		}
 		status := statusSignal + int(s.(syscall.Signal))
 		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })

@@ -71,14 +71,6 @@ func (p *printer) showStatus(status func() string) (stop func()) {
 	}
 }
 
-// count returns a number and a noun, such as "1 fault" or "2 faults".
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
 // formatProgress returns the line for a run that has just finished, as the given number in the suite.

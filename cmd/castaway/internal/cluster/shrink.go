@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/minimize"
 )
 
@@ -111,7 +112,7 @@ func (s *shrinking) keep(r *result) {
 // conclusion says what the reruns have shown about the faults of s.smallest.
 func (s *shrinking) conclusion() string {
 	n, total := len(s.smallest.faults), len(s.original.faults)
-	evidence := fmt.Sprintf("it failed in %d of %s", s.repeats, count(s.reruns, "rerun"))
+	evidence := fmt.Sprintf("it failed in %d of %s", s.repeats, english.Count(s.reruns, "rerun"))
 	var text string
 	switch {
 	case n == 0:

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -85,7 +86,7 @@ func (s *suite) shrink(ctx context.Context, r *result) (err error) {
 		}
 	}
 	s.printer.printf("\nShrinking the %s of seed %d, for at most %v:\n",
-		count(len(r.faults), "fault"), r.seed, s.shrinkFor)
+		english.Count(len(r.faults), "fault"), r.seed, s.shrinkFor)
 	s.shrunk, err = shrink(ctx, r, s.shrinkFor, s.jobs, s.rerun)
 	return err
 }
@@ -205,8 +206,8 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 		out = io.MultiWriter(kept, s.printer)
 	} else {
 		defer s.printer.showStatus(func() string {
-			return fmt.Sprintf("%s: %s, %s", label, count(session.cluster.Summary().Requests, "request"),
-				count(len(session.injector.injected()), "fault"))
+			return fmt.Sprintf("%s: %s, %s", label, english.Count(session.cluster.Summary().Requests, "request"),
+				english.Count(len(session.injector.injected()), "fault"))
 		})()
 	}
 	session.awaitLeader(ctx)

@@ -73,6 +73,13 @@ func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases t
 // resume restores each shard in list from its saved state. A shard without saved state starts from the directory's
 // shared corpus.
 func (d *campaignDir) resume(list []*campaign.Campaign) error {
+	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
+	for _, name := range files {
+		s, err := readState(name) // a shard that is in use reports the error when it is loaded
+		if c := list[0]; err == nil && (s.Profile != c.Profile.Name || s.Bug != c.Bug || s.Seed != c.Seed) {
+			return otherCampaignError(name, s)
+		}
+	}
 	for _, c := range list {
 		saved, err := d.loadState(c)
 		if err != nil {
@@ -103,10 +110,15 @@ func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	case err != nil:
 		return nil, cli.Failure(err)
 	case !saved.Matches(c):
-		return nil, fmt.Errorf("%s: it belongs to another campaign (profile %s, bug %q, seed %d): use another --out",
-			name, saved.Profile, saved.Bug, saved.Seed)
+		return nil, otherCampaignError(name, saved)
 	}
 	return saved, nil
+}
+
+// otherCampaignError returns the error for a state file that another campaign has saved.
+func otherCampaignError(fileName string, saved *campaign.State) error {
+	return fmt.Errorf("%s: it belongs to another campaign (profile %s, bug %q, seed %d): use another --out",
+		fileName, saved.Profile, saved.Bug, saved.Seed)
 }
 
 // restore loads savedState, and the corpus files that it refers to, into the fuzzing shard c.
