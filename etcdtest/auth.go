@@ -47,10 +47,10 @@ func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	}
 }
 
-// maxSetUpDelay is how long the set-up of users and clients waits for the end of a fault.
-const maxSetUpDelay = 2 * time.Minute
+// setupTimeout is how long the setup of users and clients waits for the end of a fault.
+const setupTimeout = 2 * time.Minute
 
-// retryWhileUnavailable repeats a step of a test's set-up, whose failure would be blamed on the program under test.
+// retryWhileUnavailable repeats a step of a test's setup, whose failure would be blamed on the program under test.
 func retryWhileUnavailable(attempt func() error) error {
 	for began := time.Now(); ; time.Sleep(time.Second) {
 		err := attempt()
@@ -60,7 +60,7 @@ func retryWhileUnavailable(attempt func() error) error {
 		} else if code == codes.Unknown {
 			code = api.Code(err)
 		}
-		if code != codes.Unavailable && code != codes.DeadlineExceeded || time.Since(began) > maxSetUpDelay {
+		if code != codes.Unavailable && code != codes.DeadlineExceeded || time.Since(began) >= setupTimeout {
 			return err
 		}
 	}

@@ -50,8 +50,8 @@ func TestAuthIsDeterministic(t *testing.T) {
 	})
 }
 
-// An outage during the set-up of users and clients is not the fault of the program under test.
-func TestSetUpOutlastsAnOutage(t *testing.T) {
+// An outage during the setup of users and clients is not the fault of the program under test.
+func TestSetupOutlastsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := etcdtest.New(t, etcdtest.Members(3))
 		during := func(fault, end string) {

@@ -34,11 +34,13 @@ func (c *Cluster) Client() *clientv3.Client {
 }
 
 // ClientAs is like Client for a client that logs in; see AddUser. It waits for up to two minutes while the cluster is
-// unavailable. The test fails if the login does.
+// unavailable, and each attempt takes the next name of a client. The test fails if the login does.
 func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
-	config.Username, config.Password = user, password
+	if user != "" {
+		config.Username, config.Password, config.DialTimeout = user, password, setupTimeout
+	}
 	var client *clientv3.Client
 	if err := retryWhileUnavailable(func() (err error) {
 		client, err = clientv3.New(config)

@@ -3,6 +3,7 @@ package simserver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ type Summary struct {
 	SessionsLost int `json:"sessions_lost"`
 	// WatchesCompacted counts the watches that were canceled because the revisions that they needed were compacted.
 	WatchesCompacted int `json:"watches_compacted"`
-	// Denied counts the requests that were refused for their token or their permissions.
+	// Denied counts the requests that the store refused for their token or their permissions. Watches don't count.
 	Denied int `json:"denied,omitempty"`
 }
 
@@ -180,7 +181,7 @@ func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	if isUnknown {
 		c.activity.summary.UnknownOutcomes++
 	}
-	if auth.DenialByText(err.Error()) != nil && !isHealthCheck(request) {
+	if auth.DenialByText(err.Error()) != nil && !errors.Is(err, auth.ErrUserNotFound) && !isHealthCheck(request) {
 		c.activity.summary.Denied++
 	}
 	c.narrative.AddError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)

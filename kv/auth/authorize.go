@@ -72,8 +72,7 @@ func (s *State) identify(c Caller) (authorizer, error) {
 		return a, ErrUserEmpty
 	case c.Credential == Invalid, c.Credential == Token && (a.user == nil || isRevoked):
 		return a, ErrInvalidToken
-	// etcd would still let such a token manage the cluster. One from the future, such as from before a restore, would
-	// outlive every change of its password.
+	// etcd would still let such a token manage the cluster. One is from the future if a restore has gone back in time.
 	case c.Credential == JWT && (isRevoked || c.Revision > s.Revision()):
 		return a, ErrOldRevision
 	}

@@ -9,7 +9,7 @@ var (
 	// ErrInvalidToken is returned if a token is unknown or has expired, or if it was issued before its user's password
 	// changed or authentication was last disabled.
 	ErrInvalidToken = errors.New("etcdserver: invalid auth token")
-	// ErrOldRevision is returned if users or roles have changed since a JWT was issued.
+	// ErrOldRevision is returned if users or roles have changed since a JWT was issued, or if its revision is ahead.
 	ErrOldRevision = errors.New("etcdserver: revision of auth store is old")
 	// ErrPermissionDenied is returned if no role of the caller allows the request.
 	ErrPermissionDenied = errors.New("etcdserver: permission denied")

@@ -48,8 +48,19 @@ func TestDeniedCallsTakeNoSlot(t *testing.T) {
 // A key that stayed in the queue would block the next waiter until its lease expires. But a user who has lost the
 // permission must not delete it: another client with the same lease may be about to get the lock.
 func TestWaiterLeavesIfItsUserMay(t *testing.T) {
-	for isDeleted, want := range map[bool]string{false: `[m/holder="" 4]`, true: `[m/1="" m/holder="" 3]`} {
-		withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
+	const leaves, stays = `[m/holder="" 4]`, `[m/1="" m/holder="" 3]`
+	const jwt = "jwt,sign-method=HS256,priv-key=auth.go" // any file serves as the secret
+	for _, c := range []struct {
+		token  string
+		change kv.AuthRequest
+		want   string
+	}{
+		{"simple", kv.AuthRequest{Action: kv.RoleAdd, Role: "other"}, leaves},
+		{jwt, kv.AuthRequest{Action: kv.RoleAdd, Role: "other"}, leaves},
+		{"simple", kv.AuthRequest{Action: kv.UserDelete, User: "admin"}, stays},
+		{jwt, kv.AuthRequest{Action: kv.UserRevokeRole, User: "admin", Role: "root"}, stays},
+	} {
+		withServer(t, Config{Authenticator: must(authn.New(authn.Config{Token: c.token}))}, func(f *fixture) {
 			f.apply(put("m/holder", ""), kv.LeaseGrantRequest{ID: 1, TTL: 3600})
 			ctx, cancel := context.WithTimeout(f.enableAuth(), 2*authn.DefaultTTL) // the token expires first
 			defer cancel()
@@ -57,13 +68,12 @@ func TestWaiterLeavesIfItsUserMay(t *testing.T) {
 				request := &coordination.LockRequest{Name: []byte("m"), Lease: 1}
 				_ = f.server.Conn().Invoke(ctx, "/v3lockpb.Lock/Lock", request, &coordination.LockResponse{})
 			}()
-			if synctest.Wait(); isDeleted {
-				must(f.node.Do(server.WithFullAccess(f.ctx), kv.AuthRequest{Action: kv.UserDelete, User: "admin"}))
-			}
+			synctest.Wait()
+			must(f.node.Do(server.WithFullAccess(f.ctx), c.change))
 			<-ctx.Done()
 			synctest.Wait()
 			queue := must(f.node.Do(server.WithFullAccess(f.ctx), kv.RangeRequest{Span: kv.Prefix("m/")}))
-			f.expect("queue and revision", []any{queue, queue.At()}, want)
+			f.expect("queue and revision", []any{queue, queue.At()}, c.want)
 		})
 	}
 }

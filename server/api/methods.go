@@ -48,15 +48,15 @@ const (
 	clones
 	// usesPassword: the method hashes a password.
 	usesPassword
-	// clientOfStore: etcd implements the method with a client of the store, whose errors lose their status codes.
-	clientOfStore
+	// uncodedErrors: etcd implements the method with a client of the store, whose errors lose their status codes.
+	uncodedErrors
 )
 
 func (m *method) is(t trait) bool { return m.traits&t != 0 }
 
 // wireError converts an error of the method's handler to a gRPC status error. It returns nil for nil.
 func (m *method) wireError(err error) error {
-	if _, isStatus := status.FromError(err); !isStatus && m.is(clientOfStore) {
+	if _, isStatus := status.FromError(err); !isStatus && m.is(uncodedErrors) {
 		return status.FromContextError(err).Err()
 	}
 	return wireError(err)
@@ -103,9 +103,9 @@ func (s service) methods() (all []method) {
 		unary("RoleAdd", a.RoleAdd), unary("RoleList", a.RoleList), unary("RoleDelete", a.RoleDelete),
 		unary("RoleGrantPermission", a.RoleGrantPermission), unary("RoleRevokePermission", a.RoleRevokePermission),
 	})
-	add(coordination.LockService, clientOfStore, openTo(anybody, unary("Lock", co.Lock).with(blocking),
+	add(coordination.LockService, uncodedErrors, openTo(anybody, unary("Lock", co.Lock).with(blocking),
 		unary("Unlock", co.Unlock)))
-	add(coordination.ElectionService, clientOfStore, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
+	add(coordination.ElectionService, uncodedErrors, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
 		unary("Proclaim", co.Proclaim), unary("Leader", co.Leader), unary("Resign", co.Resign),
 		method{name: "Observe", traits: endless, stream: co.Observe}))
 	add("grpc.health.v1.Health", 0, openTo(anybody, unary("Check", h.Check), unary("List", h.List),

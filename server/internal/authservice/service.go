@@ -60,7 +60,7 @@ func Code(err error) codes.Code {
 
 // do executes a request, and returns its result with the header for the response.
 func (s *Service) do(ctx context.Context, r kv.AuthRequest) (kv.AuthResponse, *pb.ResponseHeader, error) {
-	// etcd 3.7 checks that when it decodes a request. Its clients could not decode a list with such a name.
+	// etcd 3.7 rejects invalid UTF-8 when it decodes a request. Its clients could not decode a list with such a name.
 	if !utf8.ValidString(r.User) || !utf8.ValidString(r.Role) {
 		return kv.AuthResponse{}, nil, shape.Malformed(errors.New("string field contains invalid UTF-8"))
 	}

@@ -92,6 +92,9 @@ func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message
 // leave deletes w's key, even if ctx has ended or its token has expired during the wait. The user must still have the
 // permission, because another client may share the key. If that fails, the key still expires with its lease.
 func (s *Service) leave(ctx context.Context, w waiter) {
+	if w.caller.Credential == auth.JWT {
+		w.caller.Credential = auth.Token // which changes of other users and roles don't invalidate
+	}
 	ctx = server.WithCaller(context.WithoutCancel(ctx), func() auth.Caller { return w.caller })
 	_, _ = s.backend.Do(ctx, w.Leave())
 }

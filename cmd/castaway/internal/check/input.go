@@ -84,8 +84,8 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 // Without the other clients' writes, that client's reads would look like violations.
 func rejectPartialReport(filePath string) error {
 	report := filepath.Dir(filepath.Dir(filePath))
-	parts, err := filepath.Glob(filepath.Join(report, "client-*", "operations.json"))
-	if err == nil && len(parts) > 1 && slices.Contains(parts, filepath.Clean(filePath)) {
+	parts := cli.Glob(report, "client-*/operations.json")
+	if len(parts) > 1 && slices.Contains(parts, filepath.Clean(filePath)) {
 		return fmt.Errorf("%s: this file contains only one of %d clients: "+
 			"use the directory %s, which contains the whole history", filePath, len(parts), report)
 	}

@@ -113,3 +113,12 @@ func WriteFileAtomic(name string, data []byte) error {
 	}
 	return nil
 }
+
+// Glob returns the paths of the files in dir that match a valid pattern. Special characters in dir have no meaning.
+func Glob(dir, pattern string) []string {
+	names, _ := fs.Glob(os.DirFS(dir), pattern)
+	for i := range names {
+		names[i] = filepath.Join(dir, names[i])
+	}
+	return names
+}

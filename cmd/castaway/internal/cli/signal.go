@@ -19,7 +19,7 @@ const statusSignal = 128
 // because a write to a full pipe may block forever.
 const exitGracePeriod = 50 * time.Millisecond
 
-// duplicatePeriod is how long further signals count as copies of the first. The program timeout, for example, sends
+// duplicatePeriod is how long further signals count as copies of the first. For example, timeout(1) sends
 // one to its child and another to its process group.
 const duplicatePeriod = 100 * time.Millisecond
 
@@ -31,7 +31,7 @@ var exitMu sync.RWMutex
 var gracefulShutdown atomic.Bool
 
 // SetGracefulShutdown sets whether the first signal cancels the command's context instead of ending the process, and
-// returns the previous setting. A second signal always ends the process.
+// returns the previous setting. A later signal ends the process.
 func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabled) }
 
 // exitOnSignal installs a handler for SIGINT, SIGTERM and SIGHUP that flushes the complete lines buffered in stdout and
@@ -46,7 +46,8 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 		s := <-signals
 		if gracefulShutdown.Load() {
 			cancel(errors.Join(context.Canceled, ExitStatus(statusSignal+s.(syscall.Signal))))
-			for began := time.Now(); time.Since(began) < duplicatePeriod; {
+			began := time.Now()
+			for s = <-signals; time.Since(began) < duplicatePeriod; {
 				s = <-signals
 			}
 		}

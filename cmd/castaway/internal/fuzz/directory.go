@@ -73,8 +73,7 @@ func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases t
 // resume restores each shard in list from its saved state. A shard without saved state starts from the directory's
 // shared corpus.
 func (d *campaignDir) resume(list []*campaign.Campaign) error {
-	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
-	for _, name := range files {
+	for _, name := range cli.Glob(d.path, "shard-*.json") {
 		s, err := readState(name) // a shard that is in use reports the error when it is loaded
 		if c := list[0]; err == nil && (s.Profile != c.Profile.Name || s.Bug != c.Bug || s.Seed != c.Seed) {
 			return otherCampaignError(name, s)
@@ -134,11 +133,7 @@ func (d *campaignDir) restore(c *campaign.Campaign, savedState *campaign.State) 
 
 // loadCorpus seeds the new shard c by running every scenario in the corpus directory.
 func (d *campaignDir) loadCorpus(c *campaign.Campaign) error {
-	files, err := filepath.Glob(filepath.Join(d.path, corpusDir, "*.scenario"))
-	if err != nil {
-		return err
-	}
-	for _, name := range files {
+	for _, name := range cli.Glob(d.path, corpusDir+"/*.scenario") {
 		x, err := d.readCase(name)
 		if err != nil {
 			return err
@@ -243,8 +238,7 @@ func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 // otherShards returns the states of the fuzzing shards that are saved in d but absent from list. For example, an
 // earlier process with a different --jobs leaves such shards behind.
 func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign.State) {
-	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
-	for _, name := range files {
+	for _, name := range cli.Glob(d.path, "shard-*.json") {
 		saved, err := readState(name)
 		switch {
 		case err != nil:

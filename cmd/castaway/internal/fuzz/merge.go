@@ -58,10 +58,7 @@ func merge(dirs []string, destDir string) (*campaign.Total, error) {
 	var total campaign.Total
 	seen := map[string]string{}
 	for _, dir := range dirs {
-		shards, err := filepath.Glob(filepath.Join(dir, "shard-*.json"))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", dir, err)
-		}
+		shards := cli.Glob(dir, "shard-*.json")
 		if len(shards) == 0 {
 			return nil, fmt.Errorf("%s: there is no saved campaign in this directory: "+
 				"use one that castaway fuzz --out has written", dir)
@@ -107,11 +104,7 @@ func copyCampaignFiles(srcDir, destDir string) error {
 	}
 	for _, files := range []string{corpusDir + "/*.scenario", foundDir + "/*.scenario", foundDir + "/*.html"} {
 		sub := filepath.Dir(files)
-		files, err := filepath.Glob(filepath.Join(srcDir, files))
-		if err != nil {
-			return err
-		}
-		for _, name := range files {
+		for _, name := range cli.Glob(srcDir, files) {
 			data, err := os.ReadFile(name)
 			if err == nil {
 				err = cli.WriteFileAtomic(filepath.Join(destDir, sub, filepath.Base(name)), data)
