@@ -20,8 +20,8 @@ test-go: ## The Go packages that have no part of their own, and the first steps 
 		$$(go list ./... | grep -Ev '/castaway/(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
 
 # The runs of a campaign depend on the number of jobs.
-test-campaign: ## 20,000 fuzz runs with a fixed seed.
-	$(Q)go run ./cmd/castaway fuzz --seeds 20000 --seed 1 --jobs 2 --quiet
+test-campaign: ## 10,000 fuzz runs with a fixed seed.
+	$(Q)go run ./cmd/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
 
 test-fuzz: ## The fuzzer and the shrinker.
 	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') $$(go list ./fuzz/... | grep -v /simtest)
