@@ -371,12 +371,14 @@ test("a bug search shows progress, can be cancelled, and opens the shrunk run", 
     await search.getByRole("button", { name: "Cancel" }).click();
   });
   await expect(search).toContainText("Cancelled");
+  await page.setViewportSize({ width: 390, height: 800 });
   await dialog.getByLabel("local-leader-read").check();
   await dialog.getByRole("button", { name: "Search for a failing run" }).click();
   await expect(search.locator("dd").first()).toHaveText(/^[1-9]/);
   await audit(page, "finished search", "dialog");
   const watch = search.getByRole("button", { name: "Watch the run" });
-  await expect(watch).toBeVisible();
+  await expect(watch).toBeInViewport();
+  await page.setViewportSize({ width: 1440, height: 900 });
   await screenshot(page, "search-found");
   await watch.click();
   await expect(dialog).toBeHidden();

@@ -179,9 +179,17 @@ function SearchProgress({ player }: { player: Player }) {
   useEffect(() => {
     bugSearch.hasUnseenResult.value = false;
   }, [unseen]);
+  // On a phone, the progress is below the visible part of the dialog.
+  const section = useRef<HTMLElement>(null);
+  const phase = state ? describePhase(state, bugSearch.running.value, problem) : "";
+  const previousPhase = useRef(phase);
+  useEffect(() => {
+    if (phase !== previousPhase.current) section.current?.scrollIntoView({ block: "nearest" });
+    previousPhase.current = phase;
+  }, [phase]);
   if (!state) return null;
   return (
-    <section class="search" aria-label="Search">
+    <section class="search" aria-label="Search" ref={section}>
       <h3>Search for {state.bug}</h3>
       <dl>
         <Statistic name="runs" value={state.runs.toLocaleString("en")} />
@@ -193,7 +201,7 @@ function SearchProgress({ player }: { player: Player }) {
         <Statistic name="simulated" value={`${Math.round(state.simulated / 1e9).toLocaleString("en")} s`} />
       </dl>
       {/* Screen readers announce each change of this text, so it contains no counters. */}
-      <p role="status">{describePhase(state, bugSearch.running.value, problem)}</p>
+      <p role="status">{phase}</p>
       {state.property && (
         <p class="soft">
           {state.lines} lines left after {state.shrinkAttempts.toLocaleString("en")} attempts to remove some.
