@@ -301,6 +301,14 @@ func TestPermissionsAgainstEachKey(t *testing.T) {
 	})
 }
 
+// Otherwise a revocation would remove only one copy of the role.
+func TestAssembleMergesRepeatedRoles(t *testing.T) {
+	s, err := auth.Assemble(false, 5, []*auth.User{{Name: "alice", Roles: []string{"b", "a", "b"}}}, nil)
+	if err != nil || fmt.Sprint(s.User("alice").Roles) != "[a b]" {
+		t.Errorf("got %+v, %v", s.User("alice"), err)
+	}
+}
+
 func TestAssembleRejects(t *testing.T) {
 	for want, users := range map[string][]*auth.User{
 		"not unique": {{Name: "root"}, {Name: "root"}}, "empty": {{}}, "no user root": {{Name: "root"}},

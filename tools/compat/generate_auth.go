@@ -97,7 +97,6 @@ func generateAuthStep(t *rapid.T) Step {
 	}
 	step := generateStep(t)
 	step.User = pick(t, "ann", "ann", "ann", "ann", "bob", "bob", "bob", "bob", "root", "")
-	removeEmptyRanges(step.Request)
 	switch r := step.Request.(type) {
 	case *pb.AlarmRequest: // during an alarm, etcd reports it instead of a denial
 		if r.Action == pb.AlarmRequest_ACTIVATE {
@@ -114,6 +113,7 @@ func generateAuthStep(t *rapid.T) Step {
 			r.Compare = append(r.Compare, generateCompare(t))
 		}
 	}
+	removeEmptyRanges(step.Request)
 	return step
 }
 

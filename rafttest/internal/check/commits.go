@@ -1,6 +1,10 @@
 package check
 
-import "github.com/castaway-kv/castaway/rafttest/internal/trace"
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
 
 // maxCommittable returns the highest commit index that Raft's commit rule allows leader m, given the members' logs.
 func (c *Checker) maxCommittable(m *memberModel) int {
@@ -16,13 +20,12 @@ func (c *Checker) maxCommittable(m *memberModel) int {
 
 // checkCommit records that leader m has committed up to commitIndex, and checks that Raft's commit rule allows it.
 func (c *Checker) checkCommit(m *memberModel, commitIndex int) {
-	if commitIndex <= m.commit {
-		return
-	}
-	if commitIndex > c.maxCommittable(m) {
+	// What another member knows, m may have learned from a request that it has replied to late, or never.
+	isKnown := slices.ContainsFunc(c.members, func(other *memberModel) bool { return other.commit >= commitIndex })
+	if !isKnown && commitIndex > c.maxCommittable(m) {
 		c.reportEarlyCommit(m, commitIndex)
 	}
-	m.commit = commitIndex
+	m.commit = max(m.commit, commitIndex)
 }
 
 // reportEarlyCommit records why leader m was not allowed to commit the entry at commitIndex: the entry is not on a

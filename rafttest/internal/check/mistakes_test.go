@@ -237,6 +237,23 @@ func TestNoSecondElection(t *testing.T) {
 func TestSafeDepartures(t *testing.T) {
 	for name, run := range map[string]func(script){
 		"a leader saves its role": func(s script) { s.replicate("a1", 1); s.restart(0); s.send(0, 1, "a1", 0, 0) },
+		"a member saves the commit index of a request that it never replies to": func(s script) {
+			s.replicate("a1", 1, 2)
+			r := appendRequest(1, "a1", 1, 1)
+			r.Readable = true
+			s.RequestSent(0, &r)
+			s.RequestArrived(1, &r)
+			s.elect(1, 2, "a1", 2, 3)
+			s.restart(1)
+			s.apply("a1", 1, 1)
+			s.elect(1, 3, "a1", 2, 3)
+			s.send(1, 3, "a1", 1, 1)
+		},
+		"a new leader knows what the last one has committed": func(s script) {
+			s.replicate("a1", 1, 2)
+			s.elect(1, 2, "a1", 2, 3)
+			s.send(1, 2, "a1", 1, 1)
+		},
 		"a follower commits what its leader has sent before": func(s script) {
 			s.replicate("a1 b1", 1, 2)
 			s.send(0, 1, "a1", 1, 2, 1)

@@ -15,6 +15,7 @@ func (c *Checker) RequestArrived(id int, r *message.Message) {
 func (c *Checker) RequestAborted(id int, r *message.Message) {
 	m := c.members[id]
 	delete(m.pendingRequests, r)
+	m.commit = max(m.commit, min(r.Commit, r.Index+len(r.Entries))) // r may have been current when it arrived
 	if r.Term < m.term || m.leader {
 		return
 	}
@@ -24,7 +25,6 @@ func (c *Checker) RequestAborted(id int, r *message.Message) {
 			m.log.markUnknown(r.Index + 1)
 			m.log.maybeLast = max(m.log.maybeLast, r.Index+len(r.Entries))
 		}
-		m.commit = max(m.commit, min(r.Commit, r.Index+len(r.Entries)))
 	case trace.InstallSnapshot:
 		m.log.markUnknown(0)
 		m.commit = max(m.commit, r.Index)
