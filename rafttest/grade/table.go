@@ -127,7 +127,9 @@ func (t *table) add(r row) error {
 }
 
 // write appends one CSV record.
-func (t *table) write(fields []string) error { return csv.NewWriter(t.file).WriteAll([][]string{fields}) }
+func (t *table) write(fields []string) error {
+	return csv.NewWriter(t.file).WriteAll([][]string{fields})
+}
 
 // close closes results.csv.
 func (t *table) close() { _ = t.file.Close() } // every row has been written
