@@ -44,7 +44,7 @@ func BenchmarkBusy(b *testing.B) {
 }
 
 // BenchmarkFaults measures simulated seconds per second with all kinds of faults, five members,
-// and eight clients that send about 100 requests per simulated second.
+// and eight clients that send about 40 requests per simulated second.
 func BenchmarkFaults(b *testing.B) {
 	const length = 20 * unit.Second
 	b.ReportAllocs()
