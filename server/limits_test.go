@@ -346,7 +346,8 @@ func bytesIn(dir string) (total int64) {
 	return total
 }
 
-// smallDisk is a data directory on a disk with a capacity. If hidden is set, it does not report its free space.
+// smallDisk is a data directory on a disk with a capacity. If hidden is set, it does not report its free space, and
+// only snapshots count against the capacity: nothing would keep the log from exceeding it.
 type smallDisk struct {
 	*files.Dir
 	path     string
@@ -371,7 +372,11 @@ func (d smallDisk) Sync() error {
 func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	return d.Dir.SaveSnapshot(func(w io.Writer) (string, error) {
 		name, err := save(w)
-		if err == nil && bytesIn(d.path) > d.capacity {
+		counted := d.path
+		if d.hidden {
+			counted = filepath.Join(d.path, "snapshot")
+		}
+		if err == nil && bytesIn(counted) > d.capacity {
 			err = syscall.ENOSPC
 		}
 		return name, err
@@ -395,18 +400,17 @@ func awaitIdle(t *testing.T, n *Node) {
 func TestNoRoomOnDisk(t *testing.T) {
 	useTmpfs(t)
 	for name, c := range map[string]struct {
-		snapshotBytes int64
-		hidden        bool
+		snapshotBytes, capacity int64
+		hidden                  bool
 	}{
-		"for a snapshot":           {4 << 20, false},
-		"for a snapshot, unwarned": {4 << 20, true},
-		"for the log":              {1 << 30, false},
+		"for a snapshot":           {4 << 20, 28 << 20, false},
+		"for a snapshot, unwarned": {4 << 20, 8 << 20, true},
+		"for the log":              {1 << 30, 28 << 20, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Dir: t.TempDir(), snapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
 				dir, err := files.Open(path)
-				// The third snapshot needs about 35 MiB, with or without the log file that is written meanwhile.
-				return smallDisk{dir, path, 28 << 20, c.hidden}, err
+				return smallDisk{dir, path, c.capacity, c.hidden}, err
 			}}
 			n, value := open(t, config), strings.Repeat("v", 1<<20)
 			var keys int64
