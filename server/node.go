@@ -64,6 +64,9 @@ type Node struct {
 
 	// freeBytes is the free space on the disk when it was last measured.
 	freeBytes atomic.Int64
+	// idleTimers holds stopped timers for the timeouts of requests. A new one for each put would be a fifth of its
+	// garbage.
+	idleTimers sync.Pool
 	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
 	longReads chan struct{}
 	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is

@@ -17,7 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-func open(t *testing.T, c Config) *Node {
+func open(t testing.TB, c Config) *Node {
 	t.Helper()
 	n, err := Open(c)
 	if err != nil {
@@ -232,5 +232,19 @@ func TestSnapshots(t *testing.T) {
 		if err != nil || len(snapshots) == 0 || len(snapshots) > 2 || r.Entries >= 5*keys*(incarnation+1) {
 			t.Errorf("%d snapshots and a log of %d entries, %v", len(snapshots), r.Entries, err)
 		}
+	}
+}
+
+// BenchmarkDo measures a request without a network and a disk.
+func BenchmarkDo(b *testing.B) {
+	for _, request := range []kv.Request{kv.PutRequest{Key: "k", Value: "v"}, kv.RangeRequest{Span: kv.Span{Key: "k"}}} {
+		b.Run(fmt.Sprintf("%T", request), func(b *testing.B) {
+			n := open(b, Config{})
+			for b.Loop() {
+				if _, err := n.Do(b.Context(), request); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

@@ -248,7 +248,13 @@ func (n *Node) stepAndUnlock(ctx context.Context, in replica.Request, l load) re
 
 // receive waits for c, unless ctx ends, the node stops, or Config.RequestTimeout passes.
 func receive[T any](ctx context.Context, n *Node, c <-chan T) (value T, err error) {
-	timeout := time.NewTimer(n.config.RequestTimeout)
+	timeout, isReused := n.idleTimers.Get().(*time.Timer)
+	if isReused {
+		timeout.Reset(n.config.RequestTimeout)
+	} else {
+		timeout = time.NewTimer(n.config.RequestTimeout)
+	}
+	defer n.idleTimers.Put(timeout)
 	defer timeout.Stop()
 	select {
 	case value = <-c:
