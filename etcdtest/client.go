@@ -45,7 +45,9 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	if err := retryWhileUnavailable(func() (err error) {
 		client, err = clientv3.New(config)
 		return err
-	}); err != nil {
+	}); err != nil && user != "" {
+		c.t.Fatalf("etcdtest: could not log in as %q: %v", user, err)
+	} else if err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}
 	c.mu.Lock()

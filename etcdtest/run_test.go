@@ -166,6 +166,32 @@ var subjects = map[string]subject{
 			putWithoutFaults(t, cluster)
 		},
 	},
+	"is-denied": {
+		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"denied for their token or their permissions: 2\n"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.EndFaults()
+			cluster.AddUser("anna", "secret", "a/")
+			anna := cluster.ClientAs("anna", "secret")
+			_, _ = anna.Put(t.Context(), "a/1", "allowed")
+			_, _ = anna.Get(t.Context(), "a/1", clientv3.WithRev(1000)) // another error
+			_, _ = put(t, anna), put(t, cluster.Client())
+		},
+	},
+	"has-wrong-password": {
+		fails: true, want: []string{"c1: login → etcdserver: authentication failed", "without any fault"},
+		test: func(_ *testing.T, cluster *etcdtest.Cluster) {
+			cluster.AddUser("anna", "secret", "a/")
+			cluster.ClientAs("anna", "wrong")
+		},
+	},
+	"logs-in-without-members": {
+		fails: true, want: []string{`run_test.go:\d+: etcdtest: could not log in as "anna": .*deadline exceeded`},
+		test: func(_ *testing.T, cluster *etcdtest.Cluster) {
+			cluster.AddUser("anna", "secret", "a/")
+			cluster.Do("crash S1 S2 S3")
+			cluster.ClientAs("anna", "secret")
+		},
+	},
 	"panics": {
 		fails: true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1: put k v → "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {

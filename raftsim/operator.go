@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -162,19 +163,19 @@ func (w *World) describeObstacle() string {
 	case leader != nil && leader.core().Last().Term < leader.term:
 		return fmt.Sprintf("until a client writes: %s must first commit an entry of its term", raft.Name(leader.id))
 	case leader != nil && len(list) > 0:
-		text = fmt.Sprintf("until %s %s caught up", raft.Names(list), plural(len(list), "has", "have"))
+		text = fmt.Sprintf("until %s %s caught up", raft.Names(list), english.Plural(len(list), "has", "have"))
 	case c.Joint():
 		list = slices.Concat(c.Outgoing, c.Voters)
 		text = fmt.Sprintf("for a majority of %s and one of %s", raft.Names(c.Outgoing), raft.Names(c.Voters))
 	default:
 		list = c.Voters
-		text = "for " + plural(len(list), "", "a majority of ") + raft.Names(list)
+		text = "for " + english.Plural(len(list), "", "a majority of ") + raft.Names(list)
 	}
 	down := slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return w.host(id).isResponsive() })
 	slices.Sort(down)
 	down = slices.Compact(down)
 	if len(down) > 0 {
-		text += fmt.Sprintf("; %s %s down", raft.Names(down), plural(len(down), "is", "are"))
+		text += fmt.Sprintf("; %s %s down", raft.Names(down), english.Plural(len(down), "is", "are"))
 	}
 	return text
 }
@@ -190,14 +191,6 @@ func (w *World) newestConfig() raft.Configuration {
 		}
 	}
 	return newest.Members
-}
-
-// plural returns singularForm if n is 1, and otherwise pluralForm.
-func plural(n int, singularForm, pluralForm string) string {
-	if n == 1 {
-		return singularForm
-	}
-	return pluralForm
 }
 
 // isChangeComplete reports whether the committed configuration reflects membership change a, whoever requested it.

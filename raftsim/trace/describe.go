@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -165,7 +166,7 @@ func (e *Event) roleSentence() (string, bool) {
 		text := fmt.Sprintf("%s leads term %d", name, e.Term)
 		if e.N > 0 {
 			text += fmt.Sprintf("; until a client sends a request, it can't know whether its last %s committed",
-				plural(int(e.N), "entry is", fmt.Sprint(e.N, " entries are")))
+				english.Plural(int(e.N), "entry is", fmt.Sprint(e.N, " entries are")))
 		}
 		return text, true
 	case raft.Candidate:
@@ -235,7 +236,7 @@ func (e *Event) deliverySentence() (string, bool) {
 		words = append(words, FormatChange(&r.Events[i]))
 	}
 	if n := len(r.Events) - maxShown; n > 0 {
-		words = append(words, plural(n, "1 more change", fmt.Sprint(n, " more changes")))
+		words = append(words, english.Count(n, "more change"))
 	}
 	return fmt.Sprintf("%s: watch → %s", e.Client, strings.Join(words, ", ")), true
 }
@@ -306,7 +307,7 @@ func (e *Event) actionSentence() string {
 
 // formatTargetsWithVerb returns the members in ts as the start of a sentence: "S1 is" or "S1 S2 are".
 func formatTargetsWithVerb(ts []action.Target) string {
-	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
+	return action.FormatTargets(ts) + english.Plural(len(ts), " is", " are")
 }
 
 // diskSentence describes a disk fault or repair in English. Any other action is formatted in scenario syntax.
@@ -429,12 +430,4 @@ func (e *Event) describeRoutineEvent() string {
 		panic(fmt.Sprintf("raftsim: event %d has no description", e.Kind))
 	}
 	return words
-}
-
-// plural returns singularForm if n is 1, and otherwise pluralForm.
-func plural(n int, singularForm, pluralForm string) string {
-	if n == 1 {
-		return singularForm
-	}
-	return pluralForm
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -163,17 +164,9 @@ func formatDiskFaults(d *raftsim.DiskView) string {
 	note(d.Slow > 1, "slow x%d", d.Slow)
 	note(d.NextSyncFails, "fails to sync")
 	note(d.NextSyncLost, "lies about a sync")
-	note(d.Unreadable > 0, "%d %s unreadable", d.Unreadable, plural(d.Unreadable, "sector", "sectors"))
-	note(d.Differing > 0, "%d %s damaged", d.Differing, plural(d.Differing, "sector", "sectors"))
+	note(d.Unreadable > 0, "%s unreadable", english.Count(d.Unreadable, "sector"))
+	note(d.Differing > 0, "%s damaged", english.Count(d.Differing, "sector"))
 	return strings.Join(parts, ", ")
-}
-
-// plural returns the singular form, one, if n is 1, and otherwise the plural form, many.
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
 }
 
 // formatLostLog returns a notice that a member has lost Raft log entries. p is where its log ended before the loss. If

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -88,7 +89,7 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
 		if m.Count > 0 {
 			m.Kind = protocol.MsgEntries
-			noun := plural(m.Count, "entry", "entries")
+			noun := english.Plural(m.Count, "entry", "entries")
 			m.Label = fmt.Sprintf("%d %s after %v; commit index %d", m.Count, noun, x.Prev, x.Commit)
 		}
 	case *raft.AppendEntriesReply:

@@ -46,10 +46,7 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 		s := <-signals
 		if gracefulShutdown.Load() {
 			cancel(errors.Join(context.Canceled, ExitStatus(statusSignal+s.(syscall.Signal))))
-			began := time.Now()
-			for s = <-signals; time.Since(began) < duplicatePeriod; {
-				s = <-signals
-			}
+			s = nextSignal(signals)
 		}
 		status := statusSignal + int(s.(syscall.Signal))
 		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
@@ -57,4 +54,13 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 		stdout.writeLines()
 		os.Exit(status)
 	}()
+}
+
+// nextSignal waits for a signal that is not a copy of the one that has just arrived.
+func nextSignal(signals <-chan os.Signal) os.Signal {
+	for began := time.Now(); ; {
+		if s := <-signals; time.Since(began) >= duplicatePeriod {
+			return s
+		}
+	}
 }
