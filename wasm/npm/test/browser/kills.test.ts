@@ -32,7 +32,8 @@ interface Operation {
 declare global {
   /** Reports the outcome of a client's last request, and returns its next one. */
   var nextRequest: (client: number, outcome?: string) => Promise<Request | null>;
-  var reportEvent: (event: string) => void;
+  /** Reports the event at `index` in a tab's watch. In Firefox, puppeteer can reorder concurrent calls. */
+  var reportEvent: (event: string, index?: number) => void;
 }
 
 /** The history is kept here, where it outlives the tabs. A call is recorded before it starts, a return after it. */
@@ -80,7 +81,8 @@ async function work(numClients: number, from: number): Promise<void> {
     });
   };
   const watch = async () => {
-    for await (const event of db.watch({ prefix: "" }, { from })) reportEvent(toJson(event));
+    let index = 0;
+    for await (const event of db.watch({ prefix: "" }, { from })) reportEvent(toJson(event), index++);
   };
   const runClient = async (_: unknown, client: number) => {
     for (let request = await nextRequest(client); request; ) {
@@ -104,10 +106,13 @@ async function startTab(browser: Browser, run: Run) {
     pending.set(client, run.call(`${tab}.${client}`, request));
     return request;
   });
-  await page.exposeFunction("reportEvent", (json: string) => {
+  const reported: WatchEvent[] = [];
+  await page.exposeFunction("reportEvent", (json: string, index: number) => {
     const event: WatchEvent | string = JSON.parse(json);
     if (typeof event === "string") return run.emit("error", new Error(`a watch has failed: ${event}`));
-    watch.events.push(event);
+    reported[index] = event;
+    for (let next = reported[watch.events.length]; next; next = reported[watch.events.length])
+      watch.events.push(next);
     run.modRevisions.set(event.key, Math.max(event.modRevision, run.modRevisions.get(event.key) ?? 0));
     return run.emit("progress");
   });
