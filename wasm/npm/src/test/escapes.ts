@@ -28,7 +28,8 @@ export class Escapes {
     );
     this.realTimer =
       `\nThe program has set a real timer${frames ? ` ${frames[0]}` : ""}, and virtual time does not wait for that.\n` +
-      "Was the timer function saved before run? Call the global one, or load castaway/test first.";
+      "Was the timer function saved before run? Call the global one, or load castaway/test first " +
+      "(in Jest: --setupFiles castaway/test).";
   }
 
   private noteLookup({ hostname }: { hostname?: string }): void {
@@ -36,7 +37,7 @@ export class Escapes {
     if (!host) return;
     this.bypass ??= new Error(
       `castaway/test: a client has looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
-        "options(). etcd3 ignores those if it has the option auth: omit that, because castaway/test can't support it",
+        "options(). etcd3 ignores those if it has the option auth: omit that, or use startCluster({ port: 0 })",
     );
   }
 

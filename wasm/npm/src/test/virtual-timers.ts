@@ -1,8 +1,7 @@
 // Adapts @sinonjs/fake-timers where its timers and its Date differ from those of Node.
 
 import { AsyncResource } from "node:async_hooks";
-import { syncBuiltinESMExports } from "node:module";
-import promises from "node:timers/promises";
+import { createRequire, syncBuiltinESMExports } from "node:module";
 import { promisify } from "node:util";
 import FakeTimers from "@sinonjs/fake-timers";
 
@@ -19,6 +18,11 @@ type Functions = Record<(typeof TIMERS)[number][number], AnyFunction>;
 
 /** The functions of node:timers/promises while a seed runs. */
 let virtualPromises: Partial<Functions> | undefined;
+
+// Jest copies the functions at the first import of the module, so an import here would give everybody the real ones.
+const promises: typeof import("node:timers/promises") = createRequire(import.meta.url)(
+  "node:timers/promises",
+);
 
 // CommonJS copies what it imports, so these functions must choose the clock when they are called.
 for (const [name] of TIMERS) {

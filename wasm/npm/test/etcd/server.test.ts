@@ -34,6 +34,17 @@ describe("a node", () => {
     expect(BigInt(await etcd.lease(60, { autoKeepAlive: false }).grant())).toBeGreaterThan(2n ** 62n);
   });
 
+  test("has users and tokens, through a port", async () => {
+    const { endpoints: hosts } = await closing(startNode({ port: 0 }));
+    const anonymous = connect({ hosts });
+    await (await anonymous.user("root").create("secret")).addRole("root");
+    await anonymous.auth.authEnable();
+    await connect({ hosts, auth: { username: "root", password: "secret" } })
+      .put("a")
+      .value("1");
+    await expect(anonymous.get("a").string()).rejects.toThrow("user name is empty");
+  });
+
   test("reports errors as etcd and grpc-js do", async () => {
     const node = await closing(startNode());
     const etcd = connect({ ...node.options(), faultHandling: { host: () => noop, global: noop } });
