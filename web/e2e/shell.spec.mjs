@@ -93,6 +93,19 @@ test("console: watch, lease and transaction", async ({ page, p }) => {
   await expect(page.locator(".store")).toContainText("1f");
 });
 
+test("editor: an applied scenario has its own end, and its leader covers a candidate", async ({
+  page,
+  p,
+}) => {
+  await p.open();
+  await tab(page, "Scenario");
+  await editor(page).fill("castaway 1\nmembers 3\nat 1s isolate S3\nrun 2s\n");
+  await page.getByRole("button", { name: "Apply" }).click();
+  await p.playUntil(".halted", { speed: "5" });
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "2000");
+  await expect(page.locator("rect.track").last()).toHaveClass(/leader/);
+});
+
 test("editor: shows the user's actions, and errors inline", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");

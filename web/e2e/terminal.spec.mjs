@@ -206,7 +206,7 @@ test("a pasted tutorial, the keys of a shell, and copying", async ({ page }) => 
   await run(page, "etcdctl txn -i", 'value("a") = "2"', "", "", "get a", "");
   await expect(output(page).locator(".failed")).toHaveText("FAILUREthe value of a is 1, not 2");
   await run(page, "etcdctl txn -i");
-  await input(page).press("Control+c");
+  await input(page).press("Control+C"); // as with Caps Lock
   await expect(input(page)).toHaveAttribute("placeholder", /etcdctl command/);
 
   await run(page, "etcdctl lease grant 600", "etcdctl put b 1 --lease=32695410dcc0ca06");

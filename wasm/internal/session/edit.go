@@ -17,6 +17,7 @@ func (s *Session) edit(text string) error {
 	if err != nil {
 		return err
 	}
+	s.result.end = next.Length()
 	now, br := s.timeline.World().Now(), s.currentBranch()
 	before, schedule := br.scenario.Config().Schedule, next.Config().Schedule
 	if !sameCluster(br.scenario, next) || !sameScheduleUntil(before, schedule, now) {

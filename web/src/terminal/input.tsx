@@ -54,7 +54,7 @@ export function Input({
   const onKeyDown = (event: KeyboardEvent & { currentTarget: HTMLTextAreaElement }) => {
     const { selectionStart: start, selectionEnd: end } = event.currentTarget;
     if (event.isComposing || event.shiftKey || event.altKey || event.metaKey) return;
-    const key = event.ctrlKey ? `^${event.key}` : event.key;
+    const key = event.ctrlKey ? `^${event.key.toLowerCase()}` : event.key;
     const recalled = text === session.history.at(-recall.current.depth) && recall.current.depth > 0;
     if (key === "Enter") submit();
     else if (key === "ArrowUp" && (recalled || !text.slice(0, start).includes("\n"))) step(1);

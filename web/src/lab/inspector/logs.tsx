@@ -134,7 +134,8 @@ function truncateLabel(label: string, maxChars: number): string {
   if (label.length <= maxChars) return label;
   const value = label.includes("=") ? label.slice(label.lastIndexOf("=")) : "";
   if (value.length > maxChars) return `${label.slice(0, maxChars - 1)}…`;
-  return `${label.slice(0, Math.max(0, maxChars - value.length - 1))}…${value}`;
+  if (value.length === maxChars) return value;
+  return `${label.slice(0, maxChars - value.length - 1)}…${value}`;
 }
 
 /** The legend of the log table. */

@@ -70,7 +70,7 @@ export function MemberTracks({
 
 /**
  * Draws the collapsed timeline: one row that shows the leaders and candidates over time, with faults as
- * lines below the row.
+ * lines below the row. A leader covers candidates, and leaders of older terms.
  */
 export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<TracksProps, "highlighted">) {
   const spans = tracks.roles
@@ -78,7 +78,7 @@ export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<T
       (span) =>
         span.role !== "follower" && span.role !== "down" && spanEnd(span.until, openEnd) >= scale.from,
     )
-    .sort((a, b) => a.from - b.from);
+    .sort((a, b) => termLed(a) - termLed(b) || a.from - b.from);
   return (
     <>
       <Axis scale={scale} y={rows.axis} hideLabels={hideLabels ?? false} />
@@ -111,6 +111,10 @@ export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<T
       </ClipToAxis>
     </>
   );
+}
+
+function termLed(span: RoleSpan): number {
+  return span.role === "leader" ? span.term : 0;
 }
 
 /** The number of consecutive client operations that share one SVG element in the timeline. */

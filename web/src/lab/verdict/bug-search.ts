@@ -64,10 +64,7 @@ export class BugSearch {
         this.hasUnseenResult.value = true;
         return;
       }
-      this.#updateRate(
-        search.runs + search.shrinkAttempts - (before?.runs ?? 0) - (before?.shrinkAttempts ?? 0),
-        elapsedMs,
-      );
+      if (!before?.property) this.#updateRate(search.runs - (before?.runs ?? 0), elapsedMs);
       runs = Math.max(
         1,
         Math.min(1000, Math.round(runs * Math.min(2, Math.max(0.25, targetBatchMs / elapsedMs)))),

@@ -196,8 +196,10 @@ export class Player {
   }
 
   /** Replaces the scenario with `text`, and keeps the playback position. */
-  edit(text: string): Promise<Problem | undefined> {
-    return this.#send({ kind: "edit", text });
+  async edit(text: string): Promise<Problem | undefined> {
+    const { frame, problem } = await this.#sendForResult({ kind: "edit", text });
+    if (!problem) this.#endTime = frame?.end ?? Number.POSITIVE_INFINITY;
+    return problem;
   }
 
   /**
@@ -428,12 +430,16 @@ export class Player {
   /**
    * Queues a user's `command` for the simulator. Any command but "setView" cancels a long seek in progress.
    */
-  async #send(command: Command): Promise<Problem | undefined> {
+  #sendForResult(command: Command): Promise<CommandResult> {
     if (command.kind !== "setView") {
       this.#userCommandCount++;
       this.haltReason.value = "";
     }
-    return (await this.request(command)).problem;
+    return this.request(command);
+  }
+
+  async #send(command: Command): Promise<Problem | undefined> {
+    return (await this.#sendForResult(command)).problem;
   }
 
   /** Executes the queued commands one at a time. Returns at once if another call is already doing so. */
