@@ -23,7 +23,8 @@ type Frame struct {
 	// Bug is the name of the injected bug, or "" for none.
 	Bug string `json:"bug"`
 	// Start and End are the simulated times between which to play: from shortly before the scenario's first action to
-	// the scenario's end. They are set only in the first frame of a run, and End also after an edit.
+	// the scenario's end. They are set only in the first frame of a run, and End also after an edit or a switch to
+	// another branch.
 	Start int64 `json:"start,omitempty"`
 	End   int64 `json:"end,omitempty"`
 	// Summary describes the state of the cluster in one sentence.

@@ -161,6 +161,7 @@ func (s *Session) switchBranch(id timeline.BranchID) error {
 	if s.compared == id {
 		s.compared = s.timeline.Branch() // the current and the compared branch trade places
 	}
+	s.result.end = s.branches[id].scenario.Length()
 	return s.timeline.Switch(id, maxEvents)
 }
 

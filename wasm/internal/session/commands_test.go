@@ -266,6 +266,17 @@ func TestEdit(t *testing.T) {
 	}
 }
 
+func TestEachBranchHasItsOwnEnd(t *testing.T) {
+	s, _ := mustOpen(t, "castaway 1\nmembers 3\nat 2s crash S1\nrun 9s\n")
+	seekTo(t, s, 3*second)
+	seekTo(t, s, second)
+	edited := mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: "castaway 1\nmembers 3\nrun 5s\n"})
+	main := mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
+	if edited.End != 5*second || main.End != 9*second {
+		t.Errorf("the edited branch ends at %d, and main at %d", edited.End, main.End)
+	}
+}
+
 func TestInject(t *testing.T) {
 	s, _ := mustOpen(t, busyScenario)
 	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdInjectBug, Text: "commit-old-term"})

@@ -81,7 +81,8 @@ export interface Frame {
   bug: string;
   /**
    * Start and End are the simulated times between which to play: from shortly before the scenario's first action to
-   * the scenario's end. They are set only in the first frame of a run.
+   * the scenario's end. They are set only in the first frame of a run, and End also after an edit or a switch to
+   * another branch.
    */
   start?: number;
   end?: number;

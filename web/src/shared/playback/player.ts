@@ -196,10 +196,8 @@ export class Player {
   }
 
   /** Replaces the scenario with `text`, and keeps the playback position. */
-  async edit(text: string): Promise<Problem | undefined> {
-    const { frame, problem } = await this.#sendForResult({ kind: "edit", text });
-    if (!problem) this.#endTime = frame?.end ?? Number.POSITIVE_INFINITY;
-    return problem;
+  edit(text: string): Promise<Problem | undefined> {
+    return this.#send({ kind: "edit", text });
   }
 
   /**
@@ -430,16 +428,12 @@ export class Player {
   /**
    * Queues a user's `command` for the simulator. Any command but "setView" cancels a long seek in progress.
    */
-  #sendForResult(command: Command): Promise<CommandResult> {
+  async #send(command: Command): Promise<Problem | undefined> {
     if (command.kind !== "setView") {
       this.#userCommandCount++;
       this.haltReason.value = "";
     }
-    return this.request(command);
-  }
-
-  async #send(command: Command): Promise<Problem | undefined> {
-    return (await this.#sendForResult(command)).problem;
+    return (await this.request(command)).problem;
   }
 
   /** Executes the queued commands one at a time. Returns at once if another call is already doing so. */
@@ -467,6 +461,7 @@ export class Player {
       }
       const frame = merge(this.frame.value, response);
       if (frame.problem) this.#onRejected(command, frame.problem);
+      else if (frame.end) this.#endTime = frame.end;
       // A state without members means that no scenario has loaded successfully yet, so there is nothing to
       // show.
       if (frame.members.length > 0) this.#publish(frame, command);
