@@ -30,8 +30,8 @@ func (f Frame) IsStandard() bool {
 }
 
 var (
-	// funcLiteralSuffix matches the end of a name that the compiler gives to a function literal.
-	funcLiteralSuffix = regexp.MustCompile(`(\.func\d+|\.\d+|-range\d+)+$`)
+	// generatedSuffix matches what the compiler appends to the name of a function literal or a generic function.
+	generatedSuffix = regexp.MustCompile(`(\[\.\.\.]|\.func\d+|\.\d+|-range\d+)+$`)
 	// declaredName matches the last function name in a stack frame's symbol. Earlier names in the symbol are callers
 	// into which the function was inlined.
 	declaredName = regexp.MustCompile(`(\(\*[^)]*\)\.)?[^.()]+$`)
@@ -39,7 +39,7 @@ var (
 
 // FuncName returns the name of the declared function that contains the frame's line: "(*Raft).ticker".
 func (f Frame) FuncName() string {
-	return declaredName.FindString(funcLiteralSuffix.ReplaceAllString(f.Function, ""))
+	return declaredName.FindString(generatedSuffix.ReplaceAllString(f.Function, ""))
 }
 
 // String formats the frame's location: "raft.go:214 in (*Raft).ticker".
