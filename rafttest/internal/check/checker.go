@@ -21,8 +21,8 @@ type Checker struct {
 	// leaders maps each term to the first event at which a member acted as its leader. maxLeaderTerm is the highest.
 	leaders       map[int]event
 	maxLeaderTerm int
-	// sent holds the log entries seen in messages.
-	sent map[position]sentEntry
+	// seen holds the entries that messages have shown to be in some member's log.
+	seen map[position]seenEntry
 	// positions maps each command seen in a message to its place in the log. Proposed commands are unique, so this
 	// relates log indices to those of Propose and Apply, which may start elsewhere, or not count no-ops.
 	positions map[string]position
@@ -54,11 +54,11 @@ type Checker struct {
 // position identifies a log entry by its index and term.
 type position struct{ index, term int }
 
-// sentEntry is a log entry as it was first sent, with the term of the preceding entry.
-type sentEntry struct {
+// seenEntry is a log entry as it was first sent or accepted, with the term of the preceding entry.
+type seenEntry struct {
 	event
-	command  string
-	prevTerm int
+	verb, command string
+	prevTerm      int
 }
 
 // committedEntry is an entry that some state machine has applied.
@@ -138,7 +138,7 @@ type receivedVote struct {
 // New returns a checker for a cluster of the given size.
 func New(members int) *Checker {
 	c := &Checker{
-		leaders: map[int]event{}, sent: map[position]sentEntry{}, positions: map[string]position{},
+		leaders: map[int]event{}, seen: map[position]seenEntry{}, positions: map[string]position{},
 		applied: map[int]committedEntry{}, committed: map[int]committedEntry{}, skippedBy: map[int]event{},
 		proposals: map[string]*proposal{}, assigned: map[position]*proposal{},
 	}

@@ -258,9 +258,9 @@ var (
 		Consequence: "Votes and AppendEntries compare this term when the log has no later entry.",
 	}
 	EntriesNotCopied = &trace.Mistake{
-		Name:        "entries are not copied before they are sent",
-		Rule:        "A request gets a copy of the entries, made while the lock is held.",
+		Name:        "entries are not copied while the member still leads",
+		Rule:        "Check the term and copy the entries for a request without releasing the lock in between.",
 		Source:      "not in Figure 2; the Go specification, slice expressions",
-		Consequence: "A slice shares the memory of the log, which the next leader may overwrite.",
+		Consequence: "The next leader may overwrite the log, and a slice shares its memory.",
 	}
 )

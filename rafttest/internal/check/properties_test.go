@@ -132,6 +132,35 @@ func (s script) electSecondLeader(log string) {
 	s.send(2, 2, log, 0, 0)
 }
 
+// A deposed leader may read its log while the next leader overwrites it. Such a request shows no log that ever existed.
+func TestRequestOfDeposedLeader(t *testing.T) {
+	mixed, overwrite := appendRequest(1, "a1 c2", 0, 0), appendRequest(2, "b2 c2", 0, 0)
+	overwrite.Readable = true
+	for name, depose := range map[string]func(script){
+		"after its reply":  func(s script) { s.call(2, 0, overwrite) },
+		"before its reply": func(s script) { s.RequestArrived(0, &overwrite) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := script{New(5)}
+			s.electSecondLeader("b2 c2")
+			depose(s)
+			s.sendDropped(0, mixed)
+			s.call(0, 3, mixed, rejected(2))
+			if f := s.Violation(); f != nil || !s.HasDeviation(EntriesNotCopied) {
+				t.Fatalf("want only a deviation while no member has accepted the request, got %+v", f)
+			}
+			s.call(0, 1, mixed)
+			f := s.Violation()
+			if f == nil || f.Property != "LogMatching" {
+				t.Fatalf("the violation is not detected: %+v", f)
+			}
+			if last := f.Steps[len(f.Steps)-1]; last.Member != 1 || last.Text != "accepts entry 2 after an entry of term 1" {
+				t.Errorf("the last step is %+v", last)
+			}
+		})
+	}
+}
+
 // A correct Raft may do these things, although they look suspicious.
 func TestNoFalsePositives(t *testing.T) {
 	for _, x := range []struct {

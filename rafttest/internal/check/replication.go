@@ -67,21 +67,22 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 		r.EntryTerm > 0 && known.term != r.EntryTerm {
 		c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
-	prevTerm := r.EntryTerm
+	// A deposed leader may have read its log while that was overwritten. Its request counts when a member accepts it.
+	if m.term == r.Term && len(m.pendingRequests) == 0 {
+		c.checkLogMatching(r, "sends")
+	}
 	for i, e := range r.Entries {
 		p := position{r.Index + 1 + i, e.Term}
 		if e.Term > r.Term {
 			c.deviate(EntriesNotCopied, entryScope(r.Index, p.index), "A request has an entry of a later term.",
 				c.now.step("sends entry %d of term %d in a request of term %d", p.index, e.Term, r.Term))
 		}
-		c.checkLogMatching(p, sentEntry{c.now, e.Command, prevTerm})
 		if known, ok := c.committed[p.index]; ok && c.committedBefore(known, r.Term) && known.command != e.Command {
 			c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("sends another entry of term %d there", e.Term))
 		}
 		if m.term == r.Term {
 			m.log.set(p.index, logEntry{e, c.now, true})
 		}
-		prevTerm = e.Term
 	}
 }
 
@@ -100,20 +101,26 @@ func (c *Checker) locateCommands(r *message.Message) {
 }
 
 // checkLogMatching checks that entries with the same index and term have the same command and the same predecessor.
-func (c *Checker) checkLogMatching(p position, e sentEntry) {
-	switch old, ok := c.sent[p]; {
-	case !ok:
-		c.sent[p] = e
-	case old.command != e.command:
-		c.violate("LogMatching", scope{terms: between(p.term, p.term), entries: between(p.index, p.index)},
-			fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.",
-				p.index, p.term, old.command, e.command, e.member),
-			old.step("sends “%s” as entry %d", old.command, p.index), e.step("sends “%s” instead", e.command))
-	case old.prevTerm != e.prevTerm && min(old.prevTerm, e.prevTerm) > 0:
-		c.violate("LogMatching", entryScope(p.index-1, p.index),
-			fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.", p.index, p.term),
-			old.step("sends entry %d after an entry of term %d", p.index, old.prevTerm),
-			e.step("sends entry %d after an entry of term %d", p.index, e.prevTerm))
+// The member of the current event has the entries of r in its log: it sends or accepts them, as verb says.
+func (c *Checker) checkLogMatching(r *message.Message, verb string) {
+	prevTerm := r.EntryTerm
+	for i, entry := range r.Entries {
+		p, e := position{r.Index + 1 + i, entry.Term}, seenEntry{c.now, verb, entry.Command, prevTerm}
+		switch old, ok := c.seen[p]; {
+		case !ok:
+			c.seen[p] = e
+		case old.command != e.command:
+			c.violate("LogMatching", scope{terms: between(p.term, p.term), entries: between(p.index, p.index)},
+				fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.",
+					p.index, p.term, old.command, e.command, e.member),
+				old.step("%s “%s” as entry %d", old.verb, old.command, p.index), e.step("%s “%s” instead", verb, e.command))
+		case old.prevTerm != e.prevTerm && min(old.prevTerm, e.prevTerm) > 0:
+			c.violate("LogMatching", entryScope(p.index-1, p.index),
+				fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.", p.index, p.term),
+				old.step("%s entry %d after an entry of term %d", old.verb, p.index, old.prevTerm),
+				e.step("%s entry %d after an entry of term %d", verb, p.index, e.prevTerm))
+		}
+		prevTerm = entry.Term
 	}
 }
 

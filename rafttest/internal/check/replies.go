@@ -117,6 +117,9 @@ func (c *Checker) checkAppendAccepted(m *memberModel, leaderID int, r *message.M
 			e.step("has entry %d of term %d", r.Index, e.Term),
 			c.now.step("accepts entries of member %d that follow entry %d of term %d", leaderID, r.Index, r.EntryTerm))
 	}
+	if !c.logsUnreadable {
+		c.checkLogMatching(r, "accepts")
+	}
 	before := m.log.writeCount
 	m.commit = max(m.commit, min(r.Commit, m.log.appendEntries(r, c.now)))
 	if last := min(r.Commit, m.log.last); m.log.entries[last].Term == r.Term { // only this leader can have sent it
