@@ -123,7 +123,9 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 // snapshotTaken tells the safety checker and the trace that node n has taken a snapshot of the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
-	c.countSnapshot(c.members[n.id])
+	m := c.members[n.id]
+	m.snapshotIndex = max(m.snapshotIndex, index)
+	c.countSnapshot(m)
 	c.note(trace.SnapshotTaken, n.id, fmt.Sprintf("takes a snapshot of entries up to %d", index),
 		trace.Event{Index: index})
 }
@@ -134,7 +136,8 @@ func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 	c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
 		trace.Event{Index: index})
 	c.checker.SnapshotApplied(n.id, index)
-	if index > n.restoredIndex { // some Rafts apply their own snapshot after a restart
+	if m := c.members[n.id]; index > m.snapshotIndex { // some Rafts apply their own snapshot after a restart
+		m.snapshotIndex = index
 		c.coverage.SnapshotsInstalled++
 	}
 	if want, ok := c.appliedHashes[index]; ok && want != hash {

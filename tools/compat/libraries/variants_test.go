@@ -141,6 +141,11 @@ func TestMessagesAreRead(t *testing.T) {
 	}
 }
 
+// By default hashicorp/raft sends no snapshot, but it applies its own at each restart. That tests no installation.
+func TestOwnSnapshotIsNotInstalled(t *testing.T) {
+	wantOutput(t, []string{", 0 installed.", "Not checked: snapshots"}, "-test.run=^TestHashicorp$", "-castaway.seeds=5")
+}
+
 // wantOutput runs a test in a new process, which must print all of want.
 func wantOutput(t *testing.T, want []string, flags ...string) string {
 	t.Helper()
