@@ -155,6 +155,12 @@ func (t transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, reques
 }
 
 func (t transport) AppendEntries(_ raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) error {
+	if !*unguarded { // avoid two rare failures of the library, which would hide new ones; see README.md
+		if t.m.raft.CurrentTerm() != request.Term {
+			return errUnreachable
+		}
+		request.LeaderCommitIndex = min(request.LeaderCommitIndex, request.PrevLogEntry+uint64(len(request.Entries)))
+	}
 	return call(t, to, "AppendEntries", request, response)
 }
 

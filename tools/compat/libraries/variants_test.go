@@ -19,6 +19,7 @@ import (
 var (
 	forgetVote   = flag.Bool("forget-vote", false, "let etcd's raft lose its vote at each restart")
 	trailingLogs = flag.Uint64("trailing-logs", 10240, "the entries that hashicorp/raft keeps at a snapshot")
+	unguarded    = flag.Bool("unguarded", false, "send the AppendEntries of hashicorp/raft unchanged; see README.md")
 )
 
 func TestMain(m *testing.M) {
