@@ -31,9 +31,9 @@ func openDisk(m *member) (d *disk, fresh bool) {
 func (d *disk) write(change func()) error {
 	var state bytes.Buffer
 	d.m.mu.Lock()
+	defer d.m.mu.Unlock() // a slow save must not overwrite a later one
 	change()
 	err := gob.NewEncoder(&state).Encode(d)
-	d.m.mu.Unlock()
 	d.m.node.Save(state.Bytes())
 	return err
 }
