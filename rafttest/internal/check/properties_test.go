@@ -186,6 +186,18 @@ func TestNoFalsePositives(t *testing.T) {
 			s.replicate("a1", 3, 1)
 			s.sendDropped(3, voteRequest(1, ""))
 		}},
+		{"a candidate repeats its request after the winner has replaced and compacted its last entry", func(s script) {
+			s.replicate("a1")
+			s.elect(0, 2, "a1")
+			s.elect(1, 2, "", 2, 3)
+			s.propose(1, "b2")
+			s.send(1, 2, "b2", 0, 0, 0, 2)
+			s.apply("b2", 1, 1)
+			s.send(1, 2, "b2", 1, 1, 0)
+			s.apply("b2", 1, 0)
+			s.SnapshotTaken(0, 1)
+			s.sendDropped(0, voteRequest(2, "a1"))
+		}},
 		{"an old leader's requests are refused", func(s script) {
 			s.replicate("a1")
 			s.elect(1, 2, "", 2, 3)

@@ -17,8 +17,7 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 	}
 	m := c.begin(senderID, trace.RequestSent)
 	if known, ok := c.committed[r.Index]; ok && r.Index == m.log.snapshotIndex && c.hasApplied(m, r.Index) &&
-		r.EntryTerm > 0 && r.EntryTerm != known.term && r.Term >= max(m.term, known.maxCommitTerm) &&
-		!c.logsUnreadable {
+		r.EntryTerm > 0 && r.EntryTerm != known.term && r.Term >= known.maxCommitTerm && c.showsCurrentLog(m, r) {
 		c.deviate(WrongSnapshotTerm, scope{terms: between(r.Term, r.Term), entries: between(r.Index, r.Index+1)},
 			"A member has the wrong term for the last entry of its snapshot.",
 			c.now.step("says that entry %d is of term %d, not %d", r.Index, r.EntryTerm, known.term))
@@ -37,6 +36,13 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 		c.checkLeader(m, r.Term)
 	case trace.OtherRPC:
 	}
+}
+
+// showsCurrentLog reports whether no other leader can have changed m's log since m began to build its request r. A
+// member may send or repeat a request long after that.
+func (c *Checker) showsCurrentLog(m *memberModel, r *message.Message) bool {
+	leader, led := c.leaders[r.Term]
+	return r.Term >= m.term && (!led || leader.member == m.id) && !c.logsUnreadable && len(m.pendingRequests) == 0
 }
 
 // Proposed records that leader id has accepted command, and returned index and term for it. It checks that no
@@ -68,7 +74,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 		c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
 	// A deposed leader may have read its log while that was overwritten. Its request counts when a member accepts it.
-	if m.term == r.Term && len(m.pendingRequests) == 0 {
+	if c.showsCurrentLog(m, r) {
 		c.checkLogMatching(r, "sends")
 	}
 	for i, e := range r.Entries {
