@@ -58,7 +58,11 @@ func (c *Checker) reportEarlyCommit(m *memberModel, commitIndex int) {
 func (c *Checker) countReplicas(leader *memberModel, p position) int {
 	n := 1
 	for _, m := range c.members {
-		if m != leader && m.log.mayContain(p) {
+		mayContain := m.log.mayContain(p)
+		for r := range m.pendingRequests { // their entries may be in the log before the reply is sent
+			mayContain = mayContain || r.Index+len(r.Entries) >= p.index
+		}
+		if m != leader && mayContain {
 			n++
 		}
 	}

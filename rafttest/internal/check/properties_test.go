@@ -198,6 +198,13 @@ func TestNoFalsePositives(t *testing.T) {
 			s.SnapshotTaken(0, 1)
 			s.sendDropped(0, voteRequest(2, "a1"))
 		}},
+		{"a follower acknowledges an entry by a heartbeat, before it replies to the request with that entry", func(s script) {
+			s.replicate("a1", 1)
+			slow := appendRequest(1, "a1", 0, 0)
+			s.RequestArrived(2, &slow)
+			s.send(0, 1, "a1", 1, 0, 2)
+			s.apply("a1", 1, 0)
+		}},
 		{"an old leader's requests are refused", func(s script) {
 			s.replicate("a1")
 			s.elect(1, 2, "", 2, 3)

@@ -119,10 +119,12 @@ func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 			c.violate("LogMatching", scope{terms: between(p.term, p.term), entries: between(p.index, p.index)},
 				fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.",
 					p.index, p.term, old.command, e.command, e.member),
-				old.step("%s “%s” as entry %d", old.verb, old.command, p.index), e.step("%s “%s” instead", verb, e.command))
+				old.step("%s “%s” as entry %d", old.verb, old.command, p.index),
+				e.step("%s “%s” instead", verb, e.command))
 		case old.prevTerm != e.prevTerm && min(old.prevTerm, e.prevTerm) > 0:
 			c.violate("LogMatching", entryScope(p.index-1, p.index),
-				fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.", p.index, p.term),
+				fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.",
+					p.index, p.term),
 				old.step("%s entry %d after an entry of term %d", old.verb, p.index, old.prevTerm),
 				e.step("%s entry %d after an entry of term %d", verb, p.index, e.prevTerm))
 		}
