@@ -124,7 +124,7 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
 	m := c.members[n.id]
-	m.snapshotIndex = max(m.snapshotIndex, index)
+	m.maxSnapshotIndex = max(m.maxSnapshotIndex, index)
 	c.countSnapshot(m)
 	c.note(trace.SnapshotTaken, n.id, fmt.Sprintf("takes a snapshot of entries up to %d", index),
 		trace.Event{Index: index})
@@ -136,8 +136,8 @@ func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 	c.note(trace.SnapshotApplied, n.id, fmt.Sprintf("applies a snapshot of entries up to %d", index),
 		trace.Event{Index: index})
 	c.checker.SnapshotApplied(n.id, index)
-	if m := c.members[n.id]; index > m.snapshotIndex { // some Rafts apply their own snapshot after a restart
-		m.snapshotIndex = index
+	if m := c.members[n.id]; index > m.maxSnapshotIndex { // some Rafts apply their own snapshot after a restart
+		m.maxSnapshotIndex = index
 		c.coverage.SnapshotsInstalled++
 	}
 	if want, ok := c.appliedHashes[index]; ok && want != hash {

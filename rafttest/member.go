@@ -24,8 +24,8 @@ type member struct {
 	// state and snapshot hold the contents of the disk while the member is down.
 	state, snapshot []byte
 	incarnation     int
-	// snapshotIndex is the end of the newest snapshot that any incarnation has taken or installed.
-	snapshotIndex int
+	// maxSnapshotIndex is the end of the newest snapshot that any incarnation has taken or installed.
+	maxSnapshotIndex int
 	// coreDisk is used only if Drive starts the member.
 	coreDisk drive.Disk
 }

@@ -194,12 +194,12 @@ func (c *cluster) deliverRequest(call *rpcCall) {
 
 // sendReply traces the RPC reply in h, checks it against Raft's rules, and schedules its delivery or loss.
 func (c *cluster) sendReply(h handledCall) {
-	arrived, waiting := h.node.pendingCalls[h.call]
-	if !waiting {
-		return // the call has already been aborted
-	}
-	delete(h.node.pendingCalls, h.call)
 	call := h.call
+	arrived, waiting := h.node.pendingCalls[call]
+	if !waiting && (h.node.crashed || h.reply == nil || call.operation != nil) {
+		return // the call has already been aborted, and its reply says nothing about a running member's log
+	}
+	delete(h.node.pendingCalls, call)
 	if h.node.crashed || h.reply == nil {
 		c.checker.RequestAborted(call.to, &call.request)
 		c.failCall(call)
@@ -221,7 +221,10 @@ func (c *cluster) sendReply(h handledCall) {
 	if !reply.Readable && call.operation == nil && saved && c.checker.Leader() < 0 {
 		c.guessElection(call)
 	}
-	if call.isDuplicate {
+	if !waiting { // a partition has already made the call fail
+		c.recordMessage(call, trace.ReplyLost)
+	}
+	if call.isDuplicate || !waiting {
 		return
 	}
 	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))

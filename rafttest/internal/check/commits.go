@@ -60,7 +60,8 @@ func (c *Checker) countReplicas(leader *memberModel, p position) int {
 	for _, m := range c.members {
 		mayContain := m.log.mayContain(p)
 		for r := range m.pendingRequests { // their entries may be in the log before the reply is sent
-			mayContain = mayContain || r.Index+len(r.Entries) >= p.index
+			writes := len(r.Entries) > 0 || r.Class == trace.InstallSnapshot
+			mayContain = mayContain || writes && r.Index+len(r.Entries) >= p.index
 		}
 		if m != leader && mayContain {
 			n++

@@ -161,6 +161,18 @@ func TestRequestOfDeposedLeader(t *testing.T) {
 	}
 }
 
+// A member that is handling a request without entries gains none by it.
+func TestPendingHeartbeatIsNoReplica(t *testing.T) {
+	s := script{New(5)}
+	s.replicate("a1", 1)
+	heartbeat := appendRequest(1, "a1", 1, 0)
+	s.RequestArrived(2, &heartbeat)
+	s.apply("a1", 1, 0)
+	if !s.HasDeviation(CommitWithoutMajority) {
+		t.Error("two of five members count as a majority")
+	}
+}
+
 // A correct Raft may do these things, although they look suspicious.
 func TestNoFalsePositives(t *testing.T) {
 	for _, x := range []struct {

@@ -39,7 +39,7 @@ func (c *Checker) RequestSent(senderID int, r *message.Message) {
 }
 
 // showsCurrentLog reports whether no other leader can have changed m's log since m began to build its request r. A
-// member may send or repeat a request long after that.
+// member may send or repeat a request long after building it.
 func (c *Checker) showsCurrentLog(m *memberModel, r *message.Message) bool {
 	leader, led := c.leaders[r.Term]
 	return r.Term >= m.term && (!led || leader.member == m.id) && !c.logsUnreadable && len(m.pendingRequests) == 0
@@ -73,7 +73,7 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 		r.EntryTerm > 0 && known.term != r.EntryTerm {
 		c.reportIncompleteLeader(m, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
-	// A deposed leader may have read its log while that was overwritten. Its request counts when a member accepts it.
+	// A deposed leader may have read its log while that was overwritten. Then only an acceptance in r's term counts.
 	if c.showsCurrentLog(m, r) {
 		c.checkLogMatching(r, "sends")
 	}
@@ -107,7 +107,7 @@ func (c *Checker) locateCommands(r *message.Message) {
 }
 
 // checkLogMatching checks that entries with the same index and term have the same command and the same predecessor.
-// The member of the current event has the entries of r in its log: it sends or accepts them, as verb says.
+// The member of the current event claims that its log matches r, by sending or accepting it, as verb says.
 func (c *Checker) checkLogMatching(r *message.Message, verb string) {
 	prevTerm := r.EntryTerm
 	for i, entry := range r.Entries {
