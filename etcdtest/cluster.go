@@ -116,7 +116,8 @@ func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load
 // startInjecting starts the random faults, if s has any. onFault, if not nil, is called before each.
 func (c *Cluster) startInjecting(s *settings, onFault func(faults.Fault)) {
 	ctx, cancel := context.WithCancel(c.ctx)
-	if c.stopInjecting = cancel; !s.faults {
+	c.stopInjecting = cancel
+	if !s.faults {
 		return
 	}
 	isAllowed := func(k faults.Kind) bool { return !slices.Contains(s.skip, k) }
@@ -125,7 +126,8 @@ func (c *Cluster) startInjecting(s *settings, onFault func(faults.Fault)) {
 		if !seedtest.FaultEnabled(s.seed, f.Number) {
 			return false
 		}
-		if c.hasRandomFaults.Store(true); onFault != nil {
+		c.hasRandomFaults.Store(true)
+		if onFault != nil {
 			onFault(f)
 		}
 		return true

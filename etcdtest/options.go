@@ -113,7 +113,8 @@ func Without(kinds ...faults.Kind) Option {
 // seed with more than 50,000 requests.
 func Timeout(d time.Duration) Option {
 	return func(s *settings) error {
-		if s.timeout = d; d <= 0 {
+		s.timeout = d
+		if d <= 0 {
 			return fmt.Errorf("Timeout(%v): expected a positive duration", d)
 		}
 		return nil
@@ -124,7 +125,8 @@ func Timeout(d time.Duration) Option {
 // five minutes.
 func TokenTTL(d time.Duration) Option {
 	return func(s *settings) error {
-		if s.tokenTTL = d; d <= 0 {
+		s.tokenTTL = d
+		if d <= 0 {
 			return fmt.Errorf("TokenTTL(%v): expected a positive duration", d)
 		}
 		return nil

@@ -242,7 +242,8 @@ func (r *runner) runInThisProcess() {
 		t.Cleanup(func() {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			if r.results = append(r.results, x); t.Failed() {
+			r.results = append(r.results, x)
+			if t.Failed() {
 				queue.StopAt(seed)
 			}
 		})

@@ -44,7 +44,8 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 	var other *raftsim.World
 	for next, ok := reference.NextStepTime(); ok && next <= end; next, ok = reference.NextStepTime() {
 		if d.rng.IntN(meanCloneInterval) == 0 {
-			if other = w.Clone(); d.rng.IntN(2) == 0 {
+			other = w.Clone()
+			if d.rng.IntN(2) == 0 {
 				w, other = other, w
 			}
 			d.disturb(other)

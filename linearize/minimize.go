@@ -130,7 +130,8 @@ func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
 	// Binary search for the first return at which the history stops being linearizable. That is usually the return of
 	// the conflicting operation, so try it first.
 	low, high := 0, len(returns)-1
-	if at, _ := slices.BinarySearch(returns, last); c.isViolation(truncateAt(ops, last), nil) {
+	at, _ := slices.BinarySearch(returns, last)
+	if c.isViolation(truncateAt(ops, last), nil) {
 		high = at
 		if at > 0 && !c.isViolation(truncateAt(ops, returns[at-1]), nil) {
 			low = at

@@ -115,7 +115,8 @@ func (c *codec) flag(x *bool) {
 	if *x {
 		n = 1
 	}
-	if codeUvarint(c, &n); n > 1 {
+	codeUvarint(c, &n)
+	if n > 1 {
 		c.Fail("%d instead of 0 or 1", n)
 	}
 	if c.decoding {

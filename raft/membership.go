@@ -84,7 +84,8 @@ func (n *Node) configurationAt(i Index) Configuration {
 
 // proposeChange starts a membership change (§6, thesis §4).
 func (n *Node) proposeChange(in Change) {
-	if to := &in.Target; !n.config.Rules.RemovalWaits() {
+	to := &in.Target
+	if !n.config.Rules.RemovalWaits() {
 		to.Voters, to.Removing = without(to.Voters, to.Removing), nil
 	}
 	newest := n.configurations[len(n.configurations)-1]

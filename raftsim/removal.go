@@ -33,7 +33,8 @@ func (w *World) stopRemovedMember(h *host, notifiedBy raft.ID) {
 // markRemoved notes which members of oldConfig the applied membership change a removes, and at which log index.
 func (w *World) markRemoved(oldConfig raft.Configuration, a *replica.AppliedEntry) {
 	for _, id := range oldConfig.Members() {
-		if h := w.host(id); !a.Members.IsMember(id) {
+		h := w.host(id)
+		if !a.Members.IsMember(id) {
 			h.removedAt = a.Position.Index
 			w.connectLater(h)
 		}

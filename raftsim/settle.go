@@ -160,7 +160,8 @@ func (w *World) whyNotSettled() string {
 		return "the configuration is still changing"
 	}
 	for i := range w.clients {
-		if c := &w.config.Clients[i]; w.clients[i].op >= 0 {
+		c := &w.config.Clients[i]
+		if w.clients[i].op >= 0 {
 			return fmt.Sprintf("client %s has no response, and its timeout of %v has not passed", c.Name, c.Timeout)
 		}
 	}

@@ -34,7 +34,8 @@ func (w *World) persist(h *host, e *replica.Effects) {
 		s.Trim(e.Trim, h.replica.Node())
 	}
 	for i := range e.Chunks {
-		if w.receiveChunk(h, &e.Chunks[i]); h.replica == nil {
+		w.receiveChunk(h, &e.Chunks[i])
+		if h.replica == nil {
 			return
 		}
 	}

@@ -172,7 +172,8 @@ func (w *World) Step() {
 		return
 	}
 	at, x := w.queue.pop()
-	if w.now = at; at/unit.Second != w.second {
+	w.now = at
+	if at/unit.Second != w.second {
 		w.second, w.stepsThisSecond = at/unit.Second, 0
 	}
 	w.steps++

@@ -205,7 +205,8 @@ func (c *cluster) sendReply(h handledCall) {
 		c.failCall(call)
 		return
 	}
-	if call.decoded[1] = h.value; call.operation == nil {
+	call.decoded[1] = h.value
+	if call.operation == nil {
 		call.decoded[1] = c.decode(h.value)
 	}
 	reply := message.ReadReply(call.method, &call.request, call.decoded[1])

@@ -216,7 +216,8 @@ func (c *cluster) replayStaleRequests() {
 // redeliver delivers a duplicate of each kept request that matches, the latest first.
 func (c *cluster) redeliver(matches func(*rpcCall) bool) {
 	for i, call := range c.network.staleRequests {
-		if copied := *call; matches(call) {
+		copied := *call
+		if matches(call) {
 			copied.isDuplicate = true
 			c.after(time.Duration(len(c.network.staleRequests)-i)*1001, func() { c.deliverRequest(&copied) })
 		}

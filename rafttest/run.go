@@ -57,7 +57,8 @@ func Run(t *testing.T, start Start, options ...Option) {
 	}
 	s.members = seedtest.Members(s.members)
 	s.noCrashes = s.noCrashes || testedPart < trace.Persistence
-	if plain := start; s.decode != nil {
+	plain := start
+	if s.decode != nil {
 		start = func(n *Node) Raft {
 			n.cluster.post(n.id, func() { n.cluster.decode = s.decode }) // callbacks run before requests are read
 			return plain(n)

@@ -180,7 +180,8 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
 		case l.Stall != "":
-			if r.stall = l.Stall; run != nil { // the watchdog may also fire between runs
+			r.stall = l.Stall
+			if run != nil { // the watchdog may also fire between runs
 				r.stall = fmt.Sprintf("%s The seed is %d.", l.Stall, run.Seed)
 			}
 			return r

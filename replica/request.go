@@ -139,7 +139,8 @@ func (r *Replica) proposeDue(now time.Duration) {
 	var due []kv.Request
 	for request := range r.machine.DueProposals(now) {
 		due = append(due, request)
-		if r.budget.Spend(entryCost); r.budget <= 0 {
+		r.budget.Spend(entryCost)
+		if r.budget <= 0 {
 			break
 		}
 	}
@@ -168,7 +169,8 @@ func DecodeEntry(data string) (in Request, err error) {
 		return in, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
 	}
 	in.Caller, in.Request, err = auth.DecodeRequest(data[n:])
-	if in.Ticket = ticket; ticket == 0 {
+	in.Ticket = ticket
+	if ticket == 0 {
 		in.Caller = auth.Caller{Credential: auth.Internal}
 	}
 	return in, err
@@ -218,7 +220,8 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	switch e.Kind {
 	case raft.Normal:
 		in, err := DecodeEntry(e.Data)
-		if a.Ticket, a.Request, a.Err = in.Ticket, in.Request, err; err == nil {
+		a.Ticket, a.Request, a.Err = in.Ticket, in.Request, err
+		if err == nil {
 			a.Response, a.Err = r.execute(now, in)
 		}
 		r.replyToProposer(e, a.Response, a.Err)

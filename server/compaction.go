@@ -26,7 +26,8 @@ func ParseCompaction(mode, retention string) (c Compaction, err error) {
 	case "revision":
 		c.Revisions, err = number, notNumber
 	case "periodic":
-		if c.Age = time.Duration(number) * time.Hour; notNumber != nil {
+		c.Age = time.Duration(number) * time.Hour
+		if notNumber != nil {
 			c.Age, err = time.ParseDuration(retention)
 		}
 	default:

@@ -97,7 +97,8 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		// The cost takes time to compute, and changes while the write waits.
 		return n.hasCapacity(&w) && (!n.updateCost(&w) || n.hasCapacity(&w))
 	})
-	if admitted(); err != nil {
+	admitted()
+	if err != nil {
 		return replica.Reply{Err: err}
 	}
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
@@ -110,7 +111,8 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		refusal = kv.ErrTooManyAlarms
 	case n.hasSpace(&w):
 		keys := n.maxKeys(&w)
-		if n.snapshot.replayCost += keys; keys > machine.DefaultBudget {
+		n.snapshot.replayCost += keys
+		if keys > machine.DefaultBudget {
 			n.costlyTicket = n.lastTicket + 1
 		}
 		return n.stepAndUnlock(ctx, in, load{w.puts, w.bytes, n.maxGrowth(&w)})

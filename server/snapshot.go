@@ -122,7 +122,8 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
-		if n.measureFreeSpace(); lacksSpace(err) {
+		n.measureFreeSpace()
+		if lacksSpace(err) {
 			n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
 				"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
 		}

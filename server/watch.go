@@ -71,7 +71,8 @@ func (*nodeStream) Err() error { return ErrStopped }
 // Next acknowledges one response. The replica is told once the channel is empty, which saves a step for each of the
 // other responses.
 func (s *nodeStream) Next() {
-	if s.numSent.Add(1); len(s.responses) > 0 {
+	s.numSent.Add(1)
+	if len(s.responses) > 0 {
 		return
 	}
 	s.step(replica.WatchCredit{Stream: s.number, N: int(s.numSent.Swap(0))})

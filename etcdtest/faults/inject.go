@@ -73,7 +73,8 @@ func Inject(ctx context.Context, cluster *simserver.Cluster, config Config) {
 			continue
 		}
 		enabled := config.Before == nil || config.Before(f)
-		if injected = injected || enabled; !i.run(ctx, f, enabled) {
+		injected = injected || enabled
+		if !i.run(ctx, f, enabled) {
 			break
 		}
 	}
@@ -117,7 +118,8 @@ func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
 	if i.leaseOutageFrom != 0 && number >= i.leaseOutageFrom && i.remaining() > i.config.Length/2 &&
 		!slices.Contains(i.config.Skip, LeaseOutage) {
 		long := g
-		if long.maxTTL = maxTTL; len(long.leases()) > 0 {
+		long.maxTTL = maxTTL
+		if len(long.leases()) > 0 {
 			f := long.leaseOutage()
 			if rng.IntN(3) == 0 { // outlasts a limited number of retries too
 				f.Length = max(f.Length, min(i.remaining(), time.Minute))

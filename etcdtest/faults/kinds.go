@@ -119,7 +119,8 @@ func (g *generator) shuffledKinds() []weightedKind {
 
 // pick returns a random element, or the zero value if there is none. It always takes one random number.
 func pick[T any](g *generator, list []T) (element T) {
-	if n := g.Uint64(); len(list) > 0 {
+	n := g.Uint64()
+	if len(list) > 0 {
 		element = list[n%uint64(len(list))]
 	}
 	return element

@@ -174,7 +174,8 @@ func (c *Cluster) Operate(request kv.Request) (err error) {
 				retry = false
 			}
 		}
-		if cancel(); !retry {
+		cancel()
+		if !retry {
 			break
 		}
 	}

@@ -44,7 +44,8 @@ func (x *serverConn) RemoteAddr() net.Addr { return nameAddr(x.client) }
 // Read implements net.Conn. It withholds received data while the member or the client is paused.
 func (x *serverConn) Read(b []byte) (int, error) {
 	n, err := x.Conn.Read(b)
-	if x.waitUntilResumed(); x.isSevered() {
+	x.waitUntilResumed()
+	if x.isSevered() {
 		return 0, net.ErrClosed // data that arrived during the pause is lost
 	}
 	return n, err
@@ -120,7 +121,8 @@ func (x *serverConn) setPaused(paused bool) {
 func (c *Cluster) updateConns(e *trace.Event) {
 	switch e.Kind {
 	case trace.ClientResumed:
-		if delete(c.pausedClients, e.Client); isFurtherSlot(e.Client) {
+		delete(c.pausedClients, e.Client)
+		if isFurtherSlot(e.Client) {
 			return
 		}
 	case trace.ActionDone:

@@ -33,7 +33,8 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 	streamCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(leaderless, cancel)()
-	if err = handle(streamCtx); leaderless.Err() != nil {
+	err = handle(streamCtx)
+	if leaderless.Err() != nil {
 		return kv.ErrNoLeader
 	}
 	return err

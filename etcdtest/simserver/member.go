@@ -255,7 +255,8 @@ func (m *Member) setLeader(leader raft.ID) {
 		return
 	}
 	m.stopLeaderlessTimer()
-	if m.leaderChanges++; leader == m.id {
+	m.leaderChanges++
+	if leader == m.id {
 		m.electedAt = m.cluster.world.Now()
 	}
 	m.resumeRequests()

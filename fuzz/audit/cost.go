@@ -111,11 +111,13 @@ func (x *machineReplay) boundWork(r kv.Request) (b workBounds) {
 		if isSorted && !r.CountOnly && r.Revision <= 0 && r.End != "" {
 			pairs, bytes := x.read(r.Span), 0
 			for _, pair := range pairs {
-				if bytes += len(pair.Key); r.Target == kv.SortByValue {
+				bytes += len(pair.Key)
+				if r.Target == kv.SortByValue {
 					bytes += len(pair.Value)
 				}
 			}
-			if b.minKeys = bytes / bytesPerKey; r.Limit > 0 {
+			b.minKeys = bytes / bytesPerKey
+			if r.Limit > 0 {
 				b.minKeys += int(max(0, int64(len(pairs))-r.Limit))
 			}
 		}
@@ -214,7 +216,8 @@ func (x *machineReplay) checkReclaiming(s *mvcc.Store) {
 	isShort := int(budget) < changes
 	_, err := s.ExecuteValid(kv.CompactRequest{Revision: s.Revision()}, nil, &budget)
 	x.noError("a compaction", err)
-	if s.Reclaim(changes - 1); s.Reclaiming() != isShort {
+	s.Reclaim(changes - 1)
+	if s.Reclaiming() != isShort {
 		x.failf("compacting %d changes is not limited by the budget, or deferred although it fits", changes)
 	}
 	if x.oneIn(2) {

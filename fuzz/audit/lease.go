@@ -51,7 +51,8 @@ func (x *machineReplay) checkMassExpiry() {
 			want = max(want, deadlines[i-maxExpiriesPerSecond]+time.Second)
 		}
 		deadline, _ := l.Deadline(id)
-		if deadlines = append(deadlines, deadline); deadline != want {
+		deadlines = append(deadlines, deadline)
+		if deadline != want {
 			x.failf("after a promotion, lease %d of %d expires at %v, want %v", i+1, l.Len(), deadline, want)
 		}
 	}

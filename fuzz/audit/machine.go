@@ -110,7 +110,8 @@ func (x *machineReplay) advanceClock() {
 
 func (x *machineReplay) setPrimary(isPrimary bool) {
 	gracePeriod := time.Duration(x.choose(3)) * time.Second / 2
-	if x.model.setPrimary(isPrimary, x.now+gracePeriod); isPrimary {
+	x.model.setPrimary(isPrimary, x.now+gracePeriod)
+	if isPrimary {
 		x.machine.Promote(x.now, gracePeriod)
 	} else {
 		x.machine.Demote()
@@ -131,7 +132,8 @@ func (x *machineReplay) interrupt() {
 		x.setPrimary(x.oneIn(2))
 	case 1, 2:
 		x.checkClones()
-		if x.stray, x.frozen, x.frozenState = m.Clone(), m.CloneState(), x.save(m); x.oneIn(2) {
+		x.stray, x.frozen, x.frozenState = m.Clone(), m.CloneState(), x.save(m)
+		if x.oneIn(2) {
 			x.machine, x.stray = x.stray, m
 		}
 	case 3:

@@ -60,7 +60,8 @@ func (m *model) setPrimary(isPrimary bool, from time.Duration) {
 }
 
 func (m *model) renew(id kv.LeaseID, ttl kv.TTL, now time.Duration) {
-	if m.leases[id] = (modelLease{ttl: ttl}); m.isPrimary {
+	m.leases[id] = (modelLease{ttl: ttl})
+	if m.isPrimary {
 		m.leases[id] = newLease(now, ttl)
 	}
 }
@@ -154,7 +155,8 @@ func (m *model) apply(now time.Duration, r kv.Request, header kv.Header) (kv.Res
 		return kv.LeaseKeepAliveResponse{Header: header, ID: r.ID, TTL: l.ttl}, nil
 	case kv.LeaseTimeToLiveRequest:
 		response := kv.LeaseTimeToLiveResponse{Header: header, ID: r.ID, TTL: -1}
-		if l, ok := m.leases[r.ID]; !m.isPrimary {
+		l, ok := m.leases[r.ID]
+		if !m.isPrimary {
 			return nil, kv.ErrNotLeader
 		} else if ok {
 			response.TTL, response.Granted = kv.TTL((l.deadline-now)/time.Second), l.ttl

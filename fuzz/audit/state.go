@@ -27,7 +27,8 @@ func (x *machineReplay) checkState() {
 	restored, idle := machine.New(x.model.config), m.Clone()
 	x.noError("restoring a snapshot", restored.Restore(bytes.NewReader(snapshot)))
 	for steps := 0; idle.Busy(); steps++ {
-		if idle.Work(); steps > maxSteps {
+		idle.Work()
+		if steps > maxSteps {
 			x.failf("the machine's background work does not end")
 		}
 	}
@@ -43,7 +44,8 @@ func (x *machineReplay) checkState() {
 	x.checkRebuild(versions)
 	x.checkDeadlines()
 	x.checkLessorHash()
-	if x.checkQueue(); x.oneIn(200) {
+	x.checkQueue()
+	if x.oneIn(200) {
 		x.checkMassExpiry()
 	}
 	x.checkOperatorTools(versions)
@@ -238,7 +240,8 @@ func describe(m *machine.Machine) string {
 func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv.Revision) {
 	versions = slices.Clone(versions)
 	i, delta := x.choose(len(versions)), kv.Revision(2*x.choose(2)-1)
-	switch c := &versions[i]; x.choose(7) {
+	c := &versions[i]
+	switch x.choose(7) {
 	case 0:
 		versions = slices.Delete(versions, i, i+1)
 	case 1:

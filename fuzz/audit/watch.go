@@ -149,7 +149,8 @@ func (x *watchReplay) write(r kv.Request, pause int) {
 		if x.oneIn(4) { // one step applies several entries
 			continue
 		}
-		if m.flush(); x.oneIn(pause) {
+		m.flush()
+		if x.oneIn(pause) {
 			for range x.choose(5) {
 				m.act()
 				m.flush()

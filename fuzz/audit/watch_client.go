@@ -151,7 +151,8 @@ func (m *member) refusal(c *client, r watch.CreateRequest, weight int) error {
 	for _, other := range m.clients {
 		//castaway:unordered a sum does not depend on the order
 		for _, n := range other.weights {
-			if total += n; other.id == c.id {
+			total += n
+			if other.id == c.id {
 				own += n
 			}
 		}
@@ -202,7 +203,8 @@ func (m *member) receive(c *client, r watch.Response) {
 		}
 		w.isCompacted = true
 	case len(r.Events) > 0:
-		if c.fragments = append(c.fragments, r); !r.Fragment {
+		c.fragments = append(c.fragments, r)
+		if !r.Fragment {
 			m.receiveEvents(&c.watchers[i], m.joinFragments(&c.watchers[i], c.fragments))
 			c.fragments = nil
 		}
@@ -215,7 +217,8 @@ func (m *member) receive(c *client, r watch.Response) {
 
 func eventsSize(events []kv.Event) (bytes int) {
 	for _, e := range events {
-		if bytes += eventOverhead + len(e.KV.Key) + len(e.KV.Value); e.Prev != nil {
+		bytes += eventOverhead + len(e.KV.Key) + len(e.KV.Value)
+		if e.Prev != nil {
 			bytes += eventOverhead + len(e.Prev.Key) + len(e.Prev.Value)
 		}
 	}
@@ -345,11 +348,13 @@ func (m *member) checkProgressIsSent(c *client) {
 	mayReportAll := len(c.watchers) > 0
 	for _, w := range c.watchers {
 		mayReport := !w.isCompacted && w.Start <= m.revision()
-		if mayReportAll = mayReportAll && mayReport; mayReport && w.ProgressNotify {
+		mayReportAll = mayReportAll && mayReport
+		if mayReport && w.ProgressNotify {
 			want = append(want, w.ID)
 		}
 	}
-	if slices.Sort(want); mayReportAll {
+	slices.Sort(want)
+	if mayReportAll {
 		want = append(want, watch.NoID)
 	}
 	s := m.hub().Stream(c.stream)

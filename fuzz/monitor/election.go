@@ -142,7 +142,8 @@ func (m *monitor) addVote(voter raft.ID, granted bool) bool {
 	if slices.Contains(e.voted, voter) || !m.before.Members.IsVoter(voter) {
 		return false
 	}
-	if e.voted = append(e.voted, voter); granted {
+	e.voted = append(e.voted, voter)
+	if granted {
 		e.granted = append(e.granted, voter)
 	}
 	return isQuorum(&m.before.Members, func(id raft.ID) bool { return slices.Contains(e.granted, id) })

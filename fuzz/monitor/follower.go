@@ -134,7 +134,8 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 		if !isSameFile(&in.snapshot, s) {
 			*in = incoming{snapshot: *s}
 		}
-		if in.from = m.from; x.Offset == in.offset && x.Length > 0 {
+		in.from = m.from
+		if x.Offset == in.offset && x.Length > 0 {
 			in.offset, chunks = in.offset+x.Length, 1
 		}
 		want.Offset = in.offset

@@ -155,7 +155,8 @@ func (m *monitor) invalidConfiguration() string {
 
 // damagedChunk returns x with one field out of its range.
 func (m *monitor) damagedChunk(x raft.InstallSnapshot) raft.Message {
-	switch s := &x.Snapshot; m.choose(6) {
+	s := &x.Snapshot
+	switch m.choose(6) {
 	case 0:
 		x.Data += "x"
 	case 1:

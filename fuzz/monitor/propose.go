@@ -42,7 +42,8 @@ func (m *monitor) checkProposal(log logFacts) {
 		m.checkChange(in)
 	}
 	x, ok := m.message.(*raft.ForwardProposal)
-	if l := &m.lead; ok && b.Role == raft.Leader {
+	l := &m.lead
+	if ok && b.Role == raft.Leader {
 		fresh := x.Term == b.Term && !l.proposals[x.Request] && x.Request.Incarnation >= l.forwarders[m.from]
 		if fresh {
 			if l.proposals == nil {

@@ -248,7 +248,8 @@ func (s *Shrinker) tryCosmetic(editFn func(*fuzz.Case)) {
 		return
 	}
 	after := s.Outcome
-	if after.Hash = before.Hash; after != before {
+	after.Hash = before.Hash
+	if after != before {
 		s.Best, s.Outcome = kept, before
 	}
 }

@@ -125,7 +125,8 @@ func (p *Packed[T, C]) Set(i int, x T) {
 	}
 	values := p.block(k)
 	values[i%blockSize] = x
-	if b := p.codec.Pack(values); k < p.addresses.Len() {
+	b := p.codec.Pack(values)
+	if k < p.addresses.Len() {
 		p.addresses.Set(k, p.store.Put(b))
 	} else {
 		p.blocks.Set(k-p.addresses.Len(), b)

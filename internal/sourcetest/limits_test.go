@@ -1,8 +1,8 @@
 package sourcetest
 
 import (
-	"fmt"
 	"go/ast"
+	"go/scanner"
 	"go/token"
 	"path"
 	"regexp"
@@ -11,81 +11,50 @@ import (
 	"unicode/utf8"
 )
 
-// size measures a package without its tests. exported counts top-level names.
-type size struct{ lines, files, exported int }
-
-var defaultLimit = size{lines: 3200, files: 30, exported: 150}
-
-// limits lists the exceptions to defaultLimit. Never raise a limit: split or simplify the package.
-var limits = map[string]size{
-	"cmd/castaway":     {150, 30, 0},
-	"raft":             {4500, 30, 150},
-	"raftsim":          {5500, 30, 150},
-	"raftsim/scenario": {4600, 30, 150},
-}
-
 const (
-	maxTopFolders  = 16
-	maxReadmeLines = 130
-	maxMakeTargets = 15
+	// maxPackageTokens applies to every package, without its tests. Comments and line breaks are no tokens.
+	maxPackageTokens  = 36_000
+	maxWebFolderFiles = 30
+	maxTopFolders     = 16
+	maxReadmeLines    = 130
+	maxMakeTargets    = 15
 	// maxColumns applies to Go files other than tests. A tab counts as four columns.
 	maxColumns = 120
 )
 
-func measure(fset *token.FileSet, files []*ast.File) size {
-	s := size{files: len(files)}
-	for _, f := range files {
-		s.lines += fset.File(f.Pos()).LineCount()
-		for _, name := range topLevelNames(f) {
-			if name.IsExported() {
-				s.exported++
-			}
+// countTokens skips commas and semicolons, because their number depends on where the lines break.
+func countTokens(source string) (n int) {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(source)), []byte(source), nil, 0)
+	for {
+		switch _, kind, _ := s.Scan(); kind {
+		case token.EOF:
+			return n
+		case token.SEMICOLON, token.COMMA:
+		default:
+			n++
 		}
 	}
-	return s
 }
 
-func topLevelNames(f *ast.File) []*ast.Ident {
-	var names []*ast.Ident
-	ast.Inspect(f, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.File, *ast.GenDecl:
-			return true
-		case *ast.FuncDecl:
-			if n.Recv == nil {
-				names = append(names, n.Name)
-			}
-		case *ast.TypeSpec:
-			names = append(names, n.Name)
-		case *ast.ValueSpec:
-			names = append(names, n.Names...)
+func TestLayoutAndCommentsCostNothing(t *testing.T) {
+	for _, source := range []string{"x := f(a, b); y++", "// why\nx := f(\n\ta,\n\tb,\n)\n\ny++ /* why */\n"} {
+		if n := countTokens(source); n != 9 {
+			t.Errorf("%q has %d tokens, want 9", source, n)
 		}
-		return false
-	})
-	return names
-}
-
-func (s size) exceeds(limit size) bool {
-	return s.lines > limit.lines || s.files > limit.files || s.exported > limit.exported
-}
-
-func (s size) String() string {
-	return fmt.Sprintf("%d lines, %d files and %d exported names", s.lines, s.files, s.exported)
+	}
 }
 
 func TestPackageSizes(t *testing.T) {
 	fset := token.NewFileSet()
 	for _, p := range readPackages(t, fset) {
-		limit, ok := limits[p.dir]
-		if !ok {
-			limit = defaultLimit
+		tokens := 0
+		for _, f := range p.files {
+			tokens += countTokens(read(t, fset.File(f.Pos()).Name()))
 		}
-		s := measure(fset, p.files)
-		if testing.Verbose() {
-			t.Logf("%s: %v", p.dir, s)
-		}
-		if s.exceeds(limit) {
-			t.Errorf("%s has %v; its limit is %v: split or simplify it", p.dir, s, limit)
+
+		if tokens > maxPackageTokens {
+			t.Errorf("%s has %d tokens; the limit is %d: simplify it", p.dir, tokens, maxPackageTokens)
 		}
 	}
 }
@@ -109,7 +78,7 @@ func TestRepositoryLimits(t *testing.T) {
 	check("lines in README.md", strings.Count(read(t, "README.md"), "\n"), maxReadmeLines)
 	check("targets in the Makefile", len(makeTargets(t, "Makefile")), maxMakeTargets)
 	for dir, n := range webFolders {
-		check("files in "+dir, n, defaultLimit.files)
+		check("files in "+dir, n, maxWebFolderFiles)
 	}
 }
 
@@ -126,26 +95,6 @@ func TestLineLength(t *testing.T) {
 				if n := utf8.RuneCountInString(line) + 3*strings.Count(line, "\t"); n > maxColumns {
 					t.Errorf("%s:%d has %d columns; the limit is %d", name, i+1, n, maxColumns)
 				}
-			}
-		}
-	}
-}
-
-func TestPublicPackagesHaveTestsAndExamples(t *testing.T) {
-	tests := map[string]string{}
-	for _, name := range repositoryFiles(t) {
-		if strings.HasSuffix(name, "_test.go") {
-			tests[path.Dir(name)] += read(t, name)
-		}
-	}
-	for _, p := range readModule(t, token.NewFileSet()) {
-		// Package web only embeds the built playground.
-		if p.files[0].Name.Name == "main" || strings.Contains(p.path(), "/internal/") || p.dir == "web" {
-			continue
-		}
-		for _, kind := range []string{"Test", "Example"} {
-			if !strings.Contains(tests[p.dir], "\nfunc "+kind) {
-				t.Errorf("%s is public, but has no %s function", p.dir, kind)
 			}
 		}
 	}

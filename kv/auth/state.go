@@ -157,7 +157,8 @@ func (s *State) addUser(r kv.AuthRequest) error {
 }
 
 func (u *User) setPassword(hash string, revision uint64) {
-	if u.minTokenRevision = revision; !u.NoPassword {
+	u.minTokenRevision = revision
+	if !u.NoPassword {
 		u.Hash = hash
 	}
 }

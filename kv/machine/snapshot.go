@@ -122,11 +122,13 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		a := kv.AlarmRequest{Member: b.Uvarint(math.MaxUint64), Alarm: kv.Alarm(b.Uvarint(uint64(kv.Corrupt)))}
 		before := len(m.alarms)
-		if m.raise(a); len(m.alarms) == before && b.Err() == nil {
+		m.raise(a)
+		if len(m.alarms) == before && b.Err() == nil {
 			b.Fail("the alarm %v of member %d is invalid or a duplicate", a.Alarm, a.Member)
 		}
 	}
-	if m.restoreUser(b); b.More() {
+	m.restoreUser(b)
+	if b.More() {
 		if m.auth = auth.Restore(b); m.auth.IsNew() {
 			b.Fail("an empty list of users and roles")
 		}

@@ -87,7 +87,8 @@ func (s *Store) addWriteCost(r kv.Request, c *WriteCost, budget *Budget) {
 			c.Clones++
 		}
 	case kv.DeleteRangeRequest:
-		if budget.Spend(s.scanCost(r.Span, 0, budget)); r.End != "" {
+		budget.Spend(s.scanCost(r.Span, 0, budget))
+		if r.End != "" {
 			c.Ranges++
 		}
 	case kv.TxnRequest:
@@ -135,7 +136,8 @@ func (s *Store) sortCost(r kv.RangeRequest, currentRev kv.Revision, budget *Budg
 	}
 	bytes := int64(0)
 	for v := range s.liveVersions(r.Span, cmp.Or(max(r.Revision, 0), currentRev)) {
-		if bytes += int64(len(v.key)); r.Target == kv.SortByValue {
+		bytes += int64(len(v.key))
+		if r.Target == kv.SortByValue {
 			bytes += int64(len(v.value))
 		}
 	}

@@ -32,7 +32,8 @@ func (s *Store) Versions() iter.Seq[Change] {
 				if c.ModRevision == last.ModRevision { // a snapshot may omit sub-revisions
 					c.Sub = max(c.Sub, last.Sub+1)
 				}
-				if last = c; !yield(c) {
+				last = c
+				if !yield(c) {
 					return
 				}
 			}

@@ -37,7 +37,8 @@ func (w *Waiter) Join(value string) kv.TxnRequest {
 
 // Joined sets Created, Enqueued and First from the response to Join. If the key already existed, it returns that.
 func (w *Waiter) Joined(r kv.TxnResponse) (existing *kv.KeyValue) {
-	if w.Created, w.Enqueued = r.Revision, r.Revision; !r.Succeeded {
+	w.Created, w.Enqueued = r.Revision, r.Revision
+	if !r.Succeeded {
 		existing = &r.Responses[0].(kv.RangeResponse).KVs[0]
 		w.Created = existing.CreateRevision
 	}

@@ -100,7 +100,8 @@ func (h *Hub) readHistory(last kv.Revision) {
 		}
 		c.position = revision + 1
 		c.dispatch.start(events)
-		if h.deliverPast(); revision == last || !h.budget.available() || c.index.len() == 0 {
+		h.deliverPast()
+		if revision == last || !h.budget.available() || c.index.len() == 0 {
 			return
 		}
 	}
@@ -145,7 +146,8 @@ func (s *Stream) catchUp() {
 	s.numToEnlist = min(s.lagging.len(), s.hub.config.Budget)
 	s.backoff = max(0, s.backoff-1)
 	busy := s.hub.scan.busy()
-	if s.work(); !busy { // otherwise this step would do the work of other streams
+	s.work()
+	if !busy { // otherwise this step would do the work of other streams
 		s.hub.runScan()
 	}
 }

@@ -57,7 +57,8 @@ func (c *cloner) stream(s *Stream) *Stream {
 		copied := new(*q)
 		copied.response.Events = slices.Clip(q.response.Events) // only the original may append in place
 		if q.watcher != nil {
-			if copied.watcher = c.watcher(q.watcher); q.watcher.batch == q {
+			copied.watcher = c.watcher(q.watcher)
+			if q.watcher.batch == q {
 				copied.watcher.batch = copied
 			}
 		}

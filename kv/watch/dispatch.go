@@ -104,7 +104,8 @@ func (d *dispatch) next(index *tree, b *budget) *watcher {
 			continue
 		}
 		b.spend(w.weight())
-		if d.last = w; w.next <= d.revision() {
+		d.last = w
+		if w.next <= d.revision() {
 			return w
 		}
 	}

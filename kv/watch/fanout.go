@@ -145,7 +145,8 @@ func (h *Hub) skipGap() bool {
 	f := &h.fanOut
 	for h.budget.available() {
 		w := f.index.after(f.dispatch.last)
-		if f.dispatch.last = w; w == nil {
+		f.dispatch.last = w
+		if w == nil {
 			return true
 		}
 		h.budget.spend(w.weight())

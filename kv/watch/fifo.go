@@ -32,7 +32,8 @@ func (q *fifo[T]) push(item T) {
 // pop removes and returns the oldest item. The queue must not be empty.
 func (q *fifo[T]) pop() (item T) {
 	item, q.items[q.head] = q.items[q.head], item
-	if q.head++; q.len() > 0 {
+	q.head++
+	if q.len() > 0 {
 		return item
 	}
 	q.items, q.head = q.items[:0], 0

@@ -135,7 +135,8 @@ func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 func (h *Hub) takeReady(yield func(*Stream) bool) {
 	for h.ready.len() > 0 {
 		s := h.ready.pop()
-		if s.inReady = false; s.pending() && !yield(s) {
+		s.inReady = false
+		if s.pending() && !yield(s) {
 			return
 		}
 	}

@@ -169,7 +169,8 @@ func (t *tree) check(h *Hub) (err error) {
 		last = n.watcher
 		right := visit(n.right)
 		summary := *n
-		if summary.update(); !isOrdered || summary != *n || n.size != left+1+right || n.watcher.stream.hub != h ||
+		summary.update()
+		if !isOrdered || summary != *n || n.size != left+1+right || n.watcher.stream.hub != h ||
 			max(left, right)+1 > maxWeightRatio*(min(left, right)+1) {
 			err = fmt.Errorf("the node of watcher %d, with subtrees of %d and %d, is misplaced or out of date",
 				n.watcher.id, left, right)

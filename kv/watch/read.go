@@ -22,7 +22,8 @@ const scarceDivisor = 256
 func (s *Stream) Next() (Response, bool) {
 	for {
 		r, ok := s.poll()
-		if s.acknowledge(s.inFlight.len()); ok || !s.hub.Busy() && !s.pending() {
+		s.acknowledge(s.inFlight.len())
+		if ok || !s.hub.Busy() && !s.pending() {
 			return r, ok
 		}
 		s.hub.Work()

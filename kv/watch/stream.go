@@ -123,7 +123,8 @@ func (s *Stream) mayAddWeight(weight int) bool {
 // addWeight adds delta to the weight of the hub's watchers, and to that of the client's.
 func (s *Stream) addWeight(delta int) {
 	h := s.hub
-	if h.weight += delta; s.client == 0 {
+	h.weight += delta
+	if s.client == 0 {
 		return
 	}
 	if h.clientWeights[s.client] += delta; h.clientWeights[s.client] == 0 {
@@ -211,7 +212,8 @@ func (s *Stream) tickNext() {
 	h := s.hub
 	h.budget.spend(1)
 	w, rank := s.watchers.search(func(w *watcher) bool { return w.id >= s.tickID })
-	if s.ticking = rank+1 < s.watchers.len(); w == nil {
+	s.ticking = rank+1 < s.watchers.len()
+	if w == nil {
 		return
 	}
 	s.tickID = w.id + 1

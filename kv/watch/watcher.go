@@ -55,7 +55,8 @@ func (w *watcher) weight() int { return spanWeight(w.span) }
 
 // tree returns the tree of w's state, or nil if it is canceled.
 func (w *watcher) tree() *tree {
-	switch h := w.stream.hub; w.state {
+	h := w.stream.hub
+	switch w.state {
 	case upToDate:
 		return &h.fanOut.index
 	case lagging:

@@ -119,7 +119,8 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 		Init: func() any { return nil },
 		Step: func(from, input, _ any) (bool, any) {
 			i := input.(int)
-			if in := a.history[i].Input; from == nil {
+			in := a.history[i].Input
+			if from == nil {
 				from = &partialLinearization{state: a.InitialState(in), pending: a.responses[a.partitionOf(in)]}
 			}
 			next := a.step(from.(*partialLinearization), state(from), i)

@@ -167,7 +167,8 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 		}
 		results.add(m.applyOperation(s, v, op))
 	}
-	if s.versions = results.list; op.Outcome == linearize.Completed {
+	s.versions = results.list
+	if op.Outcome == linearize.Completed {
 		s.responses++
 	}
 	m.checker.bytes += bytesPerState * int64(max(0, len(s.versions)-1))

@@ -365,7 +365,8 @@ func (inc *Incremental) findLeasePosition(k int, o *linearize.Operation) (at pos
 		s.Undo(inc.recent[n].mark)
 	}
 	for ; ; n++ {
-		if mark := s.Mark(); at == 0 && s.Revision() == o.Response.At() {
+		mark := s.Mark()
+		if at == 0 && s.Revision() == o.Response.At() {
 			if s.ApplyLease(o.Request, o.Response) && inc.grants.observe(inc.droppedEntries()+n, o.Response) {
 				at = position(2*(inc.droppedEntries()+n) + 1)
 			}

@@ -81,7 +81,8 @@ func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 		case !ok:
 			n = 1
 		}
-		if in.add = n; e.F == "decrement" {
+		in.add = n
+		if e.F == "decrement" {
 			in.add = -n
 		}
 	}

@@ -85,7 +85,8 @@ func (v *invariantChecker) lease(id kv.LeaseID) *leaseState {
 // releaseLease forgets what no later check of lease id needs.
 func (v *invariantChecker) releaseLease(id kv.LeaseID) {
 	if l := v.knownLeases[id]; l.renewing == 0 {
-		if l.expirations = nil; !l.exists {
+		l.expirations = nil
+		if !l.exists {
 			delete(v.knownLeases, id)
 		}
 	}

@@ -123,7 +123,8 @@ func (u *unpacker) readEffect(o, previous *Op) (e Effect) {
 	e.Step = previous.Effect.Step + u.readVarint()
 	e.Revision = previous.Effect.Revision + kv.Revision(u.readVarint())
 	e.ReappliedAt = raft.Index(u.readVarint())
-	if e.Response = o.Response; !u.readBool() {
+	e.Response = o.Response
+	if !u.readBool() {
 		e.Response = u.readResponse()
 	}
 	return e

@@ -36,7 +36,8 @@ func parseMultiwayPartition(r *parser) (action.Action, error) {
 				return nil, fmt.Errorf("%v is in two parts", t)
 			}
 		}
-		if a.Parts = append(a.Parts, part); !r.Accept("|") {
+		a.Parts = append(a.Parts, part)
+		if !r.Accept("|") {
 			return a, nil
 		}
 	}

@@ -36,7 +36,8 @@ func (t *Timeline) WorldOf(id BranchID, targetTime unit.Time, maxNewSteps int64)
 			}
 			break
 		}
-		if s.world.Step(); s.world.Steps() > b.count {
+		s.world.Step()
+		if s.world.Steps() > b.count {
 			b.recordStep(s.world)
 			b.addCheckpoint(s.world, b.checkpointBudget(t.numBranches))
 		}

@@ -94,7 +94,8 @@ func (t *Timeline) Find(match func(*raftsim.World) bool, endTime unit.Time, maxN
 		if t.world.Steps() >= last {
 			return false
 		}
-		if t.advance(); match(t.world) {
+		t.advance()
+		if match(t.world) {
 			return true
 		}
 	}

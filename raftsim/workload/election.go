@@ -90,7 +90,8 @@ func (e *Election) handleResult(t *raftsim.Turn) {
 			e.handleOldestKey(t, response)
 		}
 	}
-	if e.session.resetIfExpired(t.Now); !e.session.granted {
+	e.session.resetIfExpired(t.Now)
+	if !e.session.granted {
 		e.dropCandidacy(t)
 	}
 }

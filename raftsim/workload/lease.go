@@ -81,7 +81,8 @@ func (l *Lease) handleResult(t *raftsim.Turn) {
 			}
 		}
 	}
-	if l.session.resetIfExpired(t.Now); !l.session.granted {
+	l.session.resetIfExpired(t.Now)
+	if !l.session.granted {
 		l.registeredLease = 0
 	}
 }

@@ -94,7 +94,8 @@ func (l *Lock) handleResult(t *raftsim.Turn) {
 			l.markNotHeld(t)
 		}
 	}
-	if l.session.resetIfExpired(t.Now); !l.session.granted {
+	l.session.resetIfExpired(t.Now)
+	if !l.session.granted {
 		l.markNotHeld(t)
 	}
 }

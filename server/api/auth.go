@@ -31,7 +31,8 @@ func openTo(a audience, methods ...method) []method {
 
 // admit identifies the caller of a method with the audience a. It returns the context for the method's requests.
 func (s *service) admit(ctx context.Context, a audience) (context.Context, error) {
-	if ctx = s.config.Authenticator.Identify(ctx); a == anybody {
+	ctx = s.config.Authenticator.Identify(ctx)
+	if a == anybody {
 		return ctx, nil
 	}
 	state := s.backend.Status().Auth

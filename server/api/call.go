@@ -87,7 +87,8 @@ func (c *call) serve(forGateway bool) error {
 	if c.method.is(blocking) {
 		ctx = coordination.WithRelease(ctx, c.releaseRequest)
 	}
-	if c.ctx = withConn(ctx, c.conn); c.method.unary != nil {
+	c.ctx = withConn(ctx, c.conn)
+	if c.method.unary != nil {
 		return c.serveUnary()
 	}
 	if c.method.is(endless) && c.transport != nil {
@@ -111,7 +112,8 @@ func (c *call) release() {
 
 // releaseRequest releases the grant for a request that nothing refers to any longer.
 func (c *call) releaseRequest() {
-	if c.request.Release(); c.gateway != nil {
+	c.request.Release()
+	if c.gateway != nil {
 		c.gateway.releaseBody()
 	}
 }
@@ -196,7 +198,8 @@ func (c *call) RecvMsg(message any) error {
 	if c.method.is(clones | usesPassword) { // a call that is denied must not wait for one of their few slots
 		_, err = c.method.admit(c.Context())
 	}
-	switch b := &c.server.budgets; {
+	b := &c.server.budgets
+	switch {
 	case err != nil:
 	case c.server.stopping.Err() != nil:
 		err = rpctypes.ErrGRPCStopped
@@ -235,14 +238,16 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 		if chunk, err = c.transport.Read(int(n)); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			err = status.Error(codes.Internal, io.ErrUnexpectedEOF.Error())
 		}
-		if size -= n; data == nil {
+		size -= n
+		if data == nil {
 			data = chunk
 		} else {
 			data = append(data, chunk...)
 		}
 		grant.Progress(n)
 	}
-	if grant.SetPending(false); err != nil {
+	grant.SetPending(false)
+	if err != nil {
 		data.Free()
 		return nil, grant, err
 	}
@@ -314,7 +319,8 @@ func (c *call) send(r response, grant admission.Grant) error {
 		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
 	}
 	c.server.calls.sent.Add(float64(r.size))
-	if err = c.ServerStream.SendMsg(data); out != nil && c.Context().Err() != nil {
+	err = c.ServerStream.SendMsg(data)
+	if out != nil && c.Context().Err() != nil {
 		// gRPC drops a message without freeing it if the call has just been canceled.
 		runtime.AddCleanup(out, (*admission.Grant).Release, out.grant)
 	}

@@ -128,7 +128,8 @@ func (o *outgoing) Put(chunk *[]byte) {
 		o.grant.Progress(chunkBytes)
 		return
 	}
-	if o.grant.Release(); o.pooled {
+	o.grant.Release()
+	if o.pooled {
 		mem.DefaultBufferPool().Put(chunk)
 	}
 }

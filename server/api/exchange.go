@@ -61,7 +61,8 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 		x := &exchange{ResponseWriter: w, server: s, conn: admission.FromContext(r.Context())}
 		x.ctx, x.cancel = context.WithCancelCause(r.Context())
 		defer x.release()
-		if r = r.WithContext(x.ctx); x.conn != nil {
+		r = r.WithContext(x.ctx)
+		if x.conn != nil {
 			r.TLS = x.conn.TLS
 		}
 		if r.ContentLength != 0 { // net/http also reads the body of a request that was rejected
@@ -95,7 +96,8 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		return nil
 	case isStream && r.ContentLength < 0:
 		// The client may go on sending while it receives. Only closing the connection ends a read of HTTP/1.
-		if x.setReadDeadline(time.Time{}); r.ProtoMajor == 1 {
+		x.setReadDeadline(time.Time{})
+		if r.ProtoMajor == 1 {
 			_ = http.NewResponseController(x.ResponseWriter).EnableFullDuplex() // HTTP/1 supports it
 			x.Header().Set("Connection", "close")
 			defer func() { x.setReadDeadline(time.Now()) }()
@@ -110,7 +112,8 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		}
 	}
 	x.working = true
-	if x.conn.BeginWork(); x.server.stopping.Err() != nil {
+	x.conn.BeginWork()
+	if x.server.stopping.Err() != nil {
 		return rpctypes.ErrGRPCStopped
 	}
 	next.ServeHTTP(x, r)
@@ -142,7 +145,8 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	default:
 		grant.SetPending(r.Method == http.MethodGet) // as can a watch of v2
 	}
-	if x.bodyGrant = grant; err != nil {
+	x.bodyGrant = grant
+	if err != nil {
 		return err
 	}
 	x.setReadDeadline(time.Time{})

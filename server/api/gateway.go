@@ -39,7 +39,8 @@ func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 		return decoder
 	}
 	return runtime.DecoderFunc(func(v any) error {
-		if body.messageBytes = 0; decoder.Decode(v) != nil {
+		body.messageBytes = 0
+		if decoder.Decode(v) != nil {
 			return io.EOF // the gateway stops reading after any error, but would print the others
 		}
 		return nil

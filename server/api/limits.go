@@ -159,7 +159,8 @@ func scan[R any](
 		if err == nil && bytes <= 2*granted { // the result may have grown a little in the meantime
 			return result, grant, nil
 		}
-		if grant.Release(); err != nil {
+		grant.Release()
+		if err != nil {
 			return none, grant, err
 		}
 		if grant, ok := b.forResponse(bytes).TryAcquire(c, bytes); ok {
@@ -203,7 +204,8 @@ func estimate(request any) (d demand) {
 			d.keys = min(cmp.Or(max(r.Limit, 0), unbounded), unbounded)
 		}
 	case *pb.DeleteRangeRequest:
-		if d = (demand{keys: 1, writes: true}); len(r.GetRangeEnd()) > 0 && r.PrevKv {
+		d = (demand{keys: 1, writes: true})
+		if len(r.GetRangeEnd()) > 0 && r.PrevKv {
 			d.keys = unbounded
 		}
 	case *pb.TxnRequest:

@@ -66,7 +66,8 @@ func (m *method) wireError(err error) error {
 func (s service) methods() (all []method) {
 	add := func(service string, traits trait, methods ...[]method) {
 		for _, m := range slices.Concat(methods...) {
-			if m = s.guard(m.with(traits)); s.cluster != nil {
+			m = s.guard(m.with(traits))
+			if s.cluster != nil {
 				m = m.interceptedBy(s.cluster)
 			}
 			m.name = "/" + service + "/" + m.name

@@ -54,7 +54,8 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 // send sends r with a complete header.
 func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
 	events := r.Events
-	if r.Events = nil; r.Reason != "" && auth.DenialByText(r.Reason) != nil {
+	r.Events = nil
+	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
 		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
 	}
 	message := WatchToWire(r)

@@ -84,7 +84,8 @@ func (s *webSocket) Write(p []byte) (n int, err error) {
 // FlushError ends the current message.
 func (s *webSocket) FlushError() error {
 	out := s.out
-	if s.out = nil; out == nil {
+	s.out = nil
+	if out == nil {
 		return nil
 	}
 	return out.Close()

@@ -127,7 +127,8 @@ func (v *pathView) unchangedGuards() (all []kv.Compare) {
 		if e.isDir() && e.pair.Key != markerKey(v.target.path) {
 			same = kv.Compare{Key: e.pair.Key, Target: kv.TargetMod, Operator: kv.Greater}
 		}
-		if all = append(all, same); !e.isDir() {
+		all = append(all, same)
+		if !e.isDir() {
 			all = append(all, absentGuard(kv.Prefix(markerKey(e.path))))
 		}
 	}

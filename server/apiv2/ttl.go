@@ -147,7 +147,8 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 	for changes := range watchRevisions(ctx, w) {
 		fromV2 := slices.ContainsFunc(changes, func(c kv.Event) bool { return c.KV.Key == actionKey })
 		for _, c := range changes {
-			if track(c.KV); !fromV2 && isExpiry(c) {
+			track(c.KV)
+			if !fromV2 && isExpiry(c) {
 				h.stats[statExpirations].Add(1)
 			}
 		}

@@ -76,7 +76,8 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 			return
 		}
 		for e := range events {
-			if writeJSON(w, e); !q.stream || ctx.Err() != nil {
+			writeJSON(w, e)
+			if !q.stream || ctx.Err() != nil {
 				return
 			}
 			flush()
@@ -191,7 +192,8 @@ func (h *Handler) eventsFromV2(
 		if pathOf(c.KV.Key) != path {
 			continue
 		}
-		if after.pair = c.KV; c.Prev != nil {
+		after.pair = c.KV
+		if c.Prev != nil {
 			before.pair = *c.Prev
 		}
 	}

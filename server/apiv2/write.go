@@ -162,7 +162,8 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
 	span := kv.Span{Key: t.path}
 	if t.isDir() {
-		if span = kv.Prefix(markerKey(t.path)); !q.recursive {
+		span = kv.Prefix(markerKey(t.path))
+		if !q.recursive {
 			txn.Compare = append(txn.Compare, absentGuard(kv.Span{Key: span.Key + "\x00", End: span.End}))
 		}
 	}

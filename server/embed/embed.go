@@ -93,7 +93,8 @@ func (s *Server) start() (err error) {
 		return err
 	}
 	apiConfig := c.apiConfig(syncs)
-	if apiConfig.Authenticator = authenticator; c.V2 {
+	apiConfig.Authenticator = authenticator
+	if c.V2 {
 		apiConfig.V2 = s.startV2()
 	}
 	if s.api, err = api.New(s.Backend(), apiConfig); err != nil {
@@ -203,7 +204,8 @@ func (s *Server) close() error {
 	if s.api != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), s.config.requestTimeout()+time.Second)
 		defer cancel()
-		if err := s.api.Shutdown(ctx); ctx.Err() != nil {
+		err := s.api.Shutdown(ctx)
+		if ctx.Err() != nil {
 			s.config.Log.Warn("closed connections that still had requests in progress")
 		} else {
 			errs = append(errs, err)

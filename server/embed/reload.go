@@ -48,7 +48,8 @@ func (r *reloader[T]) load() (T, error) {
 	case r.err == nil || r.err.Error() != err.Error():
 		r.log.Error(r.failureMessage, "files", r.paths, "error", err)
 	}
-	if r.contents, r.err = contents, err; err == nil {
+	r.contents, r.err = contents, err
+	if err == nil {
 		r.value, r.hasValue = value, true
 	}
 	return r.value, err

@@ -87,7 +87,8 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	if err := unmarshal(value, &pair); err != nil {
 		return c, fmt.Errorf("a change at revision %d: %w", c.ModRevision, err)
 	}
-	if c.Key = string(pair.Key); deletion {
+	c.Key = string(pair.Key)
+	if deletion {
 		return c, nil
 	}
 	if pair.Version < 1 || pair.ModRevision != int64(c.ModRevision) {

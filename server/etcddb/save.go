@@ -60,7 +60,8 @@ func tempFileError(err error) error {
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
 	for c := range store.Versions() {
-		if keys.put(encodeChange(&c)); keys.bytes < maxBatchBytes {
+		keys.put(encodeChange(&c))
+		if keys.bytes < maxBatchBytes {
 			continue
 		}
 		if err := keys.commit(ctx); err != nil {

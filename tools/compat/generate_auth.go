@@ -202,7 +202,8 @@ func (b *authBuilder) add(step Step) {
 	case *pb.AuthDisableRequest:
 		revoked = someUsers
 	}
-	if b.steps = append(b.steps, step); b.isSigned { // etcd would still accept the old JWTs for administration
+	b.steps = append(b.steps, step)
+	if b.isSigned { // etcd would still accept the old JWTs for administration
 		b.login(revoked...)
 	}
 }

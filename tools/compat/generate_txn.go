@@ -119,7 +119,8 @@ func generateCompare(t *rapid.T) *pb.Compare {
 	if oneIn64(t) {
 		target = pb.Compare_CompareTarget(generateEnum(t, 5)) // edge case: TargetUnion may not match Target
 	}
-	switch number := generateComparedValue(t); target {
+	number := generateComparedValue(t)
+	switch target {
 	case pb.Compare_VERSION:
 		c.TargetUnion = &pb.Compare_Version{Version: number}
 	case pb.Compare_CREATE:

@@ -71,7 +71,8 @@ func reportCoverage(out io.Writer, s *source, blocks []block) {
 		if total[dir] == 0 && b.size > 0 {
 			dirs = append(dirs, dir)
 		}
-		if total[dir] += b.size; b.executed {
+		total[dir] += b.size
+		if b.executed {
 			executed[dir] += b.size
 		} else if b.size > 0 {
 			_, _ = fmt.Fprintf(out, "never executed: %s:%d %s: %.80s\n", b.file, b.line, function, first)

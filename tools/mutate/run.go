@@ -126,7 +126,8 @@ func (r *runner) run(id, dir string, limit time.Duration, args ...string) (failu
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "MUTANT="+id, "MUTANT_LIMIT="+limit.String(),
 		"MUTANT_REACHED="+r.reachedFile(), "RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=0s")
 	output, err := cmd.StdoutPipe()
-	if cmd.Stderr = cmd.Stdout; err == nil {
+	cmd.Stderr = cmd.Stdout
+	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {

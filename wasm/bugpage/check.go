@@ -127,7 +127,8 @@ func Trace(scenarioText string) (string, error) {
 		parts = append(parts, slices.DeleteFunc(slices.Clone(facts), func(f string) bool {
 			return slices.Contains(before, f)
 		})...)
-		if before = facts; len(parts) > 0 {
+		before = facts
+		if len(parts) > 0 {
 			fmt.Fprintf(&out, "%v %s\n", r.world.Now(), strings.Join(parts, "; "))
 		}
 	}

@@ -70,7 +70,8 @@ func send(id uint32, r nodewire.Reply) {
 	output = nil
 	b = nodewire.AppendReply(b, r)
 	writeReply(id, unsafe.Pointer(&b[0]), uint32(len(b))) //nolint:gosec // the host copies the bytes
-	if runtime.KeepAlive(b); cap(b) <= maxKeptBuffer {
+	runtime.KeepAlive(b)
+	if cap(b) <= maxKeptBuffer {
 		output = b
 	}
 }

@@ -25,7 +25,8 @@ type mailbox struct {
 // export returns a JavaScript function that queues the result of prepare.
 func (m *mailbox) export(prepare func(args []js.Value) func()) js.Func {
 	return js.FuncOf(func(_ js.Value, args []js.Value) any {
-		if m.queue = append(m.queue, prepare(args)); !m.isRunning {
+		m.queue = append(m.queue, prepare(args))
+		if !m.isRunning {
 			m.isRunning = true
 			go m.drain()
 		}

@@ -13,7 +13,8 @@ func FormatRequest(request kv.Request, owners LeaseOwners) string {
 	switch r := request.(type) {
 	case kv.PutRequest:
 		lease := r.Lease
-		if r.Lease = 0; lease != 0 {
+		r.Lease = 0
+		if lease != 0 {
 			return r.String() + " --lease=" + owners.word(lease)
 		}
 	case kv.LeaseGrantRequest:

@@ -85,7 +85,8 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 	s := spec.New(spec.Options{KeepPast: true})
 	var h linearize.History
 	for i := range operations {
-		if id := kv.LeaseID(1 + choose(2)); choose(6) == 0 {
+		id := kv.LeaseID(1 + choose(2))
+		if choose(6) == 0 {
 			s.ApplyLease(kv.LeaseRevokeRequest{ID: id}, nil) // the lease expires, if it exists
 		}
 		r := randomLeaseRequest(choose, s)

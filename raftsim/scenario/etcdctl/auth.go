@@ -79,7 +79,8 @@ func parseAuthArguments(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, er
 	var set syntax.OptionSet
 	var fields []*string
 	var expected string
-	switch x.Action = a; a {
+	x.Action = a
+	switch a {
 	case kv.RoleGrantPermission, kv.RoleRevokePermission:
 		return parsePermission(r, a)
 	case kv.UserAdd:
@@ -123,7 +124,8 @@ func parsePermission(r *syntax.Reader, a kv.AuthAction) (x kv.AuthRequest, err e
 	case len(args) < 2:
 		return x, fmt.Errorf("expected a role and a permission, found %s", formatWordCount(args))
 	}
-	if x.Action, x.Role, args = a, args[0], args[1:]; a == kv.RoleGrantPermission {
+	x.Action, x.Role, args = a, args[0], args[1:]
+	if a == kv.RoleGrantPermission {
 		i := slices.Index(accessNames, args[0])
 		if i < 0 {
 			return x, syntax.UnknownWord("access", args[0], accessNames)

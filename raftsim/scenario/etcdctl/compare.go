@@ -99,7 +99,8 @@ func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 			return "", err
 		}
 		rest = strings.TrimSpace(rest)
-		if args = append(args, arg); rest == "" {
+		args = append(args, arg)
+		if rest == "" {
 			break
 		}
 	}

@@ -194,7 +194,8 @@ func (c *Checker) Restarted(id int, snapshotIndex int, hasSnapshot bool) {
 	m.restart, m.termBeforeRestart = c.now, m.term
 	m.leader, m.campaignTerm, m.votesReceived = false, 0, nil
 	m.nextApply, m.lastApply = snapshotIndex+1, c.now
-	if snapshotIndex = c.logIndex(snapshotIndex); !hasSnapshot {
+	snapshotIndex = c.logIndex(snapshotIndex)
+	if !hasSnapshot {
 		snapshotIndex, m.nextApply = noIndex, 0
 	}
 	for r := range m.pendingRequests { // the member may have saved their effects before it crashed

@@ -34,7 +34,8 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 		first = earlier.step("becomes a candidate in term %d", term)
 	}
 	second := c.now.step("votes for member %d in the same term", candidate)
-	switch s := electionScope(term); {
+	s := electionScope(term)
+	switch {
 	case m.restart.at > earlier.at && c.HasDeviation(TermNotSaved):
 		c.deviate(TermNotSaved, s, "A member has voted twice in one term.", first, m.restartStep(), second)
 	case m.restart.at > earlier.at && earlier.candidate == m.id:
@@ -134,7 +135,8 @@ func (c *Checker) checkElected(m *memberModel, term int) {
 	began := m.campaign.step("becomes a candidate in term %d", term)
 	leads := c.now.step("leads term %d, but only %d of %d members have voted for it in this term",
 		term, len(voters), len(c.members))
-	switch s := termScope(term, term); {
+	s := termScope(term, term)
+	switch {
 	case len(stale) > 0 && stale[len(stale)-1].At == c.now.at:
 		c.deviate(StaleVotesCounted, s, summary, stale[len(stale)-1], leads)
 	case m.campaignTerm != term:

@@ -67,7 +67,8 @@ func (c *Checker) RequestHandled(id, senderID int, r, reply *message.Message, sa
 	}
 	if (r.Class == trace.AppendEntries || r.Class == trace.Heartbeat) && r.Term >= m.term {
 		m.lastAppend = exchange{c.now, *r, senderID}
-		if old := &m.rejection.request; reply.OK {
+		old := &m.rejection.request
+		if reply.OK {
 			m.rejection = exchange{}
 		} else if old.Index != r.Index || old.Term != r.Term {
 			m.rejection = m.lastAppend
@@ -146,7 +147,8 @@ func (c *Checker) checkAppendRejected(m *memberModel, r, reply *message.Message)
 	m.commit = max(m.commit, min(r.Commit, r.Index)) // some followers commit even though they reject the request
 	had := e.step("has entry %d of term %d", r.Index, e.Term)
 	rejects := c.now.step("rejects entries that follow entry %d of term %d", r.Index, r.EntryTerm)
-	switch s := (scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)}); {
+	s := (scope{terms: between(r.Term, r.Term), entries: between(r.Index, m.log.last)})
+	switch {
 	case m.restart.at > e.at:
 		c.hint(LogNotSaved, s, "A member has forgotten entries.", had, m.restartStep(), rejects)
 	case m.log.shortAppend.at > e.at && m.log.shortAppendEnd < r.Index && r.Index >= m.commit:

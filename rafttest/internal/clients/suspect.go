@@ -76,7 +76,8 @@ func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(
 		return nil
 	}
 	for i, o := range ops {
-		if other[i] = o; isViolation(other) {
+		other[i] = o
+		if isViolation(other) {
 			return o
 		}
 	}

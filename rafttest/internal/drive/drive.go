@@ -142,7 +142,8 @@ func (d *Driver[M, R]) apply(f func()) {
 	d.applied = done
 	go func() {
 		defer close(done)
-		if <-before; !d.host.Crashed() {
+		<-before
+		if !d.host.Crashed() {
 			f()
 		}
 	}()

@@ -45,7 +45,8 @@ func explainPanic(message, dump string) *trace.Finding {
 	}
 	for _, h := range panicHints {
 		if h.pattern.MatchString(message + "\n" + source) {
-			if h.mistake.Explain(f); h.mistake == dataRace {
+			h.mistake.Explain(f)
+			if h.mistake == dataRace {
 				f.Property = "DataRace"
 			}
 			break

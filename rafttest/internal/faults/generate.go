@@ -21,13 +21,15 @@ type Plan struct {
 func Generate(seed uint64, members int) Plan {
 	r := &rng{rand.New(rand.NewPCG(BaseSeed(seed), 0))} //nolint:gosec // must be reproducible
 	p := Plan{Members: members}
-	if five := r.oneIn(3); members == 0 {
+	five := r.oneIn(3)
+	if members == 0 {
 		p.Members = 3
 		if five {
 			p.Members = 5
 		}
 	}
-	if every := 1 + r.IntN(8); r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
+	every := 1 + r.IntN(8)
+	if r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
 	}
 	if r.oneIn(4) {

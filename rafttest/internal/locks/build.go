@@ -46,7 +46,8 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 			return err
 		}
 		for _, i := range file.Imports {
-			if at := int(i.Path.Pos() - file.FileStart); i.Path.Value == `"sync"` {
+			at := int(i.Path.Pos() - file.FileStart)
+			if i.Path.Value == `"sync"` {
 				text = slices.Insert(text, at+1, []byte(ownModule+"/rafttest/")...)
 				replace[name] = filepath.Join(dir, fmt.Sprintf("%x.go", sha256.Sum256([]byte(name))))
 				if err := os.WriteFile(replace[name], text, 0o600); err != nil {

@@ -104,8 +104,11 @@ func ReadRequest(method string, args any) Message {
 	case trace.InstallSnapshot:
 		if meta := Field(r.value, "Snapshot", "Metadata"); Int(Field(meta, "Index")) > 0 {
 			m.Index, m.EntryTerm = Int(Field(meta, "Index")), Int(Field(meta, "Term"))
-		} else if readPosition("lastIncluded"); r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
-			r.problem = cmp.Or(r.problem, "has no field for lastIncludedIndex")
+		} else {
+			readPosition("lastIncluded")
+			if r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
+				r.problem = cmp.Or(r.problem, "has no field for lastIncludedIndex")
+			}
 		}
 		if r.has(doneRole) && !isTrue(r.get(doneRole, "done")) {
 			m.Class = trace.OtherRPC // a partial snapshot changes no log

@@ -74,7 +74,8 @@ func (s *Schedule) Choose(now time.Duration, member int, action faults.Action) P
 		text = "goroutines sometimes pause at " + line
 	}
 	for _, f := range s.Faults {
-		if key := [2]int{member, f.Number}; f.Action == action && int(f.Strength) == group {
+		key := [2]int{member, f.Number}
+		if f.Action == action && int(f.Strength) == group {
 			s.counts[key]++
 			h := mix.Hash(s.Seed)
 			h.Word(uint64(member)<<48 | uint64(f.Number)<<32 | s.counts[key]) //nolint:gosec // small and not negative

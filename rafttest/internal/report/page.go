@@ -81,7 +81,8 @@ func writeFinding(w *markup.Writer, f *trace.Finding, finalState *figure) {
 	default:
 		w.Printf(`<p class="result violation">✗ %s is violated</p>`, f.Property)
 	}
-	if w.Printf("<h1"); len(headline) > 70 {
+	w.Printf("<h1")
+	if len(headline) > 70 {
 		w.Printf(` class="long"`)
 	}
 	w.Printf(">%s</h1>\n", markup.Clip(headline, 200))

@@ -215,7 +215,8 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	if a.closed {
 		a.close()
 	}
-	if b.wake(); b.timer == nil && b.waiters > 0 {
+	b.wake()
+	if b.timer == nil && b.waiters > 0 {
 		b.startInterval()
 	}
 	return place
@@ -262,7 +263,8 @@ func (b *Budget) wake() {
 // startInterval begins a measurement of progress.
 func (b *Budget) startInterval() {
 	for _, a := range b.accounts {
-		if a.lastPending, a.progress = a.pending, 0; b.timer == nil {
+		a.lastPending, a.progress = a.pending, 0
+		if b.timer == nil {
 			a.stalledChecks = 0
 		}
 	}
@@ -365,7 +367,8 @@ func (g *Grant) Release() {
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
 	if !g.pending || !a.closed {
-		if a.add(-g.amount); g.pending {
+		a.add(-g.amount)
+		if g.pending {
 			a.pending -= g.amount
 			a.progress += g.amount
 		}

@@ -127,7 +127,8 @@ func (g *Gate) admit(raw net.Conn) *Conn {
 	stopped := g.stopped
 	g.mu.Unlock()
 	if victim != nil {
-		if victim.abort(); !stopped {
+		victim.abort()
+		if !stopped {
 			g.warn("closed a connection because there are too many; the limit on open files (ulimit -n) may be too low",
 				victim, "limit", g.config.MaxConns)
 		}
@@ -215,7 +216,8 @@ func (g *Gate) stopAccepting() []*Conn {
 func (g *Gate) Drain(ctx context.Context) error {
 	activity := map[*Conn]int64{}
 	for _, c := range g.stopAccepting() {
-		if activity[c] = c.activity.Load(); c.spare.Load() == &g.silent {
+		activity[c] = c.activity.Load()
+		if c.spare.Load() == &g.silent {
 			c.abort()
 		}
 	}

@@ -81,7 +81,8 @@ func (c *Conn) firstContentType(r *prelude, maxStreams uint32) (string, error) {
 				err = errors.Join(framer.WriteSettingsAck(), c.raw.SetDeadline(time.Time{}))
 			}
 		case *http2.PingFrame:
-			if r.bytes = r.bytes[:start]; !f.IsAck() {
+			r.bytes = r.bytes[:start]
+			if !f.IsAck() {
 				err = framer.WritePing(true, f.Data)
 			}
 		case *http2.MetaHeadersFrame:

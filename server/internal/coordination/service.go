@@ -214,7 +214,8 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 		return 0, err
 	}
 	err = s.follow(ctx, kv.Span{Key: leader.Key}, at+1, func(revision kv.Revision, e *kv.Event) (bool, error) {
-		if at = e.KV.ModRevision; e.Kind == kv.EventDelete {
+		at = e.KV.ModRevision
+		if e.Kind == kv.EventDelete {
 			return false, nil
 		}
 		return true, stream.SendMsg(s.leaderResponse(revision, &e.KV))

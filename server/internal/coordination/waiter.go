@@ -83,7 +83,8 @@ func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message
 	if err == nil {
 		return nil
 	}
-	if s.leave(ctx, w); s.stopping.Err() != nil {
+	s.leave(ctx, w)
+	if s.stopping.Err() != nil {
 		return rpctypes.ErrGRPCStopped
 	}
 	return err

@@ -52,7 +52,8 @@ func lockFile(path string, openFlags int) (io.Closer, error) {
 // openLocked opens a file and locks it.
 func openLocked(path string, openFlags int) (descriptor, error) {
 	flags := exclusiveOpenFlags[platform]
-	if constants := hostFS.Get("constants"); openFlags&os.O_CREATE != 0 {
+	constants := hostFS.Get("constants")
+	if openFlags&os.O_CREATE != 0 {
 		flags |= constants.Get("O_CREAT").Int() | constants.Get("O_RDWR").Int()
 	}
 	fd, err := call(hostFS, "openSync", path, flags, fileMode)

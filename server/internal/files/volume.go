@@ -281,7 +281,8 @@ func (v *volumeLog) releaseAllocated() (err error) {
 	if f == nil {
 		return nil
 	}
-	if v.allocated = nil; filepath.Base(f.Name()) == v.newestName {
+	v.allocated = nil
+	if filepath.Base(f.Name()) == v.newestName {
 		err = f.Truncate(int64(v.size))
 	}
 	return errors.Join(err, f.Close())

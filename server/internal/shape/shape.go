@@ -75,7 +75,8 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 			return nil
 		}
 		return forEachMessage(op, func(field protowire.Number, request []byte) error {
-			if s.elements++; field != nestedTxnField {
+			s.elements++
+			if field != nestedTxnField {
 				return nil
 			}
 			return s.measure(request, maxOps-used, depth+1)
@@ -128,7 +129,8 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 		if n < 0 {
 			return Malformed(protowire.ParseError(n))
 		}
-		if data = data[n:]; kind == protowire.BytesType {
+		data = data[n:]
+		if kind == protowire.BytesType {
 			if err := visit(field, value); err != nil {
 				return err
 			}

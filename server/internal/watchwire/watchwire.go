@@ -92,7 +92,8 @@ func (w *fieldWriter) event(e *kv.Event) {
 func (w *fieldWriter) pairField(field protowire.Number, pair *kv.KeyValue) {
 	var measured fieldWriter
 	measured.pair(pair)
-	if w.length(field, measured.size); w.data == nil {
+	w.length(field, measured.size)
+	if w.data == nil {
 		w.size += measured.size
 	} else {
 		w.pair(pair)
@@ -122,7 +123,8 @@ func (w *fieldWriter) text(field protowire.Number, s string) {
 	if s == "" {
 		return
 	}
-	if w.length(field, len(s)); w.data == nil {
+	w.length(field, len(s))
+	if w.data == nil {
 		w.size += len(s)
 	} else {
 		w.data = append(w.data, s...)

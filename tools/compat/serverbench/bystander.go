@@ -41,7 +41,8 @@ func (a abuse) measure(impl implementation, s *server) error {
 	if err := impl.reportMemory(s, a.name, "VmHWM", "peak-MB"); err != nil {
 		return err
 	}
-	if s.kill(); s.start() != nil {
+	s.kill()
+	if s.start() != nil {
 		return fmt.Errorf("no restart")
 	}
 	err = s.withAbuser(ctx, func(ctx context.Context, x *abuser) error {

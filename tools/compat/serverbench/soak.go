@@ -84,7 +84,8 @@ func checkMemory(s *server, duration time.Duration) error {
 	var peaks [2]float64
 	for i := range peaks {
 		err := resetPeakMemory(s.process.Pid)
-		if time.Sleep(duration / 2); err == nil {
+		time.Sleep(duration / 2)
+		if err == nil {
 			peaks[i], err = memory(s.process.Pid, "VmHWM")
 		}
 		if err != nil {
@@ -114,7 +115,8 @@ func (h *recordedHistory) runClient(ctx context.Context, s *server, client int) 
 			// The keys change from time to time, because the search is much faster on short histories.
 			key, value := fmt.Sprint("register/", op.Call/4000, "/", rand.N(4)), fmt.Append(nil, op.Call)
 			txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp(key, value)}}
-			switch get := []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: []byte(key)})}; rand.N(3) {
+			get := []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: []byte(key)})}
+			switch rand.N(3) {
 			case 0:
 				txn.Success = get
 			case 1:

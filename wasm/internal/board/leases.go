@@ -51,7 +51,8 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 		if err != nil {
 			return leasesFigure{}, err
 		}
-		if f.revision = r.Revision; !r.Exists() {
+		f.revision = r.Revision
+		if !r.Exists() {
 			continue
 		}
 		f.gauges[id] = &figure.Lease{TTL: int64(r.Granted), Remaining: int64(max(r.TTL, 0))}

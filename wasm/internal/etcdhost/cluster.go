@@ -107,7 +107,8 @@ func (c *cluster) serve(id raft.ID) error {
 	s, err := api.New(m, api.Config{
 		Name: raft.Name(id), Quota: machine.DefaultQuota, Unlimited: true, Authenticator: m.Authenticator(),
 	})
-	if c.served[id] = err == nil; err == nil {
+	c.served[id] = err == nil
+	if err == nil {
 		go s.Serve(m.Listener(), nil) //nolint:errcheck // the listener can't fail
 	}
 	return err

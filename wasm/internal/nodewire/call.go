@@ -50,7 +50,8 @@ func AppendCall(dst []byte, c Call) []byte {
 	if c.Kind == Request {
 		return kv.AppendRequest(e, c.Request)
 	}
-	if w := c.Watch; c.Kind == Watch {
+	w := c.Watch
+	if c.Kind == Watch {
 		return e.text(w.Key).text(w.End).int(int64(w.Start)).flag(w.PrevKV).flag(w.NoPut).flag(w.NoDelete)
 	}
 	return e

@@ -9,7 +9,8 @@ import (
 
 // AppendReply appends the encoding of r to dst.
 func AppendReply(dst []byte, r Reply) []byte {
-	switch e := encoder(dst); {
+	e := encoder(dst)
+	switch {
 	case r.Err != nil:
 		return e.header(replyError, r.Err.Compacted).int(int64(r.Err.Code)).text(r.Err.Text)
 	case r.Response != nil:

@@ -88,7 +88,8 @@ func (s *Session) stepToCaption(forward bool, eventBudget int64) findResult {
 		if forward && at <= now || !forward && at >= now {
 			continue
 		}
-		if s.timeline.Seek(at, eventBudget); s.timeline.World().Now() == at {
+		s.timeline.Seek(at, eventBudget)
+		if s.timeline.World().Now() == at {
 			return markReached
 		}
 		return budgetExhausted

@@ -16,7 +16,8 @@ import (
 func (s *Session) seekAndCheck(targetTime unit.Time) {
 	targetTime = min(targetTime, s.timeLimit())
 	if now := s.timeline.World().Now(); targetTime > 0 && targetTime != now {
-		if s.seek(targetTime - 1); s.seeking {
+		s.seek(targetTime - 1)
+		if s.seeking {
 			return
 		}
 		w := s.timeline.World()

@@ -219,7 +219,8 @@ func (r *restoreJob) switchTo(i int) error {
 func (r *restoreJob) moveTowards(targetPos position) bool {
 	t := r.session.timeline
 	if t.World().Now() < targetPos.time-1 {
-		if r.session.seek(targetPos.time - 1); r.session.seeking {
+		r.session.seek(targetPos.time - 1)
+		if r.session.seeking {
 			return !r.session.isFull()
 		}
 	}

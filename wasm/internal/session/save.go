@@ -110,7 +110,8 @@ type saveReader struct {
 func (r *saveReader) readInt(lo, hi int) int {
 	digits, rest, ended := strings.Cut(r.rest, ":")
 	n, err := strconv.Atoi(digits)
-	if r.rest = rest; !ended || err != nil || n < lo || n > hi {
+	r.rest = rest
+	if !ended || err != nil || n < lo || n > hi {
 		r.failed, r.rest = true, ""
 		return lo
 	}

@@ -29,7 +29,8 @@ type refresher struct {
 func (r *refresher) request() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.isWanted = true; !r.isRunning {
+	r.isWanted = true
+	if !r.isRunning {
 		r.isRunning = true
 		go func() {
 			for r.next() {

@@ -35,7 +35,8 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 	lastOp := make([]int, n)
 	for i := range lastOp {
 		v := w.Client(i)
-		if lastOp[i] = max(v.Op, v.LastOp); v.Stream > 0 {
+		lastOp[i] = max(v.Op, v.LastOp)
+		if v.Stream > 0 {
 			lastOp[i] = w.NumOps()
 		}
 	}

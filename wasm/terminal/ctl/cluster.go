@@ -163,7 +163,8 @@ func (c *call) runHealth(ctx context.Context) error {
 	default:
 		c.Errorf("%s is unhealthy: failed to commit proposal: %s\n", endpoint, problem)
 	}
-	if c.Printf("%s", &p); !isHealthy {
+	c.Printf("%s", &p)
+	if !isHealthy {
 		return fail(exitFailure, "unhealthy cluster")
 	}
 	return nil

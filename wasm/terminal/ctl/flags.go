@@ -52,7 +52,8 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 	}
 	for l.dash = -1; len(words) > 0; {
 		word := words[0]
-		switch words = words[1:]; {
+		words = words[1:]
+		switch {
 		case word == "--":
 			l.dash, l.args = len(l.args), append(l.args, words...)
 			return l, nil

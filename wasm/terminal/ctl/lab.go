@@ -40,7 +40,8 @@ func scenarioCommand(args []string) (line string, ok bool) {
 		words[i].Text, quoted[i] = arg, kv.Quote(arg)
 		name, value, hasValue := strings.Cut(arg, "=")
 		if strings.HasPrefix(arg, "-") && !slices.Contains(args[:i], "--") {
-			if quoted[i] = name; hasValue {
+			quoted[i] = name
+			if hasValue {
 				quoted[i] += "=" + kv.Quote(value)
 			}
 		}
@@ -80,7 +81,8 @@ func (c *call) sendToLab(request kv.Request) bool {
 	}
 	command, isEncoded := etcdctl.Encoded(request)
 	if !isEncoded {
-		if command = kv.Command(request); c.hasLabJSON() {
+		command = kv.Command(request)
+		if c.hasLabJSON() {
 			command += " -w json"
 		}
 	}

@@ -125,7 +125,8 @@ func (c *call) hold(
 	if err == nil {
 		c.Block("lost its key")
 	}
-	if <-s.alive.Done(); ctx.Err() == nil {
+	<-s.alive.Done()
+	if ctx.Err() == nil {
 		return fail(exitFailure, "%s", expired).explain("the lease has expired or was revoked")
 	}
 	return c.leave(ctx, w)
@@ -163,7 +164,8 @@ func (c *call) runLock(ctx context.Context) error {
 	}
 	env := []string{"ETCD_LOCK_KEY=" + w.Key, fmt.Sprint("ETCD_LOCK_REV=", int64(own.Revision))}
 	status := c.Run(ctx, c.args[1:], env, holding)
-	if err := c.leave(ctx, &w); status == 0 {
+	err = c.leave(ctx, &w)
+	if status == 0 {
 		return err
 	} else if ctx.Err() != nil {
 		return ctx.Err()
@@ -219,7 +221,8 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 			return e.Kind == kv.EventDelete
 		})
 	}
-	if c.Renew(); err == nil {
+	c.Renew()
+	if err == nil {
 		err = c.print(leader)
 	}
 	if err != nil {

@@ -80,7 +80,8 @@ func (c *call) printTxn(response kv.TxnResponse, reason string) error {
 	if c.format() == "simple" {
 		end = strings.IndexByte(text, '\n') + 1
 	}
-	if c.Printf("%s", text[:end]); note != (shell.Note{}) {
+	c.Printf("%s", text[:end])
+	if note != (shell.Note{}) {
 		c.NoteOutput(note)
 	}
 	c.Printf("%s", text[end:])
@@ -276,7 +277,8 @@ func splitRequest(line string) (words []string, err error) {
 				}
 				continue
 			}
-			if word = line[1 : end-1]; quote == '"' {
+			word = line[1 : end-1]
+			if quote == '"' {
 				if word, err = strconv.Unquote(line[:end]); err != nil {
 					return nil, fail(exitInvalidInput, "%w", err).explain("double quotes have Go's escapes")
 				}

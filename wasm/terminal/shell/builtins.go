@@ -126,7 +126,8 @@ func printf(ctx context.Context, p *Process) int {
 			}
 			out.WriteString(text)
 		}
-		if p.Printf("%s%s", &out, interpretEscapes(literals[len(verbs)], true)); len(args) == 0 || len(args) == before {
+		p.Printf("%s%s", &out, interpretEscapes(literals[len(verbs)], true))
+		if len(args) == 0 || len(args) == before {
 			break
 		}
 	}

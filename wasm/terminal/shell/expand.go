@@ -68,7 +68,8 @@ func (r *runner) expandText(ctx context.Context, word *syntax.Word) string {
 
 // text expands a word, which may be nil, without splitting it.
 func (e *expansion) text(ctx context.Context, word *syntax.Word) string {
-	if e.current.Reset(); word != nil {
+	e.current.Reset()
+	if word != nil {
 		e.addParts(ctx, word.Parts, unquoted)
 	}
 	return e.current.String()

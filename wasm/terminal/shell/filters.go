@@ -132,7 +132,8 @@ func awk(ctx context.Context, p *Process) int {
 			if strings.Contains(name, "NF") {
 				column = len(fields) - 1
 			}
-			if p.Printf("%s", strings.Repeat(" ", min(i, 1))); column < len(fields) {
+			p.Printf("%s", strings.Repeat(" ", min(i, 1)))
+			if column < len(fields) {
 				p.Printf("%s", fields[column])
 			}
 		}
@@ -212,7 +213,8 @@ func grep(ctx context.Context, p *Process) int {
 		if wanted.matches(line) == has('v') {
 			continue
 		}
-		switch count++; {
+		count++
+		switch {
 		case has('q'):
 			return 0
 		case has('c'):
@@ -324,7 +326,8 @@ func base64Filter(ctx context.Context, p *Process) int {
 	}
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.ReplaceAll(text, "\n", ""), "=", " ")) {
 		data, err := base64.RawStdEncoding.DecodeString(word)
-		if p.Printf("%s", data); err != nil {
+		p.Printf("%s", data)
+		if err != nil {
 			p.Errorf("base64: invalid input\n")
 			return 1
 		}

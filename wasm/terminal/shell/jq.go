@@ -121,11 +121,13 @@ func applyStep(value json.RawMessage, step string) (selected []json.RawMessage, 
 		err = json.Unmarshal(value, &fields)
 		value = fields[strings.Trim(step[1:], `"`)]
 	default:
-		if err = json.Unmarshal(value, &selected); step == "[]" {
+		err = json.Unmarshal(value, &selected)
+		if step == "[]" {
 			return selected, err
 		}
 		i, _ := strconv.Atoi(strings.Trim(step, "[]"))
-		if value = nil; i < len(selected) {
+		value = nil
+		if i < len(selected) {
 			value = selected[i]
 		}
 	}

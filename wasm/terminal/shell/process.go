@@ -32,7 +32,8 @@ type streams struct {
 
 // Printf writes to standard output. If that fails, the process's context ends.
 func (p *Process) Printf(format string, args ...any) {
-	if n, _ := fmt.Fprintf(p.runner.stdout, format, args...); p.runner.stdout == io.Discard {
+	n, _ := fmt.Fprintf(p.runner.stdout, format, args...)
+	if p.runner.stdout == io.Discard {
 		p.runner.task.spend(0, n)
 	}
 }
@@ -140,7 +141,8 @@ func (p *Process) ReadAll(ctx context.Context) (string, error) {
 	var text strings.Builder
 	for {
 		line, err := p.ReadLine(ctx)
-		if text.WriteString(line); errors.Is(err, io.EOF) {
+		text.WriteString(line)
+		if errors.Is(err, io.EOF) {
 			return text.String(), nil
 		} else if err != nil {
 			return "", err

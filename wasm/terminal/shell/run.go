@@ -212,7 +212,8 @@ func (r *runner) runLoop(ctx context.Context, body []*syntax.Stmt, next func() b
 	r.loops++
 	defer func() { r.loops-- }()
 	for r.jump == "" && next() && ctx.Err() == nil && r.task.spend(1, 0) {
-		if status = r.runList(ctx, body); r.jump == "continue" {
+		status = r.runList(ctx, body)
+		if r.jump == "continue" {
 			r.jump = ""
 		}
 	}

@@ -181,14 +181,16 @@ func (w screen) Write(p []byte) (int, error) {
 	}
 	for line := range bytes.Lines(p) {
 		text, complete := bytes.CutSuffix(line, []byte("\n"))
-		if t.budget.printedBytes -= len(line); complete {
+		t.budget.printedBytes -= len(line)
+		if complete {
 			t.budget.printedLines--
 		}
 		if t.budget.printedBytes < 0 || t.budget.printedLines < 0 {
 			t.refuse("stopped after %d lines or %d MiB of output", maxPrintedLines, maxPrintedBytes>>20)
 			return 0, errOverBudget
 		}
-		if t.unfinished = append(t.unfinished, text...); complete {
+		t.unfinished = append(t.unfinished, text...)
+		if complete {
 			t.emit(Event{Kind: w.kind, Text: string(t.unfinished)})
 			t.unfinished = nil
 		}

@@ -250,7 +250,8 @@ func (c *Check) draw(title string, path interleave.Path, preferredRules ...int) 
 		s.Violation += "."
 	}
 	if txn, ok := last.Response.(kv.TxnResponse); ok && last.Blank() != "" {
-		if s.Blank, s.Branch = last.Blank(), "else"; txn.Succeeded {
+		s.Blank, s.Branch = last.Blank(), "else"
+		if txn.Succeeded {
 			s.Branch = "then"
 		}
 	}
@@ -273,7 +274,8 @@ func retitle(row *figure.Row, step *interleave.Step) {
 	if i < 0 {
 		return
 	}
-	if row.Title, row.Request = row.Client+" "+task.Blanks[i].Verb, ""; step.Move.Kind == interleave.Arrive {
+	row.Title, row.Request = row.Client+" "+task.Blanks[i].Verb, ""
+	if step.Move.Kind == interleave.Arrive {
 		row.Title = row.Client + "’s delayed request arrives"
 	}
 	if strings.HasPrefix(row.Note, "compare: ") {

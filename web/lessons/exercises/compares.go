@@ -27,7 +27,8 @@ func explainCompares(step *interleave.Step, text string) string {
 			found, _ := store.Range(kv.RangeRequest{Span: c.Span()}) // the transaction has read the same keys
 			appearsToHold, why = readAsNumbers(c, found.KVs)
 		}
-		if appearsToSucceed = appearsToSucceed && appearsToHold; appearsToHold != holds {
+		appearsToSucceed = appearsToSucceed && appearsToHold
+		if appearsToHold != holds {
 			surprise = cmp.Or(surprise, why)
 		}
 		remark = cmp.Or(remark, why)

@@ -38,7 +38,8 @@ func (s *Step) Row() figure.Row {
 	case Expire:
 		row.Kind, row.Request = figure.EventRow, ""
 		row.Title, row.Response = name+"’s lease expires", name+" doesn’t know"
-		if row.Note = "with the lease"; row.Revision == 0 {
+		row.Note = "with the lease"
+		if row.Revision == 0 {
 			row.Note = "it had no keys"
 		}
 	}

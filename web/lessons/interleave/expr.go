@@ -47,7 +47,8 @@ type Text []*Expr
 func (t *Task) ParseText(source string) (text Text, err error) {
 	for {
 		before, rest, found := strings.Cut(source, "{")
-		if text = text.appendLiteral(before); !found {
+		text = text.appendLiteral(before)
+		if !found {
 			return text, nil
 		}
 		var inner string

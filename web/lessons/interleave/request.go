@@ -28,7 +28,8 @@ var errTooLong = fmt.Errorf("a key or a value is longer than %d bytes", maxValue
 func (t *Task) parseWord(word string) (text Text, err error) {
 	for {
 		before, rest, found := strings.Cut(word, "$")
-		if text = text.appendLiteral(before); !found {
+		text = text.appendLiteral(before)
+		if !found {
 			return text, nil
 		}
 		var source string

@@ -246,7 +246,8 @@ func (s *Search) Schedule(number int64) (path Path, failingBefore int64) {
 				break
 			}
 			number -= next.total
-			if failingBefore += next.total; clean && !e.violates {
+			failingBefore += next.total
+			if clean && !e.violates {
 				failingBefore -= next.passing
 			}
 		}
@@ -297,7 +298,8 @@ func (s *State) Replay(path Path) (steps []*Step, err error) {
 			return nil, ErrImpossibleMove
 		}
 		step := s.apply(moves[i])
-		if steps, s = append(steps, step), step.After; step.Violations != nil {
+		steps, s = append(steps, step), step.After
+		if step.Violations != nil {
 			break
 		}
 	}

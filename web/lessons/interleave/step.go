@@ -184,7 +184,8 @@ func (s *Step) send() (stuck string) {
 		return s.watch(statement)
 	}
 	request, err := statement.request(c.Vars)
-	if s.Err = err; err != nil {
+	s.Err = err
+	if err != nil {
 		return fmt.Sprintf("%s can't send its request. It is not valid: %v.", client.Name, err)
 	}
 	if grant, ok := request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {

@@ -206,7 +206,8 @@ func (p *parser) parseLine(line SourceLine) error {
 }
 
 func (p *parser) parseDeclaration(line SourceLine) error {
-	switch text := line.Text; line.Keyword {
+	text := line.Text
+	switch line.Keyword {
 	case "title":
 		p.Title = text
 	case "about":
@@ -355,7 +356,8 @@ func (p *parser) parseFault(line SourceLine) error {
 	switch kind, rest := cutWord(line.Text); kind {
 	case "timeout":
 		n, err := syntax.ParseInt(rest, 1, maxTimeouts)
-		if p.timeouts = int(n); rest == "" {
+		p.timeouts = int(n)
+		if rest == "" {
 			p.timeouts, err = math.MaxInt, nil
 		}
 		p.last = append(p.last, deferredJob{line, func() error {
@@ -437,7 +439,8 @@ func (p *parser) parseRule(line SourceLine) error {
 		return errors.New(`expected a "never" line before "say"`)
 	}
 	p.later(line, func() (err error) {
-		if check := &p.Rules[r].checks[c]; line.Keyword == "never" {
+		check := &p.Rules[r].checks[c]
+		if line.Keyword == "never" {
 			check.never, err = p.ParseExpr(line.Text)
 		} else {
 			check.say, err = p.ParseText(line.Text)

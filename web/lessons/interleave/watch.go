@@ -21,7 +21,8 @@ func (s Statement) isWatch() bool {
 func (s *Step) watch(statement *Statement) (stuck string) {
 	c, op := &s.After.Clients[s.Move.Client], &statement.success[0]
 	command, err := op.command(c.Vars)
-	if s.Err = err; err != nil {
+	s.Err = err
+	if err != nil {
 		return fmt.Sprintf("%s can't open its watch. It is not valid: %v.", c.Vars[0], err)
 	}
 	s.Watch = &watch.CreateRequest{Span: command.Watch.Span, Start: command.Watch.Start}

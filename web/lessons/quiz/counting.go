@@ -62,7 +62,8 @@ func votesQuestion(rng *rand.Rand) *Question {
 	q := &Question{Text: fmt.Sprintf("This is an election in a cluster of %d. Who leads the term?", n)}
 	votes := map[int]int{}
 	for i := range n {
-		switch choice := candidates[rng.IntN(len(candidates))]; {
+		choice := candidates[rng.IntN(len(candidates))]
+		switch {
 		case slices.Contains(candidates, i):
 			q.Lines = append(q.Lines, fmt.Sprintf("S%d is a candidate", i+1))
 			votes[i]++

@@ -59,7 +59,8 @@ func askCommit(r *run, rows []Row, onDisk bool) (q *Question, committed, replica
 		n := copies(rows, e, onDisk)
 		counts = append(counts, fmt.Sprintf("index %d on %d", e.Index, n))
 		if n >= quorum(numMembers) {
-			if replicated = e.Index; e.Term == leader.Term {
+			replicated = e.Index
+			if e.Term == leader.Term {
 				committed = e.Index
 			}
 		}

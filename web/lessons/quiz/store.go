@@ -62,7 +62,8 @@ func revisionsQuestion(rng *rand.Rand) *Question {
 			request = kv.RangeRequest{Span: kv.Span{Key: "x"}}
 		}
 		t.list("%v", request)
-		if t.apply(request); !kv.ReadOnly(request) {
+		t.apply(request)
+		if !kv.ReadOnly(request) {
 			written = append(written, fmt.Sprintf("`%v` is {%d}", request, t.Store().Revision()))
 		}
 	}

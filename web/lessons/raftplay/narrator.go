@@ -102,7 +102,8 @@ func (n *narrator) observe(w *raftsim.World) {
 
 // finish returns the narration of the turn that has led to w.
 func (n *narrator) finish(w *raftsim.World) []remark {
-	if n.now = w.Now(); len(n.remarks) == 0 {
+	n.now = w.Now()
+	if len(n.remarks) == 0 {
 		n.say("Nothing changed", "Time passed without an election or a change to any log.")
 	}
 	facts := standingFacts(w)

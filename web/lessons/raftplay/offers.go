@@ -118,7 +118,8 @@ func freeMoves(w *raftsim.World) (list []offer) {
 		add("Time out", "timeout %s", name)
 		add("Isolate", "isolate %s", name)
 		add("Reconnect", "heal %s", name)
-		if value := w.NumOps() + 1; writer >= 0 && w.IsResponsive(id) {
+		value := w.NumOps() + 1
+		if writer >= 0 && w.IsResponsive(id) {
 			add(fmt.Sprint("Write x = ", value), "client %s@%s put x %d", clients[writer].Name, name, value)
 		}
 	}

@@ -134,7 +134,8 @@ func (p position) after(o *offer, n *narrator) position {
 func runTurn(w *raftsim.World, end unit.Time, n *narrator) {
 	for limit := end + maxOvertime; w.Violation() == nil; end += unit.Millisecond {
 		for next, ok := w.NextStepTime(); ok && next <= end; next, ok = w.NextStepTime() {
-			if w.Step(); n != nil {
+			w.Step()
+			if n != nil {
 				n.observe(w)
 			}
 		}

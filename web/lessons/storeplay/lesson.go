@@ -190,7 +190,8 @@ func (p *part) parseGoalLine(line interleave.SourceLine) (err error) {
 	if len(p.goals) == 0 {
 		return fmt.Errorf(`expected a "goal" line before %q`, line.Keyword)
 	}
-	switch g := &p.goals[len(p.goals)-1]; line.Keyword {
+	g := &p.goals[len(p.goals)-1]
+	switch line.Keyword {
 	case "reached":
 		g.reached, err = p.task.ParseExpr(line.Text)
 	case "lost":
@@ -211,7 +212,8 @@ func (p *part) parseRemarkLine(line interleave.SourceLine) error {
 		return errors.New(`"explain" is for what is true of every run: use "text" for a sentence with {…}`)
 	}
 	text, err := p.task.ParseText(line.Text)
-	if r := &p.remarks[len(p.remarks)-1]; line.Keyword == "headline" {
+	r := &p.remarks[len(p.remarks)-1]
+	if line.Keyword == "headline" {
 		r.headline = text
 	} else {
 		r.paragraphs = append(r.paragraphs, text)

@@ -173,7 +173,8 @@ func describeWrite(name string, events []kv.Event) (headline, facts string) {
 	}
 	changes := make([]string, len(events))
 	for i, e := range events {
-		if changes[i] = fmt.Sprintf("set `%s` to %s", e.KV.Key, formatValue(e.KV.Value)); e.Kind == kv.EventDelete {
+		changes[i] = fmt.Sprintf("set `%s` to %s", e.KV.Key, formatValue(e.KV.Value))
+		if e.Kind == kv.EventDelete {
 			changes[i] = "`" + e.KV.Key + "`"
 			if i == 0 || events[i-1].Kind != kv.EventDelete {
 				changes[i] = "deleted " + changes[i]
@@ -288,7 +289,8 @@ func describeWatch(name string, s *interleave.Step) (headline, facts string) {
 	}
 	events := make([]string, len(s.Received))
 	for i, e := range s.Received {
-		if events[i] = formatValue(e.KV.Value); e.Kind == kv.EventDelete {
+		events[i] = formatValue(e.KV.Value)
+		if e.Kind == kv.EventDelete {
 			events[i] = "a deletion"
 		}
 		events[i] += " at " + pill(e.KV.ModRevision)

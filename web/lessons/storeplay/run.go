@@ -83,7 +83,8 @@ func (l *Lesson) startPart(i, moves int) *Run {
 func (r *Run) Play(name string) (*Run, error) {
 	var names []string
 	for _, m := range r.offers() {
-		if names = append(names, r.moveName(m)); r.moveName(m) == name {
+		names = append(names, r.moveName(m))
+		if r.moveName(m) == name {
 			return r.play(m), nil
 		}
 	}

@@ -59,7 +59,8 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 // nextSignal waits for a signal that is not a copy of the one that has just arrived.
 func nextSignal(signals <-chan os.Signal) os.Signal {
 	for began := time.Now(); ; {
-		if s := <-signals; time.Since(began) >= duplicatePeriod {
+		s := <-signals
+		if time.Since(began) >= duplicatePeriod {
 			return s
 		}
 	}

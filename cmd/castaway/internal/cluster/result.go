@@ -138,7 +138,8 @@ func (s *session) checkExpectations(r *result) (verdictIsExpected bool) {
 		return false
 	}
 	for _, e := range replay.Expectations {
-		if r.note("%v", e); !e.Holds {
+		r.note("%v", e)
+		if !e.Holds {
 			r.report(statusFailed, "an expectation does not hold: %s", e.Text)
 		}
 	}

@@ -148,7 +148,8 @@ func (s *session) environment() []string {
 	var first url.URL
 	for i, text := range urls {
 		_, host, _ := strings.Cut(text, "://")
-		if hosts = append(hosts, host); i == 0 {
+		hosts = append(hosts, host)
+		if i == 0 {
 			first.Host = host
 		}
 	}

@@ -112,7 +112,8 @@ func (s *suite) runSeeds(ctx context.Context) error {
 					return fmt.Sprint("seed-", seed)
 				})
 				mu.Lock()
-				if s.results[i] = r; r != nil {
+				s.results[i] = r
+				if r != nil {
 					finished++
 					s.printer.printf("%s\n", s.formatProgress(r, finished))
 				}
@@ -217,7 +218,8 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	failure, err := s.program(limited, session, out)
 	elapsed := time.Since(started)
 	timedOut := errors.Is(err, context.DeadlineExceeded)
-	if session.end(); ctx.Err() != nil || err != nil && !timedOut {
+	session.end()
+	if ctx.Err() != nil || err != nil && !timedOut {
 		return nil, "", err
 	}
 	if timedOut {

@@ -52,7 +52,8 @@ func collectSubmissions(paths []string) (merged []submission, err error) {
 func readAll(parts []submission) (texts []submittedText, err error) {
 	for _, s := range parts {
 		more, partErr := s.read()
-		if err = cmp.Or(err, partErr); partErr == nil {
+		err = cmp.Or(err, partErr)
+		if partErr == nil {
 			texts = append(texts, more...)
 		}
 	}

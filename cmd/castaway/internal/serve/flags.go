@@ -72,7 +72,8 @@ func (o *serveOptions) finishConfig() (err error) {
 	case o.validityYears < 0 || o.validityYears > maxValidityYears:
 		return fmt.Errorf("--self-signed-cert-validity must be from 1 to %d years", maxValidityYears)
 	}
-	if c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway"); o.memory {
+	c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway")
+	if o.memory {
 		c.Dir = ""
 	}
 	if c.ProgressInterval > 0 {

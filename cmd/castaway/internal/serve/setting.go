@@ -139,7 +139,8 @@ func addToHelp(f *pflag.FlagSet, table []*setting) {
 		if s.treatment != implemented {
 			continue
 		}
-		if flag := f.VarPF(s.value, s.name, "", s.description); s.isValueOptional {
+		flag := f.VarPF(s.value, s.name, "", s.description)
+		if s.isValueOptional {
 			flag.NoOptDefVal = "true"
 		}
 	}

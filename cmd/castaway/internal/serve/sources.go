@@ -204,7 +204,8 @@ func (v yamlValue) format(s *setting) string {
 	case bool:
 		return fmt.Sprint(typed) // YAML also has yes, no, on and off
 	case float64: // such as 8e+09, which some generators of YAML write for large integers
-		if text = fmt.Sprintf("%.0f", typed); typed != float64(int64(typed)) {
+		text = fmt.Sprintf("%.0f", typed)
+		if typed != float64(int64(typed)) {
 			return v.text
 		}
 	case string:

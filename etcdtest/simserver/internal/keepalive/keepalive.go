@@ -71,12 +71,14 @@ func (q *renewalQueue) fill(ctx context.Context, receive func() (kv.LeaseID, err
 	for ctx.Err() == nil {
 		id, err := receive()
 		q.mu.Lock()
-		if q.err = err; err == nil {
+		q.err = err
+		if err == nil {
 			q.ids, q.times = append(q.ids, id), append(q.times, time.Now())
 		}
 		full := len(q.ids) >= maxQueuedRenewals
 		q.mu.Unlock()
-		if signal(q.arrived); err != nil {
+		signal(q.arrived)
+		if err != nil {
 			return
 		}
 		if full {
@@ -94,7 +96,8 @@ func (q *renewalQueue) take() (ids []kv.LeaseID, end error) {
 	defer q.mu.Unlock()
 	n, _ := slices.BinarySearchFunc(q.times, time.Now(), time.Time.Compare)
 	ids, q.ids, q.times = q.ids[:n:n], q.ids[n:], q.times[n:]
-	if signal(q.taken); len(q.ids) > 0 {
+	signal(q.taken)
+	if len(q.ids) > 0 {
 		signal(q.arrived)
 		return ids, nil
 	}

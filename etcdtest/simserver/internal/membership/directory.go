@@ -127,7 +127,8 @@ func (v View) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, act
 	id, members, learners := lastID+1, len(v.Config.Members()), len(v.Config.Learners)
 	for other, e := range v.Directory {
 		if e.joining && !e.Committed {
-			if id, members = max(id, other+1), members+1; e.joinsAsLearner {
+			id, members = max(id, other+1), members+1
+			if e.joinsAsLearner {
 				learners++
 			}
 		}
@@ -143,7 +144,8 @@ func (v View) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, act
 			action.MaxMembers, action.MaxIDs)
 	}
 	e := v.Entry(id)
-	if e.PeerURLs, e.joining, e.joinsAsLearner = peerURLs, true, learner; learner {
+	e.PeerURLs, e.joining, e.joinsAsLearner = peerURLs, true, learner
+	if learner {
 		return id, action.Reconfigure{AddLearner: targets(id)}, nil
 	}
 	return id, action.Reconfigure{AddVoter: targets(id)}, nil

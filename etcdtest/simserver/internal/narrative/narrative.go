@@ -118,11 +118,13 @@ func (n *Narrative) add(x narrated, isNotable bool) bool {
 	if k := len(n.notable); k >= 2 && x.text == n.notable[k-1].text && x.text == n.notable[k-2].text {
 		isNotable = false // a retry loop must not crowd out everything else
 	}
-	if x.number = n.count; isNotable && len(n.notable) < maxNotable {
+	x.number = n.count
+	if isNotable && len(n.notable) < maxNotable {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
 		}
-		if n.notable = append(n.notable, x); n.OnChange != nil {
+		n.notable = append(n.notable, x)
+		if n.OnChange != nil {
 			n.OnChange(n.String())
 		}
 		return true

@@ -196,7 +196,8 @@ func (s *Stream) send(p position, r watch.Response) {
 		return
 	}
 	i := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].after(p) })
-	if s.queue = slices.Insert(s.queue, i, timedResponse{p, r}); i == 0 {
+	s.queue = slices.Insert(s.queue, i, timedResponse{p, r})
+	if i == 0 {
 		s.flush()
 	}
 }
@@ -301,7 +302,8 @@ func (s *Stream) Cancel(id watch.ID) {
 	})
 	s.host.Submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
 		if x != nil {
-			if x.canceled = true; x.isCreated() {
+			x.canceled = true
+			if x.isCreated() {
 				x.cancel(at)
 			}
 		}
@@ -335,7 +337,8 @@ func (s *Stream) RequestProgress() { s.host.Submit("progress", s.requestProgress
 func (s *Stream) requestProgress(at unit.Time) {
 	s.progressWanted = len(s.watchers) > 0 // as in etcd, there is no response without one
 	for _, x := range s.sortedWatchers() {
-		if x.progressPending = true; x.isCreated() {
+		x.progressPending = true
+		if x.isCreated() {
 			x.requestProgress(at)
 		}
 	}
@@ -354,7 +357,8 @@ func (s *Stream) mergeProgress(p position) {
 		}
 		lowest, p = min(cmp.Or(lowest, x.progress), x.progress), later(p, x.last)
 	}
-	if s.progressWanted = false; lowest != 0 {
+	s.progressWanted = false
+	if lowest != 0 {
 		s.send(p, watch.Response{ID: watch.NoID, Revision: lowest})
 	}
 }
@@ -432,7 +436,8 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 	case r.Canceled:
 		x.send(p, r)
 	case r.Created:
-		if x.send(p, r); x.canceled {
+		x.send(p, r)
+		if x.canceled {
 			x.cancel(next)
 		} else if x.progressPending {
 			x.requestProgress(next)
