@@ -79,7 +79,7 @@ linters:
         path-except: raftsim/exec\.go
       # They read as users write them.
       - linters: [errcheck]
-        path: etcdtest/programs/
+        path: etcdtest/internal/programs/
         text: "session.Close"
       - linters: [errcheck]
         path: server/embed/example_test\.go

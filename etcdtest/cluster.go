@@ -17,12 +17,12 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/server/api"
 )
 
 // Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.

@@ -23,7 +23,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/castaway-kv/castaway/etcdtest"
-	"github.com/castaway-kv/castaway/etcdtest/programs"
+	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 )
 
 var rounds = flag.Int("speed", 0, "run this `number` of rounds of each measurement")

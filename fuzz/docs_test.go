@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 )
 
 // The scenario in docs/test/fuzz.md violates the property that it names.

@@ -3,9 +3,9 @@ package fuzz_test
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/fuzz/campaign"
-	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
 )
 
 // A campaign finds an injected bug, and the shrinker reduces the run to a short scenario.

@@ -58,7 +58,7 @@ type Config struct {
 	Batch int
 	// RaftLimits sets the other limits of the Raft core.
 	RaftLimits RaftLimits
-	// Monitor, if set, checks each step of each member; see package fuzz/monitor. It does not change the run.
+	// Monitor, if set, checks each step of each member; see package internal/fuzz/monitor. It does not change the run.
 	Monitor replica.MonitorFunc
 	// Core replaces the members' Raft implementation; nil means package raft. Scenario files can't express it, and a
 	// World with another implementation can't be cloned.

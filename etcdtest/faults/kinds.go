@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

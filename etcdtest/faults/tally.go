@@ -3,8 +3,8 @@ package faults
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 )
 
 // Tally adds up what a program has experienced in the seeds that it has passed. The zero value is empty.

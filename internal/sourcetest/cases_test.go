@@ -224,6 +224,10 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"raftsim", "wasm/internal/session", true},
 		{"wasm", "cmd/castaway", true},
 		{"internal/mix", "kv", true},
+		{"fuzz", "internal/fuzz/audit", false},
+		{"internal/teach/quiz", "raftsim", false},
+		{"raftsim", "internal/fuzz/audit", true},
+		{"linearize", "internal/kv/queue", true},
 		{"attic", "kv", true},
 		{"cmd/castaway", "attic", true},
 	} {

@@ -8,10 +8,10 @@ import (
 
 const module = "github.com/castaway-kv/castaway"
 
-// layers lists the top directories that contain Go packages, the highest first. A package imports
-// packages of its own directory and of those below. docs/internals/architecture.md shows the same order.
+// layers lists the layers, the highest first. The layer x consists of the folders x and internal/x. A package imports
+// packages of its own layer and of those below. docs/internals/architecture.md shows the same order.
 var layers = []string{
-	"tools", "cmd", "wasm", "web", "etcdtest", "rafttest", "fuzz", "server",
+	"tools", "cmd", "wasm", "web", "teach", "terminal", "etcdtest", "rafttest", "fuzz", "server",
 	"raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
 }
 
@@ -26,7 +26,7 @@ var impure = []string{
 	"internal/stacks",
 	"internal/seedtest",
 	"linearize/internal/kvtest",
-	"raftsim/internal/simtestutil",
+	"internal/raftsim/simtestutil",
 }
 
 // isPure reports whether a package of this module, given by its import path, must be pure.
@@ -35,10 +35,10 @@ func isPure(path string) bool {
 }
 
 // sees restricts the imports of a layer to some of the packages below it. A
-// specification that shared code with the store would share its bugs. A path that
-// ends in a slash includes all packages below it.
+// specification that shared code with the store would share its bugs. The layer
+// internal is always allowed.
 var sees = map[string][]string{
-	"linearize": {module + "/kv", module + "/internal/"},
+	"linearize": {module + "/kv"},
 }
 
 // alone lists the packages that import nothing of this module but internal packages,
@@ -70,8 +70,11 @@ var layerImports = map[string][]string{
 
 // layerOf returns the layer of a package path or directory inside the module.
 func layerOf(path string) string {
-	layer, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(path, module), "/"), "/")
-	return layer
+	folders := strings.Split(strings.TrimPrefix(path, module+"/"), "/")
+	if folders[0] == "internal" && slices.Contains(layers, folders[1]) {
+		return folders[1]
+	}
+	return folders[0]
 }
 
 // refusedByLayer returns why a package must not import another one of this module,
@@ -86,12 +89,12 @@ func refusedByLayer(from, to string) string {
 		return fmt.Sprintf("%s is not a known layer: add it to layers", b)
 	case slices.Contains(alone, strings.TrimPrefix(from, module+"/")) && b != "internal":
 		return "it stands alone: pass in what it needs as a value or a function"
-	case a == b:
+	case a == b, b == "internal":
 		return ""
 	case above > below:
 		return fmt.Sprintf("%s is above %s: move the shared code into a layer below both", b, a)
 	}
-	if only, ok := sees[a]; ok && !slices.ContainsFunc(only, func(p string) bool { return within(to, p) }) {
+	if only, ok := sees[a]; ok && !slices.Contains(only, to) {
 		return fmt.Sprintf("%s may import only %s", a, strings.Join(only, ", "))
 	}
 	return ""

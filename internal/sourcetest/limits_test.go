@@ -83,7 +83,7 @@ func TestRepositoryLimits(t *testing.T) {
 }
 
 func TestLineLength(t *testing.T) {
-	const frozen = "raftsim/scenario/link/dictionary.go" // existing links depend on its bytes
+	const frozen = "internal/raftsim/link/dictionary.go" // existing links depend on its bytes
 	fset := token.NewFileSet()
 	for _, p := range readPackages(t, fset) {
 		for _, f := range p.files {

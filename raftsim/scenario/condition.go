@@ -3,12 +3,12 @@ package scenario
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/state"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
-	"github.com/castaway-kv/castaway/raftsim/scenario/state"
 )
 
 // condition is a predicate on the simulation's state, as written after `is` in a `goal` statement.

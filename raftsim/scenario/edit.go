@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

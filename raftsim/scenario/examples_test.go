@@ -42,7 +42,7 @@ func TestExamplesUseEveryWord(t *testing.T) {
 	for _, text := range examples.All() {
 		used = append(used, wordsOf(text)...)
 	}
-	lessons, err := filepath.Glob("../../web/lessons/en/*.scenario")
+	lessons, err := filepath.Glob("../../internal/teach/lessons/en/*.scenario")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/record"
-	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/internal/raftsim/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

@@ -23,9 +23,9 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/internal/server/api"
 )
 
 type inProcessClient = clientv3.Client

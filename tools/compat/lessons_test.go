@@ -18,7 +18,7 @@ var (
 
 // The commands at the end of each lesson on transactions print what the lesson says, with etcd and with castaway.
 func TestLessonCommands(t *testing.T) {
-	tasks, _ := filepath.Glob("../../web/lessons/en/*.task")
+	tasks, _ := filepath.Glob("../../internal/teach/lessons/en/*.task")
 	if len(tasks) == 0 {
 		t.Fatal("found no lessons")
 	}

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/server/etcddb"
+	"github.com/castaway-kv/castaway/internal/server/etcddb"
 )
 
 func must(t rapid.TB, err error) {

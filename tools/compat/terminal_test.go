@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl/ctltest"
-	"github.com/castaway-kv/castaway/wasm/terminal/shell"
+	"github.com/castaway-kv/castaway/internal/terminal/ctl/ctltest"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
 )
 
 // shellCommand is a command for bash or the Terminal page, which can have several lines.

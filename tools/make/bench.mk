@@ -20,7 +20,7 @@ bench-go: $(BENCHSTAT) ## The Go benchmarks (BENCH: a regular expression; ARGS: 
 bench-wasm: $(BENCHSTAT) ## The checker, the timeline and the exercises, compiled to wasm.
 	$(call measure,GOOS=js GOARCH=wasm $(GO_BENCH) -exec="'$(CURDIR)/tools/scripts/in-node'" \
 		-bench 'Exercise|Seek|StepBack|With(out)?Log/clients=(16|64)/.*operations=10000$$' \
-		./linearize/kvcheck ./raftsim/timeline ./web/lessons/exercises)
+		./linearize/kvcheck ./raftsim/timeline ./internal/teach/exercises)
 
 bench-web: build ## The playground in Chromium: download, start-up, frame times and memory.
 	@$(NEED_BROWSER)

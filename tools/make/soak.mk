@@ -42,13 +42,13 @@ soak-firefox: pack-npm ## Run the npm package's browser tests in Firefox, with 2
 	FIREFOX="$$(command -v "$(FIREFOX)")" RUNS=$(or $(RUNS),20) $(BROWSER_TESTS) $(ARGS)
 
 soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
-	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)
+	$(SOAK_TEST) ./etcdtest/internal/programs -castaway.seeds=$(or $(RUNS),1000)
 
 soak-long-runs: ## Serve real clients for hours and by the thousand within a memory limit, then check 50 long runs with faults.
 	for name in 30m 60m 24h watches burst connections; do \
-		(cd etcdtest/simserver && $(SOAK_TEST) -run '^TestScale$$' -scale $$name); \
+		(cd internal/etcdtest/simserver && $(SOAK_TEST) -run '^TestScale$$' -scale $$name); \
 	done
-	$(SOAK_TEST) ./etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
+	$(SOAK_TEST) ./internal/etcdtest/simserver -run '^TestLongRun' -longruns $(or $(RUNS),50)
 
 soak-determinism: ## Check that programs under etcdtest have the same hash in 200 runs of each seed.
 	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch)$$' -repeats $(or $(RUNS),200)

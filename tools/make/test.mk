@@ -17,14 +17,14 @@ test-go: ## The Go packages that have no part of their own, and the first steps 
 	@SKIPPED_FILE= $(NEED) "the pytest example" python3-etcd3 python3-etcd3 python3-pytest || true # only Debian has it
 	@SKIPPED_FILE= $(NEED) "the pytest example" python3-pytest || true # the test skips it
 	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \
-		$$(go list ./... | grep -Ev '/castaway/(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
+		$$(go list ./... | grep -Ev '/castaway/(internal/)?(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
 
 # The runs of a campaign depend on the number of jobs.
 test-campaign: ## 10,000 fuzz runs with a fixed seed.
 	$(Q)go run ./cmd/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
 
 test-fuzz: ## The fuzzer and the shrinker.
-	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') $$(go list ./fuzz/... | grep -v /simtest)
+	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') ./fuzz ./internal/fuzz/...
 
 test-install: ## make install, into bin/installed, and the licence notices for that program and its site.
 	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
@@ -38,7 +38,7 @@ test-install: ## make install, into bin/installed, and the licence notices for t
 test-race: ## The concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	$(Q)$(GO_TEST) -race -skip '^Test(Readme|ClientExamples|RepairEveryDamage|RoundTripOf.*|InjectedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
-		./cmd/... ./server ./server/api ./server/apiv2 ./server/embed ./server/internal/admission ./linearize/model
+		./cmd/... ./server ./internal/server/api ./internal/server/apiv2 ./server/embed ./internal/server/admission ./linearize/model
 	$(Q)$(GO_TEST) -race -short ./etcdtest
 	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
 
@@ -53,7 +53,7 @@ test-compat: ## The store, the server and the Raft core, compared with etcd's.
 	$(Q)cd tools/compat && $(GO_TEST) -short ./libraries -castaway.seeds=3
 
 test-etcdtest: ## etcd clients against simulated clusters with faults.
-	$(Q)$(GO_TEST) -short ./etcdtest/...
+	$(Q)$(GO_TEST) -short ./etcdtest/... ./internal/etcdtest/...
 
 test-rafttest: ## Small Rafts with and without known mistakes.
 	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestGrade$$|^TestExamples$$/service|^TestMistakes$$/^(channels|peers)$$') \
@@ -73,7 +73,7 @@ test-npm-browser: pack-npm ## Only the packed package in a Vite project, in Chro
 	$(Q)$(BROWSER_TESTS) --passWithNoTests $(ARGS)
 
 test-npm-etcd: npm ## The npm entry castaway/test with the etcd3 client, and its guide.
-	$(Q)tools/scripts/go-wasm build -tags grpcnotrace ./server/...
+	$(Q)tools/scripts/go-wasm build -tags grpcnotrace ./server/... ./internal/server/...
 	$(PACKAGE_NPM) run --silent test -- test/etcd/ $(ARGS)
 
 test-e2e: build site ## The playground in Chromium (CHROMIUM: its path; ARGS: for playwright test).

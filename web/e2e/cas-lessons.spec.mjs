@@ -1,4 +1,4 @@
-// The lessons on transactions, played by mouse in several orders. web/lessons/storeplay tests the engine's side.
+// The lessons on transactions, played by mouse in several orders. internal/teach/storeplay tests the engine's side.
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth } from "./layout.mjs";
 

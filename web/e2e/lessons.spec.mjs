@@ -1,4 +1,4 @@
-// The Raft lessons, played by mouse and by keyboard. go test ./web/lessons/raftplay covers many more orders.
+// The Raft lessons, played by mouse and by keyboard. go test ./internal/teach/raftplay covers many more orders.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./browser.mjs";
@@ -34,7 +34,7 @@ test("every Raft lesson survives random clicks, wide and narrow", async ({ page,
   const names = await page
     .locator(".lesson-groups section:first-child ol a")
     .evaluateAll((links) => links.map((a) => a.href.replace(/^.*\/|\.html$/g, "")));
-  const files = readdirSync(join(root, "web", "lessons", "en")).filter((f) => f.endsWith(".scenario"));
+  const files = readdirSync(join(root, "internal", "teach", "lessons", "en")).filter((f) => f.endsWith(".scenario"));
   expect(names.map((name) => `${name}.scenario`)).toEqual(files.sort());
   let state = 1;
   const random = (n) => {

@@ -81,7 +81,7 @@ func isActive(g stacks.Goroutine) bool {
 
 // isLooping reports whether g computes for the program. The checker may take longer.
 func isLooping(g stacks.Goroutine) bool {
-	return isActive(g) && !calls(g, project+"etcdtest/simserver.(*Cluster).")
+	return isActive(g) && !calls(g, project+"internal/etcdtest/simserver.(*Cluster).")
 }
 
 func waitsForMutex(g stacks.Goroutine) bool {
@@ -195,7 +195,8 @@ var libraries = []string{etcdClient, "go.etcd.io/etcd/api/", "google.golang.org/
 
 // IsCastaway reports whether f is in this project, other than in its tests and sample programs.
 func IsCastaway(f stacks.Frame) bool {
-	return strings.HasPrefix(f.Function, project) && !strings.HasPrefix(f.Function, project+"etcdtest/programs") &&
+	return strings.HasPrefix(f.Function, project) &&
+		!strings.HasPrefix(f.Function, project+"etcdtest/internal/programs") &&
 		!strings.HasSuffix(f.File, "_test.go")
 }
 

@@ -15,9 +15,9 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
-	"github.com/castaway-kv/castaway/web/figure"
 )
 
 // Figures is what the page draws beside the terminals.

@@ -10,12 +10,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
-	"github.com/castaway-kv/castaway/web/figure"
 )
 
 // testNode is a state machine with a clock that the test sets.

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
-	"github.com/castaway-kv/castaway/web/figure"
 )
 
 // The size of the figure of the keys.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
-	"github.com/castaway-kv/castaway/web/figure"
 )
 
 // The size of the list of leases.

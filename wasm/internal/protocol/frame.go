@@ -1,6 +1,6 @@
 package protocol
 
-import "github.com/castaway-kv/castaway/web/lessons/view"
+import "github.com/castaway-kv/castaway/internal/teach/view"
 
 // Frame is everything that the playground shows at one point of a run. Times are simulated nanoseconds since the
 // start of the run. Members are numbered from 1.

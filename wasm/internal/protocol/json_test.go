@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/web/lessons/view"
+	"github.com/castaway-kv/castaway/internal/teach/view"
 
 	"pgregory.net/rapid"
 )

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/castaway-kv/castaway/fuzz/campaign"
-	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/fuzz/shrink"
-	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )

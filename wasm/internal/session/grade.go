@@ -3,15 +3,15 @@ package session
 import (
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/teach/homework"
+	"github.com/castaway-kv/castaway/internal/teach/raftplay"
+	"github.com/castaway-kv/castaway/internal/teach/view"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/web/lessons/homework"
-	"github.com/castaway-kv/castaway/web/lessons/raftplay"
-	"github.com/castaway-kv/castaway/web/lessons/view"
 )
 
 // taskView returns the goals of sc for the lab. A goal may need a certain client, key and value, which a lesson's

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/teach/homework"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/web/lessons/homework"
 )
 
 // The playground's grade is the one that its link gets, also if the goal is reached after the scenario's end.

@@ -3,10 +3,10 @@ package session
 import (
 	"errors"
 
+	"github.com/castaway-kv/castaway/internal/teach/raftplay"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/web/lessons/raftplay"
 )
 
 // openLesson starts the lesson whose scenario is text.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/web/lessons/exercises"
+	"github.com/castaway-kv/castaway/internal/teach/exercises"
 )
 
 func call(t *testing.T, e *Engine, c Command) (r Reply) {

@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
 	"github.com/castaway-kv/castaway/wasm/internal/board"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
-	"github.com/castaway-kv/castaway/wasm/terminal/shell"
 )
 
 // Op says what a command does.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
-	"github.com/castaway-kv/castaway/wasm/terminal/ctl"
 )
 
 // errOutcomeUnknown is the error for a write whose node has gone before it replied.

@@ -10,7 +10,7 @@ export interface ExerciseFile {
   source: string;
 }
 
-const sources = import.meta.glob<string>("../../lessons/exercises/*.task", {
+const sources = import.meta.glob<string>("../../../internal/teach/exercises/*.task", {
   query: "?raw",
   import: "default",
   eager: true,

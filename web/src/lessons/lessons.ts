@@ -7,7 +7,7 @@ export const lessons: readonly LessonText[] = texts
   .sort((a, b) => a.number - b.number);
 
 /** The text of each lesson's scenario or task file by path, bundled at build time. */
-const sources = import.meta.glob<string>("../../lessons/en/*.{scenario,task}", {
+const sources = import.meta.glob<string>("../../../internal/teach/lessons/en/*.{scenario,task}", {
   query: "?raw",
   import: "default",
   eager: true,
@@ -15,6 +15,6 @@ const sources = import.meta.glob<string>("../../lessons/en/*.{scenario,task}", {
 
 /** Returns the scenario or task of the lesson `name`, or "" if there is none. */
 export function sourceOf(name: string): string {
-  const path = `../../lessons/en/${name}`;
+  const path = `../../../internal/teach/lessons/en/${name}`;
   return sources[`${path}.scenario`] ?? sources[`${path}.task`] ?? "";
 }

@@ -1,7 +1,7 @@
 import type { Choice } from "../engine/lesson";
 import type { LogRow } from "../shared/figure/logs-layout";
 
-/** A run of text with uniform formatting. This and the following types mirror the Go package web/markdown. */
+/** A run of text with uniform formatting. This and the following types mirror the Go package internal/teach/markdown. */
 export interface Span {
   text: string;
   bold?: boolean;
@@ -48,7 +48,7 @@ export interface LessonText {
   notes: { label: string; text: Span[] }[];
 }
 
-/** A generated question with its answer. It mirrors Question in the Go package web/lessons/quiz. */
+/** A generated question with its answer. It mirrors Question in the Go package internal/teach/quiz. */
 export interface QuizQuestion {
   text: string;
   choices: Choice[];

@@ -13,8 +13,8 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/server/api"
 )
 
 // maxCommandBytes limits a command of the console or the control API.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/markup"
-	"github.com/castaway-kv/castaway/raftsim/report"
+	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 

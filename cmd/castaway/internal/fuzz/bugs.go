@@ -9,9 +9,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/teach/lessons"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/web/lessons"
 )
 
 // newBugsCommand returns castaway bugs, which lists the known bugs that can be injected into a simulation.

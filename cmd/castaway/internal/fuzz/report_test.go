@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 )
 
 // The report claims a clean campaign only if runs were made and all of them passed.

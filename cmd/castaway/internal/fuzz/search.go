@@ -10,9 +10,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/campaign"
-	"github.com/castaway-kv/castaway/fuzz/shrink"
-	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

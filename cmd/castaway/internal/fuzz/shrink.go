@@ -13,9 +13,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/monitor"
-	"github.com/castaway-kv/castaway/fuzz/shrink"
-	"github.com/castaway-kv/castaway/raftsim/report"
+	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
+	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/internal/fuzz/campaign"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/syntax"
-	"github.com/castaway-kv/castaway/web/lessons/exercises"
-	"github.com/castaway-kv/castaway/web/lessons/interleave"
+	"github.com/castaway-kv/castaway/internal/teach/exercises"
+	"github.com/castaway-kv/castaway/internal/teach/interleave"
 )
 
 // newExercisesCommand returns castaway exercises, which gives lecturers the built-in task files to start from.

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/teach/exercises"
+	"github.com/castaway-kv/castaway/internal/teach/interleave"
+	"github.com/castaway-kv/castaway/internal/teach/lessons"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
-	"github.com/castaway-kv/castaway/web/lessons"
-	"github.com/castaway-kv/castaway/web/lessons/exercises"
-	"github.com/castaway-kv/castaway/web/lessons/interleave"
 )
 
 // newGradeCommand returns castaway grade, which grades students' solutions to a lesson.

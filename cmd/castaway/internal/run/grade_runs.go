@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/teach/homework"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
-	"github.com/castaway-kv/castaway/web/lessons/homework"
 )
 
 // maxAttempts is the maximum number of different runs in one submission.

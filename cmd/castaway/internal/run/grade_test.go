@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
 const (

@@ -11,12 +11,12 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/fuzz/audit"
-	"github.com/castaway-kv/castaway/fuzz/monitor"
+	"github.com/castaway-kv/castaway/internal/fuzz/audit"
+	"github.com/castaway-kv/castaway/internal/fuzz/monitor"
+	"github.com/castaway-kv/castaway/internal/raftsim/link"
+	"github.com/castaway-kv/castaway/internal/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 

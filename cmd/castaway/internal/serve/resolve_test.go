@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 

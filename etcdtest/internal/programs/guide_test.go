@@ -1,0 +1,101 @@
+package programs_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const guidePath = "../../../docs/test/etcd-clients.md"
+
+// TestGuideCode checks that the code in the guide and the README exists in this directory.
+func TestGuideCode(t *testing.T) {
+	var code strings.Builder
+	for _, pattern := range []string{"*.go", "testdata/*/*.go"} {
+		names, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range names {
+			code.WriteString(read(t, name))
+		}
+	}
+	_, readme, _ := strings.Cut(read(t, "../../../README.md"), "## Fault-injection tests")
+	readme, _, _ = strings.Cut(readme, "\n## ")
+	for _, text := range []string{read(t, guidePath), readme} {
+		blocks := strings.Split(text, "```go\n")[1:]
+		for _, block := range blocks {
+			if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code.String(), block) {
+				t.Errorf("no file has this code:\n%s", block)
+			}
+		}
+		if len(blocks) == 0 {
+			t.Error("there is no code")
+		}
+	}
+}
+
+// TestGuideOutput runs the failing tests that the guide shows, and compares their output.
+func TestGuideOutput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it repeats each test many times, to find the faults that matter")
+	}
+	text := read(t, guidePath)
+	now := text
+	blocks := strings.Split(text, "```console\n$ go test ")[1:]
+	for _, block := range blocks {
+		block, _, _ = strings.Cut(block, "```")
+		flags, shown, _ := strings.Cut(block, "\n")
+		printed := runGoTest(t, flags)
+		if equalOutput(printed, shown) {
+			continue
+		}
+		if now = strings.Replace(now, block, flags+"\n"+printed, 1); !*update {
+			t.Errorf("go test %s prints\n%s\nand the guide says\n%s\nIf that is right: go test ./internal/programs -run TestGuide -update", flags, printed, shown)
+		}
+	}
+	if len(blocks) == 0 {
+		t.Error("the guide shows no output")
+	}
+	if *update && now != text {
+		if err := os.WriteFile(guidePath, []byte(now), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// runGoTest returns the output of go test with the given flags. For this package, it reuses the test binary.
+func runGoTest(t *testing.T, flags string) string {
+	t.Helper()
+	command, dir := "go test "+flags, "testdata/seats"
+	if rest, ours := strings.CutPrefix(flags, "./internal/programs "); ours {
+		command, dir = "'"+os.Args[0]+"' "+strings.Replace(rest, "-run", "-test.run", 1), "."
+	}
+	shell := exec.CommandContext(t.Context(), "sh", "-c", command)
+	shell.Dir = dir
+	out, err := shell.CombinedOutput()
+	if err == nil {
+		t.Errorf("go test %s: it passes, and the guide says that it fails", flags)
+	}
+	text, _, _ := strings.Cut(string(out), "\nFAIL") // drop the package name and the duration
+	return text + "\n"
+}
+
+var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|castaway play \S+|\w+\.go:\d+`)
+
+// equalOutput compares two outputs, ignoring durations, line numbers and the names of temporary files.
+func equalOutput(a, b string) bool {
+	return variableParts.ReplaceAllString(a, "") == variableParts.ReplaceAllString(b, "")
+}
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

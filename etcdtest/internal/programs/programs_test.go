@@ -1,0 +1,213 @@
+package programs_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"maps"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
+)
+
+var (
+	wrong  = flag.Bool("wrong", false, "test the wrong programs")
+	update = flag.Bool("update", false, "write what tests print into the guide")
+)
+
+// seeds keeps the tests short. Use -castaway.seeds for more.
+var seeds = etcdtest.Seeds(10)
+
+// choose returns the program to test.
+func choose[F any](wrongOne, rightOne F) F {
+	if *wrong {
+		return wrongOne
+	}
+	return rightOne
+}
+
+func TestSeats(t *testing.T) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for seat := range 30 {
+			if booked, err := programs.Book(t.Context(), client, fmt.Sprint("seat/", seat), "ann"); !booked || err != nil {
+				t.Errorf("seat %d is taken, and nobody else books seats (%v)", seat, err)
+			}
+			time.Sleep(time.Second)
+		}
+	}, seeds)
+}
+
+func TestCounter(t *testing.T) {
+	add := choose(programs.AddBlindly, programs.Add)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		var done, unknown atomic.Int64
+		inParallel(3, func(int) {
+			client := cluster.Client()
+			for range 20 {
+				if add(t.Context(), client, "n") == nil {
+					done.Add(1)
+				} else {
+					unknown.Add(1)
+				}
+				time.Sleep(time.Second)
+			}
+		})
+		if n := finalNumber(t, cluster, "n"); n < done.Load() || n > done.Load()+unknown.Load() {
+			t.Errorf("%d additions succeeded, %d may have, and the counter is %d", done.Load(), unknown.Load(), n)
+		}
+	}, seeds)
+}
+
+func TestRetry(t *testing.T) {
+	sell := choose(programs.SellAtLeastOnce, programs.SellOnce)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		inParallel(2, func(counter int) {
+			client := cluster.Client()
+			for i := range 20 {
+				if err := sell(t.Context(), client, fmt.Sprint("ticket/", counter, "/", i)); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(time.Second)
+			}
+		})
+		if n := finalNumber(t, cluster, "sold"); n != 40 {
+			t.Errorf("40 tickets are sold, and %d are counted", n)
+		}
+	}, seeds)
+}
+
+func TestLock(t *testing.T) {
+	write := choose(programs.WriteLocked, programs.WriteFenced)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		inParallel(3, func(int) {
+			client := cluster.Client()
+			for range 4 {
+				_ = write(t.Context(), client, cluster.Lock("ledger")) // after losing the lock, try again
+				time.Sleep(time.Second)
+			}
+		})
+	}, seeds)
+}
+
+func TestCache(t *testing.T) {
+	follow := choose((*programs.Cache).FollowOnce, (*programs.Cache).Follow)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		cache := &programs.Cache{Client: cluster.Client(), Prefix: "config/"}
+		ctx, cancel := context.WithCancel(t.Context())
+		var following sync.WaitGroup
+		following.Go(func() { _ = follow(cache, ctx) }) // returns when ctx is canceled
+		writer := cluster.Client()
+		for i := range 40 {
+			_, _ = writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i)) // either outcome will do
+			time.Sleep(time.Second)
+		}
+		cluster.EndFaults()
+		time.Sleep(20 * time.Second)
+		r, err := writer.Get(ctx, "config/", clientv3.WithPrefix())
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored := map[string]string{}
+		for _, pair := range r.Kvs {
+			stored[string(pair.Key)] = string(pair.Value)
+		}
+		if known := cache.Values(); !maps.Equal(known, stored) {
+			t.Errorf("the cache has %v, and etcd has %v", known, stored)
+		}
+		cancel()
+		following.Wait()
+	}, seeds)
+}
+
+func TestLeader(t *testing.T) {
+	number := choose(programs.IssueInvoicesBlindly, programs.IssueInvoices)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
+		defer cancel()
+		var mu sync.Mutex
+		issued := map[int]bool{}
+		inParallel(3, func(int) {
+			client := cluster.Client()
+			for ctx.Err() == nil {
+				_ = number(ctx, client, func(n int) { // after losing leadership, campaign again
+					mu.Lock()
+					defer mu.Unlock()
+					if issued[n] && !t.Failed() {
+						t.Errorf("there are two invoices with the number %d", n)
+					}
+					issued[n] = true
+				})
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+	}, seeds)
+}
+
+func TestRegistration(t *testing.T) {
+	register := choose(programs.RegisterOnce, programs.Register)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		ctx, cancel := context.WithCancel(t.Context())
+		var registered sync.WaitGroup
+		registered.Go(func() { _ = register(ctx, client, "service/web", "10.0.0.7:80") }) // returns when ctx is canceled
+		cluster.WaitForFaults()
+		time.Sleep(20 * time.Second)
+		if r, err := client.Get(ctx, "service/web"); err != nil {
+			t.Error(err)
+		} else if r.Count == 0 {
+			t.Error("the service runs, and is not registered")
+		}
+		cancel()
+		registered.Wait()
+	}, seeds)
+}
+
+func TestToken(t *testing.T) {
+	put := choose((*programs.Account).PutWithFirstToken, (*programs.Account).Put)
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		cluster.AddUser("sensor", "secret", "sensors/")
+		account := &programs.Account{Client: cluster.Client(), User: "sensor", Password: "secret"}
+		for range 20 {
+			_ = put(account, t.Context(), "sensors/door", "open") // a reading may be lost during a fault
+			time.Sleep(time.Second)
+		}
+		cluster.EndFaults()
+		time.Sleep(10 * time.Second)
+		if err := put(account, t.Context(), "sensors/door", "open"); err != nil {
+			t.Errorf("the cluster has recovered, and the sensor has not: %v", err)
+		}
+	}, seeds)
+}
+
+// inParallel calls do concurrently n times, and waits for all calls.
+func inParallel(n int, do func(i int)) {
+	var all sync.WaitGroup
+	for i := range n {
+		all.Go(func() { do(i) })
+	}
+	all.Wait()
+}
+
+// finalNumber ends all faults and reads the integer value of a key.
+func finalNumber(t *testing.T, cluster *etcdtest.Cluster, key string) int64 {
+	t.Helper()
+	cluster.EndFaults()
+	time.Sleep(10 * time.Second)
+	r, err := cluster.Client().Get(t.Context(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := strconv.ParseInt(string(r.Kvs[0].Value), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}

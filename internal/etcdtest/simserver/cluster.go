@@ -1,0 +1,330 @@
+package simserver
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/logins"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/narrative"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Cluster is a simulated cluster for real clients. Its methods can be called from several goroutines.
+type Cluster struct {
+	// epoch is the value of time.Now that corresponds to time 0 of the simulation.
+	epoch time.Time
+	// inputReady wakes the goroutine that runs the simulation when a request or action has been queued for it.
+	inputReady chan struct{}
+	// Close closes the closing channel to stop the goroutine that runs the simulation. That goroutine closes the done
+	// channel when it exits.
+	closing, done chan struct{}
+	closeOnce     sync.Once
+	// config is the configuration with which the simulation started.
+	config raftsim.Config
+	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
+	passwords logins.Passwords
+	tokens    *logins.Tokens
+
+	// mu guards the fields below, and all state of the simulation.
+	mu      sync.Mutex
+	world   *raftsim.World
+	inputs  []input
+	members map[raft.ID]*Member
+	roster  roster
+	clients map[string]*clientSlots
+	// simulatedNames is the set of the world's clients.
+	simulatedNames map[string]bool
+	// closedNames holds the names of the clients of closed TCP connections, oldest first.
+	closedNames []string
+	// responsive has a bit for each member that was responsive when the connections were last updated.
+	responsive uint64
+	// subscriptions holds the requests and watches in flight, by the name of the simulated client that executes each.
+	subscriptions map[string]*subscription
+	// requestTimeout is the time after which a request fails with an unknown outcome.
+	requestTimeout unit.Time
+	conns          map[*serverConn]struct{}
+	// lastLeaseID is the last ID that was chosen for a real client, instead of a replica's short one. It is odd, so
+	// that no float64 equals it. It includes the length of the schedule, which may be a saved run with such IDs.
+	lastLeaseID kv.LeaseID
+	// pausedClients is the set of clients whose connections are paused.
+	pausedClients map[string]bool
+	// partitions is the set of links on which no data passes.
+	partitions map[link]bool
+	activity   activity
+	narrative  *narrative.Narrative
+	onEvent    func(*trace.Event)
+	// waiters holds the calls of Await that are blocked until their condition is true.
+	waiters []conditionWaiter
+
+	// checker follows the run. It has found it correct up to consistentUntil, and continues at the logical time
+	// nextCheck.
+	checker         *check.Incremental
+	consistentUntil unit.Time
+	nextCheck       int64
+	// violatedWithinModel is set if the checker has found a violation before any fault could excuse it.
+	violatedWithinModel bool
+	// actions and records hold what the world has executed and recorded, except for the latest part.
+	actions savedActions
+	records blockStore
+	// failure is set if records could not be read. That ends the run.
+	failure error
+}
+
+// input is a client request or a fault that is queued for the simulation. Inputs with the same time are ordered by
+// member, client, label and content, for determinism.
+type input struct {
+	at                     time.Duration
+	member                 raft.ID
+	client, label, content string
+	// schedule adds the request or action to the simulation, at virtual time at. It is called with Cluster.mu held.
+	schedule func(at unit.Time)
+}
+
+// subscriber receives the events of one simulated client.
+type subscriber interface {
+	// handleEvent passes a simulator event to the request or watch. It returns false if no more events are wanted.
+	handleEvent(*trace.Event) bool
+	// fail ends the request or watch with an error, if the cluster stops or the simulation ends before it completes.
+	fail(error)
+}
+
+// Start takes ownership of the simulation w and advances it in step with time.Now, until Close. If observe is not nil,
+// it is called for each event, and must not call the Cluster's methods.
+func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
+	c := &Cluster{
+		epoch:         time.Now().Add(-time.Duration(w.Now())),
+		inputReady:    make(chan struct{}, 1),
+		closing:       make(chan struct{}),
+		done:          make(chan struct{}),
+		world:         w,
+		members:       map[raft.ID]*Member{},
+		clients:       map[string]*clientSlots{},
+		subscriptions: map[string]*subscription{},
+		conns:         map[*serverConn]struct{}{},
+		pausedClients: map[string]bool{},
+		partitions:    map[link]bool{},
+		activity:      newActivity(),
+		narrative:     narrative.New(operator),
+		tokens:        logins.NewTokens(),
+		onEvent:       observe,
+		config:        w.Config(),
+	}
+	c.checker, c.records.indexes = check.NewIncremental(), map[string]int{}
+	c.simulatedNames = map[string]bool{}
+	for _, client := range c.config.Clients {
+		c.simulatedNames[client.Name] = true
+	}
+	c.requestTimeout = requestTimeout(&c.config)
+	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<16 | 1
+	c.initMembers()
+	go c.run()
+	return c
+}
+
+// Close stops the cluster. Requests in flight fail with server.ErrStopped.
+func (c *Cluster) Close() {
+	c.closeOnce.Do(func() { close(c.closing) })
+	<-c.done
+}
+
+// Observe calls f with the simulation in its current state. f must neither modify the simulation nor call the
+// Cluster's methods. The simulation's schedule lacks most actions that were executed long ago; see WriteScenario.
+func (c *Cluster) Observe(f func(*raftsim.World)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f(c.world)
+}
+
+// Do executes an action, such as a fault, and waits for it. It returns the errors of raftsim.World.Schedule, or
+// server.ErrStopped.
+func (c *Cluster) Do(a action.Action) error {
+	return c.submitAndWait(input{content: a.String()}, func(at unit.Time) error {
+		c.advanceChecker() // a must not excuse an earlier violation
+		for _, part := range c.expandToSlots(a) {
+			if err := c.world.Schedule(action.Scheduled{At: at, Action: part}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// submitAndWait submits in with the given schedule function, and waits until the simulation has executed what that has
+// scheduled for the present. It returns the error of schedule, or server.ErrStopped.
+func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) error {
+	done := make(chan error, 1)
+	in.schedule = func(at unit.Time) { done <- schedule(at) }
+	c.submit(in)
+	select {
+	case err := <-done:
+		c.Observe(func(*raftsim.World) {}) // the simulation holds the lock until then
+		return err
+	case <-c.closing:
+		return server.ErrStopped
+	}
+}
+
+// submit timestamps a request or fault and queues it for the goroutine that runs the simulation.
+func (c *Cluster) submit(a input) {
+	c.mu.Lock()
+	a.at = time.Since(c.epoch)
+	c.inputs = append(c.inputs, a)
+	c.mu.Unlock()
+	select {
+	case c.inputReady <- struct{}{}:
+	default: // already signaled
+	}
+}
+
+// run advances the simulation in step with time.Now, until the cluster is closed.
+func (c *Cluster) run() {
+	defer close(c.done)
+	defer c.stop()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-c.closing:
+			return
+		case <-timer.C:
+		case <-c.inputReady:
+		}
+		timer.Reset(c.advance())
+	}
+}
+
+// advance schedules the queued requests and faults, runs the simulation up to the current time, and returns the delay
+// until it must be called again.
+func (c *Cluster) advance() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Since(c.epoch)
+	for _, a := range c.takeInputs(now) {
+		a.schedule(unit.Time(now))
+	}
+	if c.failure == nil {
+		c.runUntil(unit.Time(now))
+	}
+	if c.world.Violation() != nil || c.failure != nil {
+		c.failAll(errRunEnded)
+	}
+	switch next, more := c.world.NextStepTime(); {
+	case len(c.inputs) > 0:
+		return 1
+	case more && c.failure == nil:
+		return max(1, time.Duration(next)-time.Since(c.epoch))
+	}
+	return time.Hour // the world is idle
+}
+
+// runUntil runs the simulation up to time t, and dispatches its events.
+func (c *Cluster) runUntil(t unit.Time) {
+	defer catchSpoolError(&c.failure)
+	for next, more := c.world.NextStepTime(); more && next <= t; next, more = c.world.NextStepTime() {
+		c.world.Step()
+		for i := range c.world.Events() {
+			c.dispatch(&c.world.Events()[i])
+		}
+		c.upkeep()
+	}
+	c.world.RunUntil(t)
+}
+
+// takeInputs dequeues the requests and faults submitted before now, in deterministic order. Inputs submitted exactly
+// at now stay queued, because more may arrive in the same instant.
+func (c *Cluster) takeInputs(now time.Duration) []input {
+	if unit.Time(now) <= c.world.Now() {
+		return nil // the clock has not moved since the last call
+	}
+	slices.SortStableFunc(c.inputs, func(a, b input) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member), cmp.Compare(a.client, b.client),
+			cmp.Compare(a.label, b.label), cmp.Compare(a.content, b.content))
+	})
+	n, _ := slices.BinarySearchFunc(c.inputs, now, func(a input, now time.Duration) int {
+		return cmp.Compare(a.at, now)
+	})
+	list := c.inputs[:n:n]
+	c.inputs = slices.Clone(c.inputs[n:])
+	return list
+}
+
+// dispatch passes the simulator event e to the onEvent callback and to the request or watch that it belongs to. It
+// then updates the connections, and wakes the Await calls whose conditions are met.
+func (c *Cluster) dispatch(e *trace.Event) {
+	if c.onEvent != nil {
+		c.onEvent(e)
+	}
+	sub, client := c.subscriptions[e.Client], ""
+	if sub != nil {
+		client = sub.client
+	}
+	c.activity.observe(e, client)
+	c.narrative.Observe(e, client)
+	if sub != nil && !sub.handleEvent(e) {
+		c.unsubscribe(e.Client)
+	}
+	c.updateMembers(e)
+	c.updateConns(e)
+	c.waiters = slices.DeleteFunc(c.waiters, func(x conditionWaiter) bool {
+		holds := x.condition(c.world)
+		if holds {
+			close(x.met)
+		}
+		return holds
+	})
+}
+
+// conditionWaiter is a goroutine that is blocked in Cluster.Await until a condition on the simulation becomes true.
+type conditionWaiter struct {
+	condition func(*raftsim.World) bool
+	met       chan struct{}
+}
+
+// Await blocks until condition returns true, or returns an error if ctx or the cluster ends first. condition must
+// neither modify the simulation nor call the Cluster's methods.
+func (c *Cluster) Await(ctx context.Context, condition func(*raftsim.World) bool) error {
+	x := conditionWaiter{condition, make(chan struct{})}
+	c.mu.Lock()
+	if condition(c.world) {
+		c.mu.Unlock()
+		return nil
+	}
+	c.waiters = append(c.waiters, x)
+	c.mu.Unlock()
+	select {
+	case <-x.met:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-c.closing:
+		return server.ErrStopped
+	}
+}
+
+// stop fails all requests and watches, and severs all connections.
+func (c *Cluster) stop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failAll(server.ErrStopped)
+	for x := range c.conns {
+		_ = x.sever()
+	}
+}
+
+// failAll fails all requests and watches in flight with err.
+func (c *Cluster) failAll(err error) {
+	for _, sub := range c.subscriptions {
+		sub.fail(err)
+	}
+	clear(c.subscriptions)
+}

@@ -1,0 +1,256 @@
+package audit
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+)
+
+// maxShortRequest is the size up to which the encoding of a request is damaged and its text is parsed, in bytes.
+const maxShortRequest = 200
+
+// checkRequest checks what holds for a request in every state.
+func (a *auditor) checkRequest(r kv.Request) {
+	encoding := kv.AppendRequest(nil, r)
+	decoded, err := kv.DecodeRequest(encoding)
+	a.noError("decoding it", err)
+	if !isSameRequest(decoded, r) {
+		a.failf("it is decoded as %v", decoded)
+	}
+	if bound := kv.MaxEncodedSize(r); bound < len(encoding) {
+		a.failf("its encoding has %d bytes, but the upper bound is %d", len(encoding), bound)
+	}
+	if invalid := kv.Validate(r); invalid == nil {
+		a.checkLimits(r, len(encoding))
+	} else {
+		_, err := mvcc.New().Apply(r)
+		a.wantError("a store without a machine", err, invalid)
+	}
+	if len(encoding) > maxShortRequest {
+		return
+	}
+	for range 3 {
+		a.checkDamagedRequest(a.damage(encoding))
+	}
+	if a.oneIn(4) {
+		a.checkText(r)
+	}
+}
+
+// operations iterates over r and all requests that are nested in it.
+func operations(r kv.Request) iter.Seq[kv.Request] {
+	var visit func(r kv.Request, yield func(kv.Request) bool) bool
+	visit = func(r kv.Request, yield func(kv.Request) bool) bool {
+		more := yield(r)
+		if txn, ok := r.(kv.TxnRequest); ok {
+			for _, ops := range [...][]kv.Request{txn.Success, txn.Failure} {
+				for _, op := range ops {
+					more = more && visit(op, yield)
+				}
+			}
+		}
+		return more
+	}
+	return func(yield func(kv.Request) bool) { visit(r, yield) }
+}
+
+// isSameRequest compares two requests. A nil list equals an empty one.
+func isSameRequest(a, b kv.Request) bool {
+	x, isTxn := a.(kv.TxnRequest)
+	y, ok := b.(kv.TxnRequest)
+	if !isTxn || !ok {
+		return a == b
+	}
+	return slices.Equal(x.Compare, y.Compare) &&
+		slices.EqualFunc(x.Success, y.Success, isSameRequest) && slices.EqualFunc(x.Failure, y.Failure, isSameRequest)
+}
+
+// checkLimits checks that the valid request r passes the tightest limits that it meets, and fails with tighter ones.
+func (a *auditor) checkLimits(r kv.Request, size int) {
+	ops := neededOps(r)
+	a.noError("the limits that it just meets", kv.Limits{TxnOps: ops, RequestBytes: size}.Validate(r))
+	if ops > 1 {
+		a.wantError("a lower limit on operations", kv.Limits{TxnOps: ops - 1}.Validate(r), kv.ErrTooManyOps)
+	}
+	want := kv.ErrTooLarge
+	if isReadOnly(r) {
+		want = nil
+	}
+	a.wantError("a lower limit on bytes", kv.Limits{RequestBytes: size - 1}.Validate(r), want)
+	generous, nested := kv.Limits{TxnOps: 4 * kv.MaxTxnOps, RequestBytes: 2 * kv.MaxRequestBytes}, r
+	if !isOperation(r) {
+		a.wantError("nesting it", generous.Validate(kv.TxnRequest{Failure: []kv.Request{r}}), kv.ErrNotAnOperation)
+	} else if a.oneIn(100) { // a member must be able to decode what it has accepted
+		for range kv.MaxTxnOps + a.choose(3) {
+			nested = kv.TxnRequest{Success: []kv.Request{nested}}
+		}
+		_, err := kv.DecodeRequest(kv.AppendRequest(nil, nested))
+		equal(a, "that it is valid when deeply nested", generous.Validate(nested) == nil, err == nil)
+	}
+}
+
+// neededOps returns the lowest limit on operations that r meets.
+func neededOps(r kv.Request) (n int) {
+	txn, _ := r.(kv.TxnRequest)
+	for _, op := range slices.Concat(txn.Success, txn.Failure) {
+		n = max(n, neededOps(op))
+	}
+	return n + max(len(txn.Compare), len(txn.Success), len(txn.Failure))
+}
+
+func isOperation(r kv.Request) bool {
+	switch r.(type) {
+	case kv.RangeRequest, kv.PutRequest, kv.DeleteRangeRequest, kv.TxnRequest:
+		return true
+	}
+	return false
+}
+
+// isReadOnly is the specification of kv.ReadOnly.
+func isReadOnly(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.RangeRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
+		return true
+	case kv.AlarmRequest:
+		return r.Action == kv.ListAlarms
+	case kv.CommandRequest:
+		return r.Query
+	case kv.TxnRequest:
+		return !slices.ContainsFunc(slices.Concat(r.Success, r.Failure), func(op kv.Request) bool {
+			_, isRange := op.(kv.RangeRequest)
+			return !isRange
+		})
+	}
+	return false
+}
+
+// checkDamagedRequest checks that the decoder accepts only what the encoder produces.
+func (a *auditor) checkDamagedRequest(encoding []byte) {
+	r, err := kv.DecodeRequestString(string(encoding))
+	if errors.Is(err, kv.ErrMalformed) {
+		return
+	}
+	a.noError("decoding a damaged encoding", err)
+	if !bytes.Equal(kv.AppendRequest(nil, r), encoding) {
+		a.failf("%x is decoded as %v, which has another encoding", encoding, r)
+	}
+	if x, ok := r.(kv.AlarmRequest); ok && (x.Action > kv.DisarmAlarm || x.Alarm > kv.Corrupt) {
+		_, err := machine.New(machine.DefaultConfig(1)).Apply(0, r)
+		a.wantError("an unknown alarm", err, kv.ErrUnknownAlarm)
+	}
+}
+
+// checkText checks that r's keys survive quoting, and that r survives being written as a command if etcdctl has one.
+func (a *auditor) checkText(r kv.Request) {
+	hasCommand := kv.Validate(r) == nil
+	for op := range operations(r) {
+		switch op := op.(type) {
+		case kv.AlarmRequest, kv.CommandRequest:
+			hasCommand = false
+		case kv.TxnRequest:
+			hasCommand = hasCommand && !slices.ContainsFunc(op.Compare, func(c kv.Compare) bool {
+				return c.Target > kv.TargetLease || c.Operator > kv.NotEqual ||
+					c.Target == kv.TargetValue && c.Number != 0 || c.Target != kv.TargetValue && c.Value != ""
+			})
+		case kv.PutRequest:
+			a.checkQuote(op.Key)
+			a.checkQuote(op.Value)
+		}
+	}
+	if !hasCommand {
+		return
+	}
+	if isOperation(r) && a.oneIn(16) { // its escapes must not double with each level
+		const levels = 16
+		maxLength := 4 * levels * (len(kv.Command(r)) + 4*levels)
+		for range levels {
+			r = kv.TxnRequest{Success: []kv.Request{r}}
+		}
+		if n := len(kv.Command(r)); n > maxLength {
+			a.failf("nested %d times, its command has %d bytes", levels, n)
+		}
+	}
+	if parsed, err := etcdctl.ParseRequest(kv.Command(r)); err != nil || !isSameRequest(parsed, r) {
+		a.failf("the command %s is parsed as %v (%v)", kv.Command(r), parsed, err)
+	}
+}
+
+// checkQuote checks that text is quoted as one printable word, and with escapes only if it needs them.
+func (a *auditor) checkQuote(text string) {
+	isPrintable := func(s string) bool {
+		return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) })
+	}
+	quoted := kv.Quote(text)
+	words, _, err := syntax.Split(quoted)
+	if err != nil || len(words) != 1 || words[0].Text != text || !isPrintable(quoted) || quoted[0] == '-' ||
+		(quoted[0] == '"') != (!isPrintable(text) || strings.Contains(text, "'")) ||
+		quoted != text && text != "" && strings.Trim(text, "abc0123/") == "" {
+		a.failf("%q is quoted as %s", text, quoted)
+	}
+}
+
+// jsonResponse and jsonPair are the output of kv.JSON.
+type (
+	jsonResponse struct {
+		Header          kv.Header
+		KVs             []jsonPair
+		PrevKV          *jsonPair  `json:"prev_kv"`
+		PrevKVs         []jsonPair `json:"prev_kvs"`
+		More, Succeeded bool
+		Count, Deleted  int64
+		Responses       []jsonResponse
+	}
+	jsonPair struct {
+		Key, Value     string
+		CreateRevision kv.Revision `json:"create_revision"`
+		ModRevision    kv.Revision `json:"mod_revision"`
+		Version        int64
+		Lease          kv.LeaseID
+	}
+)
+
+// checkJSON checks that a JSON parser reads the fields of r from kv.JSON(r).
+func (a *auditor) checkJSON(r kv.Response) {
+	var parsed jsonResponse
+	a.noError("parsing the response as JSON", json.Unmarshal([]byte(kv.JSON(r)), &parsed))
+	equal(a, "the response in JSON", parsed, toJSON(r))
+}
+
+func toJSON(r kv.Response) jsonResponse {
+	x := jsonResponse{Header: kv.Header{Revision: r.At()}}
+	switch r := r.(type) {
+	case kv.RangeResponse:
+		x.KVs, x.More, x.Count = toJSONPairs(r.KVs...), r.More, r.Count
+	case kv.PutResponse:
+		if r.PrevKV != nil {
+			x.PrevKV = &toJSONPairs(*r.PrevKV)[0]
+		}
+	case kv.DeleteRangeResponse:
+		x.PrevKVs, x.Deleted = toJSONPairs(r.PrevKVs...), r.Deleted
+	case kv.TxnResponse:
+		x.Succeeded, x.Responses = r.Succeeded, []jsonResponse{}
+		for _, inner := range r.Responses {
+			x.Responses = append(x.Responses, toJSON(inner))
+		}
+	}
+	return x
+}
+
+func toJSONPairs(pairs ...kv.KeyValue) (list []jsonPair) {
+	for _, p := range pairs {
+		p.Key, p.Value = string([]rune(p.Key)), string([]rune(p.Value)) // invalid bytes become U+FFFD
+		list = append(list, jsonPair(p))
+	}
+	return list
+}

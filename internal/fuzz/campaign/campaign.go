@@ -1,0 +1,250 @@
+package campaign
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/fuzz/storecase"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Shard identifies part I, counted from 0, of a fuzzing campaign that is split among N workers. Shards generate
+// different runs and need no coordination.
+type Shard struct{ I, N int }
+
+// Finding is a run that violated a property.
+type Finding struct {
+	Case    fuzz.Case
+	Outcome fuzz.Outcome
+	// Run is the sequence number of the run in its shard, starting at 1.
+	Run int
+}
+
+// IsCausedBy reports whether the injected bug b explains f's violation. The case must pass without b. A fault outside
+// the fault model must have occurred if b.BeyondModel is set, and must not have occurred otherwise.
+func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
+	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && fuzz.PassesWithoutBug(&f.Case)
+}
+
+// Campaign searches for runs that violate a property. It mixes new cases with mutations of those that reached
+// new coverage. A Campaign is not safe for concurrent use; run one per Shard.
+type Campaign struct {
+	Profile *generate.Profile
+	// Bug is the name of the bug that is injected into every run, "" for none.
+	Bug   string
+	Shard Shard
+	// Core is the Raft implementation that all members run, or nil for package raft.
+	Core *fuzz.Core
+	// Seed determines the sequence of runs, together with Shard.
+	Seed uint64
+	// Stop, if set, is polled during each simulated run. If Stop returns true, the run is abandoned.
+	Stop func() bool
+	// OnUndecided, if set, is called for each run on which the linearizability checker gave up. Step returns the
+	// callback's error.
+	OnUndecided func(*Finding) error
+	// CrossCheckEvery is the interval, in runs, at which porcupine also checks the history. Zero disables the
+	// cross-check.
+	CrossCheckEvery int
+
+	// Runs counts the simulated runs that have finished.
+	Runs int
+	// Simulated is the total simulated time of all finished runs.
+	Simulated unit.Time
+	// Undecided counts the runs on which the linearizability checker gave up.
+	Undecided int
+	// CrossChecks counts the runs whose linearizability verdict was double-checked with the porcupine library.
+	CrossChecks CrossChecks
+	// Coverage is the union of the coverage of all runs.
+	Coverage fuzz.Coverage
+	Corpus   []CorpusEntry
+	// Violations counts the failing runs by violated property. Reported counts the failing runs that were shown to
+	// the user; the caller updates Reported, and the campaign only persists it.
+	Violations, Reported map[string]int
+	// Counts says what has occurred in the runs, and Growth how the coverage has grown. The search uses neither.
+	Counts Counts
+	Growth []Sample
+
+	runCoverage fuzz.Coverage
+}
+
+// CorpusEntry is a test case that is kept for mutation because its run reached new coverage.
+type CorpusEntry struct {
+	Case     fuzz.Case
+	Coverage fuzz.Coverage
+	// Saved is the serialized form of this entry, cached for Campaign.Save.
+	Saved SavedEntry
+}
+
+// maxCorpus is the number of entries above which the corpus is minimized.
+const maxCorpus = 400
+
+// Step executes the next run, and returns a finding if it violated a property. If Stop aborted the run, the
+// error is fuzz.ErrStopped, and the next Step repeats the run.
+func (c *Campaign) Step() (*Finding, error) {
+	x, a, isSpecial := c.nextCase()
+	x.Bug = c.Bug
+	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
+	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
+	x.Audit = x.Audit && isSpecial || c.testsOwnCode() && c.Runs%auditEvery == 0
+	c.Core.Apply(&x)
+	c.runCoverage = fuzz.Coverage{}
+	counts := newCounter(a)
+	options := fuzz.Options{Coverage: &c.runCoverage, Observer: counts, Stop: c.Stop, MaxSteps: fuzz.MaxSteps}
+	o, err := fuzz.RunWith(&x, options)
+	if err != nil {
+		return nil, err
+	}
+	c.Runs++
+	c.Simulated += o.At
+	c.CrossChecks.count(o.Agreement)
+	if o.Undecided {
+		c.Undecided++
+		if c.OnUndecided != nil {
+			err = c.OnUndecided(&Finding{x, o, c.Runs})
+		}
+	}
+	if !isSpecial && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
+		c.addToCorpus(x)
+	}
+	c.recordStatistics(counts, &x, o.At)
+	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
+		return nil, err
+	}
+	if c.Violations == nil {
+		c.Violations = map[string]int{}
+	}
+	c.Violations[o.Property]++
+	return &Finding{x, o, c.Runs}, err
+}
+
+// The intervals, in runs, at which clones are checked, and at which runs other than those for the store are audited.
+// They are prime, so that all kinds of runs get both checks.
+const clonesEvery, auditEvery = 23, 61
+
+// testsOwnCode reports whether the runs use package raft without an injected bug.
+func (c *Campaign) testsOwnCode() bool { return c.Bug == "" && c.Core == nil }
+
+// nextCase generates or mutates the case for the next run. It also returns the observer that injects further faults
+// during that run (see generate.Adversary), or nil.
+//
+// Special cases stay out of the corpus. The many clients of a burst would slow down every mutation, a disaster would
+// pass its excuse on, and coverage does not measure what the cases for the store vary.
+func (c *Campaign) nextCase() (x fuzz.Case, adversary fuzz.Observer, isSpecial bool) {
+	h := mix.Hash(c.Seed)
+	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
+	h.Word(uint64(c.Runs))
+	rng := generate.NewSource(h.Sum())
+	switch run := c.Runs + 1; {
+	case run%64 == 0:
+		return generate.FaultFree(c.Profile, rng), nil, true
+	case run%64 == 32 && c.Bug == "":
+		return generate.Stress(c.Profile, rng), nil, true
+	case run%16 == 8 && c.testsOwnCode() && c.Profile.HasDisasters():
+		return generate.Disaster(c.Profile, rng), nil, true
+	case run%6 == 3 && c.testsOwnCode():
+		return storecase.New(c.Profile, rng), nil, true
+	}
+	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
+		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
+		other := &c.Corpus[rng("other", len(c.Corpus))].Case
+		for range 4 {
+			if x := generate.Mutate(parent, other, rng); x.IsFair() && x.Config.Validate() == nil {
+				return x, generate.Adversary(c.Profile, c.Core, rng, nil), false
+			}
+		}
+	}
+	x = generate.Case(c.Profile, rng)
+	adversary = generate.Adversary(c.Profile, c.Core, rng, &x) // it may change x
+	return x, adversary, false
+}
+
+// addToCorpus adds x, the case that has just run, to the corpus. x is first formatted and parsed again, so that a
+// campaign that is resumed from files has an identical corpus.
+func (c *Campaign) addToCorpus(x fuzz.Case) {
+	text, err := x.Text()
+	if err != nil {
+		return
+	}
+	read, err := fuzz.Parse(text)
+	if err != nil {
+		return
+	}
+	c.Corpus = append(c.Corpus, CorpusEntry{
+		Case:     read,
+		Coverage: c.runCoverage,
+		Saved:    SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()},
+	})
+	if len(c.Corpus) > maxCorpus {
+		c.Corpus = minimizeCorpus(c.Corpus)
+	}
+}
+
+// minimizeCorpus greedily selects entries that preserve the coverage of the corpus, preferring short schedules. It
+// returns at most maxCorpus/2 of them.
+func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
+	corpus = slices.Clone(corpus)
+	slices.SortStableFunc(corpus, func(a, b CorpusEntry) int {
+		return cmp.Compare(len(a.Case.Config.Schedule), len(b.Case.Config.Schedule))
+	})
+	var all fuzz.Coverage
+	for i := range corpus {
+		if all.Add(&corpus[i].Coverage) > 0 {
+			list = append(list, corpus[i])
+		}
+	}
+	if len(list) > maxCorpus/2 {
+		list = list[:maxCorpus/2]
+	}
+	return list
+}
+
+// Load runs x and adds it to the corpus if it passes and reaches new coverage.
+func (c *Campaign) Load(x fuzz.Case) error {
+	x.Bug, x.Audit = c.Bug, false
+	c.Core.Apply(&x)
+	c.runCoverage = fuzz.Coverage{}
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, MaxSteps: fuzz.MaxSteps})
+	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
+		c.addToCorpus(x)
+	}
+	return err
+}
+
+// DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput. It is odd, so that the
+// sample includes some of the fault-free runs, which occur every 64 runs.
+const DefaultCrossCheckEvery = 5
+
+// CrossChecks counts the runs that porcupine also checked, by whether it agreed with our linearizability checker.
+type CrossChecks struct {
+	Agreed      int `json:"agreed"`
+	Disagreed   int `json:"disagreed"`
+	OutOfBudget int `json:"out_of_budget"`
+	NotCompared int `json:"not_compared"`
+}
+
+// count tallies one run according to whether porcupine and the main checker agreed on it.
+func (c *CrossChecks) count(agreement crosscheck.Agreement) {
+	switch agreement {
+	case crosscheck.Agreed:
+		c.Agreed++
+	case crosscheck.Disagreed:
+		c.Disagreed++
+	case crosscheck.OutOfBudget:
+		c.OutOfBudget++
+	case crosscheck.NotCompared:
+		c.NotCompared++
+	}
+}
+
+// add adds each counter of other to the same counter of c.
+func (c *CrossChecks) add(other CrossChecks) {
+	c.Agreed += other.Agreed
+	c.Disagreed += other.Disagreed
+	c.OutOfBudget += other.OutOfBudget
+	c.NotCompared += other.NotCompared
+}

@@ -1,0 +1,157 @@
+package generate
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/fuzz/shrink"
+	"github.com/castaway-kv/castaway/internal/raftsim/bugs"
+)
+
+// fuzzProfile is the profile of the cases that Go's fuzzer makes.
+var fuzzProfile = &Profiles[len(Profiles)-1]
+
+// FuzzWorld turns the bytes of Go's fuzzer into a case and all random choices of its
+// simulation, so that code coverage guides the search. BUG=NAME injects a bug, and the test
+// fails when the bug is found.
+func FuzzWorld(f *testing.F) {
+	bug := os.Getenv("BUG")
+	if _, ok := bugs.Find(bug); !ok && bug != "" {
+		f.Fatalf("BUG=%s: there is no such bug: castaway bugs lists them", bug)
+	}
+	f.Add([]byte(nil))
+	f.Add([]byte("all the same: a short one"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		c := FromBytes(fuzzProfile, bug, data)
+		o, err := fuzz.Run(&c, nil)
+		if err != nil {
+			t.Fatalf("the bytes make an invalid case: %v", err)
+		}
+		b, injected := bugs.Find(bug)
+		if o.Property == "" || o.Excuse != "" || injected && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
+			return
+		}
+		t.Fatalf("%s is violated in\n%s", o.Property, shrunkText(&c, o))
+	})
+}
+
+// shrunkText returns the shortest scenario of a case. While Go's fuzzer is running it returns the
+// case unchanged, because the fuzzer shortens its input first, in hundreds of runs.
+func shrunkText(c *fuzz.Case, o fuzz.Outcome) string {
+	if f := flag.Lookup("test.fuzzworker"); f != nil && f.Value.String() == "true" {
+		return c.String()
+	}
+	s := shrink.New(c, o)
+	s.RequireBug = c.Bug != ""
+	s.Run()
+	return s.Best.Annotated()
+}
+
+// Saved inputs of Go's fuzzer still expose their injected bug, and pass without it.
+func TestFuzzWorldFinds(t *testing.T) {
+	files, err := filepath.Glob("testdata/injected/*")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, name := range files {
+		data := readInput(t, name)
+		b, ok := bugs.Find(filepath.Base(name))
+		if !ok {
+			t.Fatalf("%s: there is no such bug", name)
+		}
+		c := FromBytes(fuzzProfile, b.Name, data)
+		if o, err := fuzz.Run(&c, nil); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
+			t.Errorf("%s: %+v, %v: if the bytes now generate a different case, find new ones:\nBUG=%s go test ./internal/fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
+		}
+		right := FromBytes(fuzzProfile, "", data)
+		if o, err := fuzz.Run(&right, nil); err != nil || o.Property != "" {
+			t.Errorf("%s without its bug: %+v, %v", name, o, err)
+		}
+		again, err := fuzz.Parse(c.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		before, _ := fuzz.Run(&c, nil)
+		if after, err := fuzz.Run(&again, nil); err != nil || after != before {
+			t.Errorf("%s: from bytes %+v, from the text %+v, %v", name, before, after, err)
+		}
+	}
+}
+
+// Random bytes find a bug within a few hundred inputs.
+func TestRandomBytesFind(t *testing.T) {
+	b, _ := bugs.Find("truncate-without-conflict")
+	for seed := range uint64(300) {
+		rng := NewSource(seed)
+		data := make([]byte, caseBytes+400)
+		for i := range data {
+			data[i] = byte(rng("byte", 256))
+		}
+		c := FromBytes(fuzzProfile, b.Name, data)
+		o, err := fuzz.Run(&c, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o.Property == b.Violates {
+			t.Logf("seed %d: %s", seed, shrunkText(&c, o))
+			return
+		}
+	}
+	t.Error("no bytes found anything")
+}
+
+// readInput reads an input file of Go's fuzzer.
+func readInput(t *testing.T, name string) []byte {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(string(text), "\n")
+	if len(lines) < 2 || lines[0] != "go test fuzz v1" {
+		t.Fatalf("%s is not an input of the fuzzer", name)
+	}
+	data, err := strconv.Unquote(strings.TrimSuffix(strings.TrimPrefix(lines[1], "[]byte("), ")"))
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return []byte(data)
+}
+
+// Changing a byte changes the run.
+func TestBytesAffectRun(t *testing.T) {
+	data := make([]byte, caseBytes+400)
+	for i := range data {
+		data[i] = byte(i * 37)
+	}
+	before := hashOf(t, data)
+	differ := 0
+	for i := caseBytes; i < len(data); i += 20 {
+		data[i] ^= 0x80
+		if hashOf(t, data) != before {
+			differ++
+		}
+		data[i] ^= 0x80
+	}
+	if differ < 5 { // a choice may have no effect, or come after the end
+		t.Errorf("%d of 20 bytes made another run", differ)
+	}
+	if hashOf(t, data) != before {
+		t.Error("the same bytes made another run")
+	}
+}
+
+func hashOf(t *testing.T, data []byte) uint64 {
+	t.Helper()
+	c := FromBytes(fuzzProfile, "", data)
+	o, err := fuzz.Run(&c, nil)
+	if err != nil || o.Property != "" {
+		t.Fatalf("%+v, %v in\n%s", o, err, c.String())
+	}
+	return o.Hash
+}

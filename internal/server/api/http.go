@@ -1,0 +1,172 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc/metadata"
+
+	"github.com/castaway-kv/castaway/internal/server/monitor"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// The paths of the gateway that need special treatment.
+const (
+	txnPath       = "/v3/kv/txn"
+	watchPath     = "/v3/watch"
+	keepAlivePath = "/v3/lease/keepalive"
+	snapshotPath  = "/v3/maintenance/snapshot"
+	lockPath      = "/v3/lock/lock"
+	campaignPath  = "/v3/election/campaign"
+	observePath   = "/v3/election/observe"
+)
+
+// newHTTPHandler returns the handler for all HTTP requests of clients. status serves the paths that are not the API's.
+func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
+	mux := http.NewServeMux()
+	mux.Handle("/", status)
+	if !s.config.NoGateway {
+		gateway, err := s.newGateway()
+		if err != nil {
+			return nil, err
+		}
+		mux.Handle("/v3/", gateway)
+	}
+	if s.config.V2 != nil {
+		mux.HandleFunc("/v2/", s.serveV2)
+	}
+	if s.config.Profile {
+		mux.HandleFunc("/debug/pprof/", pprof.Index)
+		mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+		mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
+		mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
+		mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
+	}
+	return s.limit(mux, s.checkAccess), nil
+}
+
+// checkAccess applies etcd's rules for hosts and origins. It returns false if it has responded to the request.
+func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
+	for _, old := range []string{"/v3alpha/", "/v3beta/"} { // the prefixes of older clients
+		if rest, ok := strings.CutPrefix(r.URL.Path, old); ok {
+			r.URL.Path = "/v3/" + rest
+		}
+	}
+	host, _, err := net.SplitHostPort(r.Host)
+	if err != nil {
+		host = r.Host
+	}
+	// With TLS, the certificate already shows the client whether it has reached the host that it meant.
+	if r.TLS == nil && !allows(s.config.Hosts, host) {
+		s.clientGate.Warn("rejected an HTTP request for a host that is not on the whitelist",
+			"host", host, "remote-addr", r.RemoteAddr)
+		http.Error(w, fmt.Sprintf("castaway: the host %q is not in --host-whitelist, which protects against DNS "+
+			"rebinding (CVE-2018-5702); add it there, or use TLS", host), http.StatusMisdirectedRequest)
+		return false
+	}
+	origin := "*"
+	if !allows(s.config.Origins, origin) {
+		origin = r.Header.Get("Origin")
+	}
+	if allows(s.config.Origins, origin) {
+		w.Header().Set("Access-Control-Allow-Origin", origin)
+		w.Header().Set("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
+		w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
+	}
+	return r.Method != http.MethodOptions
+}
+
+// allows reports whether a list of hosts or origins admits name. An empty list admits all, and so does *.
+func allows(list []string, name string) bool {
+	return len(list) == 0 || slices.Contains(list, "*") || slices.Contains(list, name)
+}
+
+// serveV2 serves the v2 API. Any read may list a directory, so it is a scan.
+func (s *Server) serveV2(w http.ResponseWriter, r *http.Request) {
+	isWatch, _ := strconv.ParseBool(r.URL.Query().Get("wait")) // the v2 handler reports an invalid value
+	if isWatch {
+		defer w.(*exchange).endOnShutdown()()
+	}
+	if isWatch || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		s.config.V2.ServeHTTP(w, r)
+		return
+	}
+	s.serveScan(s.config.V2, w, r)
+}
+
+// serveScan serves a read that takes much time or memory. Only its response remains while the client reads.
+func (s *Server) serveScan(read http.Handler, w http.ResponseWriter, r *http.Request) {
+	x := w.(*exchange)
+	response, grant, err := scan(r.Context(), &s.budgets, x.conn, func() (*bufferedResponse, int64, error) {
+		response := &bufferedResponse{header: http.Header{}, code: http.StatusOK}
+		read.ServeHTTP(response, r)
+		return response, int64(max(response.size, minBufferBytes)), nil
+	})
+	if err != nil {
+		writeError(w, r, err)
+		return
+	}
+	x.expect(grant)
+	maps.Copy(w.Header(), response.header)
+	w.WriteHeader(response.code)
+	for _, part := range response.parts {
+		_, _ = w.Write(part) // fails only if the client has disconnected
+	}
+}
+
+// bufferedResponse is an http.ResponseWriter that keeps the response in memory.
+type bufferedResponse struct {
+	parts      [][]byte
+	header     http.Header
+	code, size int
+}
+
+func (b *bufferedResponse) Write(p []byte) (int, error) {
+	b.parts, b.size = append(b.parts, bytes.Clone(p)), b.size+len(p)
+	return len(p), nil
+}
+
+func (b *bufferedResponse) Header() http.Header  { return b.header }
+func (b *bufferedResponse) WriteHeader(code int) { b.code = code }
+
+// newStatusHandler serves the health checks, /version and /metrics.
+func (s *Server) newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveScan(metrics, w, r) })
+	monitor.HandleHealth(mux, b)
+	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		versions := versionResponse{Version, storageVersion, storageVersion}
+		_ = json.NewEncoder(w).Encode(versions) // fails only if the client has disconnected
+	})
+	cluster, ok := b.(server.ClusterBackend)
+	if !ok {
+		return mux
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A member knows its clients by their address.
+		ctx := metadata.NewIncomingContext(r.Context(), metadata.Pairs(server.ClientKey, r.RemoteAddr))
+		if err := cluster.Intercept(ctx, server.Call{ServedByLearner: true}, func(ctx context.Context) error {
+			mux.ServeHTTP(w, r.WithContext(ctx))
+			return nil
+		}); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
+}
+
+// versionResponse is the JSON body of /version.
+type versionResponse struct {
+	Server  string `json:"etcdserver"`
+	Cluster string `json:"etcdcluster"`
+	Storage string `json:"storage"`
+}

@@ -1,0 +1,98 @@
+package api
+
+import (
+	"errors"
+	"io"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/castaway-kv/castaway/internal/server/watchwire"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// watchService implements etcd's Watch gRPC service.
+type watchService struct {
+	pb.UnimplementedWatchServer
+	service
+	encoder watchwire.Encoder
+}
+
+// Watch serves a watch stream. One goroutine receives requests while this one sends responses.
+func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
+	w := s.backend.Watch(stream.Context())
+	defer w.Close()
+	recvErr := make(chan error, 1)
+	go func() { recvErr <- receiveWatchRequests(stream, w) }()
+	tick := time.NewTicker(s.config.ProgressInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case err := <-recvErr:
+			if err != nil {
+				return err
+			}
+			recvErr = nil // the client has half-closed the stream, and still receives
+		case <-stream.Context().Done():
+			return stream.Context().Err()
+		case <-tick.C:
+			w.Tick()
+		case r, open := <-w.Responses():
+			if !open {
+				return w.Err()
+			}
+			if err := s.send(stream, r); err != nil {
+				return err
+			}
+			w.Next()
+		}
+	}
+}
+
+// send sends r with a complete header.
+func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
+	events := r.Events
+	r.Events = nil
+	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
+		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
+	}
+	message := WatchToWire(r)
+	s.fillHeader(message.Header)
+	head := newResponse(message)
+	data := make([]byte, head.size)
+	if err := head.marshalTo(data); err != nil {
+		return err
+	}
+	return stream.SendMsg(s.encoder.Response(data, events))
+}
+
+// receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the
+// client does not read the responses, neither are its requests read, and gRPC's flow control makes it wait.
+func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) error {
+	for {
+		if err := w.AwaitCapacity(stream.Context()); err != nil {
+			return err
+		}
+		r, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		switch r := r.RequestUnion.(type) {
+		case *pb.WatchRequest_CreateRequest:
+			if r.CreateRequest != nil {
+				w.Create(WatchFromWire(r.CreateRequest))
+			}
+		case *pb.WatchRequest_CancelRequest:
+			if r.CancelRequest != nil {
+				w.Cancel(watch.ID(r.CancelRequest.WatchId))
+			}
+		case *pb.WatchRequest_ProgressRequest:
+			w.RequestProgress()
+		}
+	}
+}

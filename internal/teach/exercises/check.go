@@ -1,0 +1,297 @@
+package exercises
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/internal/teach/interleave"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Describe returns what the page shows of a task from [Parse].
+func Describe(t *interleave.Task) (*Exercise, error) {
+	start, err := t.Start()
+	if err != nil {
+		return nil, err
+	}
+	e := &Exercise{Title: t.Title, About: t.About, Notes: t.Notes, Scope: t.Scope, Hints: t.Hints, Passed: t.Passed}
+	for _, r := range t.Rules {
+		e.Rules = append(e.Rules, r.Text)
+	}
+	for _, b := range t.Blanks {
+		e.Blanks = append(e.Blanks, Blank{b.Name, b.Note})
+	}
+	for i, c := range t.Clients {
+		if i > 0 && &c.Program[0] == &t.Clients[i-1].Program[0] {
+			e.Programs[len(e.Programs)-1].Name += " and " + c.Name
+			continue
+		}
+		program := start.DrawClient(i, nil).Program
+		for j := range program {
+			program[j].Next = false
+		}
+		e.Programs = append(e.Programs, figure.Client{Name: c.Name, Program: program})
+	}
+	return e, nil
+}
+
+// Check is the check of one answer.
+type Check struct {
+	search *interleave.Search
+	answer interleave.Answer
+	ended  bool
+}
+
+// NewCheck begins to check an answer to a task from [Parse]. It returns the answer's mistakes instead if it has any.
+func NewCheck(t *interleave.Task, lines []Line) (*Check, []Mistake, error) {
+	c := &Check{}
+	for _, line := range lines {
+		c.answer = append(c.answer, interleave.AnswerLine(line))
+	}
+	filled, errs := t.Fill(c.answer)
+	var mistakes []Mistake
+	for _, e := range errs {
+		mistakes = append(mistakes, Mistake{e.Index, e.Err.Error()})
+	}
+	if mistakes != nil {
+		return nil, mistakes, nil
+	}
+	var err error
+	if c.search, err = interleave.NewSearch(filled); err != nil {
+		return nil, nil, err
+	}
+	return c, nil, nil
+}
+
+// Grade checks an answer file completely. The error is a *syntax.Error if the file can't be read as an answer.
+func Grade(t *interleave.Task, file string) (*Result, error) {
+	answer, source, err := interleave.ParseAnswer(file)
+	if err != nil {
+		return nil, err
+	}
+	var lines []Line
+	for _, line := range answer {
+		lines = append(lines, Line(line))
+	}
+	c, mistakes, err := NewCheck(t, lines)
+	switch {
+	case err != nil:
+		return nil, err
+	case mistakes != nil:
+		return nil, source[mistakes[0].Line].Error(errors.New(mistakes[0].Text))
+	}
+	for {
+		if result := c.Advance(); result.Status != Running {
+			return result, nil
+		}
+	}
+}
+
+// statesPerAdvance keeps a call of Advance short enough for a browser to show progress, and to cancel.
+const statesPerAdvance = 1000
+
+// maxSquares is the number of squares that the page has room for.
+const maxSquares = 136
+
+// Advance continues the check, and returns its result so far.
+func (c *Check) Advance() *Result {
+	s := c.search
+	if c.ended = s.Advance(statesPerAdvance); !c.ended {
+		return &Result{
+			Status: Running, Headline: "Checking…",
+			Remark: fmt.Sprintf("%s different states found so far.", formatCount(int64(s.States()))),
+		}
+	}
+	r := &Result{Status: statuses[s.Verdict()], Rules: c.rules(), File: c.answer.String()}
+	if path := s.Counterexample(); path != nil {
+		r.Schedule = c.draw("The shortest counterexample", path)
+	}
+	if !s.Complete() {
+		r.Headline = "Too many schedules to check"
+		r.Remark = fmt.Sprintf("The check reached its limit after %s states.", formatCount(int64(s.States())))
+		if r.Status == Failed {
+			r.Headline = "At least one schedule fails"
+		} else {
+			r.Remark += " None of them violates a rule, but that is not a pass."
+		}
+		return r
+	}
+	total := s.Schedules()
+	r.Headline, r.SquareSize = formatOutcome(s.Failing(0, total), total), c.squareSize()
+	for from := int64(0); from < total; from += r.SquareSize {
+		r.Squares = append(r.Squares, c.square(from, min(from+r.SquareSize, total)))
+	}
+	if r.Status == Passed {
+		r.Schedule = c.drawNumber(total / 2)
+	}
+	return r
+}
+
+var statuses = [...]Status{interleave.Undecided: Undecided, interleave.Passed: Passed, interleave.Failed: Failed}
+
+func (c *Check) rules() (results []RuleResult) {
+	task := c.search.Start().Task
+	for i, rule := range task.Rules {
+		results = append(results, RuleResult{rule.Text, statuses[c.search.RuleVerdict(i)]})
+	}
+	if c.search.RuleVerdict(len(task.Rules)) == interleave.Failed {
+		text := fmt.Sprintf("Every client finishes within %d requests, without an error.", task.Limit)
+		results = append(results, RuleResult{text, Failed})
+	}
+	return results
+}
+
+func (c *Check) squareSize() int64 { return (c.search.Schedules() + maxSquares - 1) / maxSquares }
+
+// square describes the schedules with the numbers [from, to). The page counts from 1.
+func (c *Check) square(from, to int64) Square {
+	failing := c.search.Failing(from, to)
+	switch {
+	case to-from > 1:
+		outcome := strings.ToLower(formatOutcome(failing, to-from))
+		return Square{failing, fmt.Sprintf("%s to %s: %s", formatCount(from+1), formatCount(to), outcome)}
+	case failing > 0:
+		return Square{1, "Schedule " + formatCount(to) + " fails"}
+	default:
+		return Square{0, "Schedule " + formatCount(to) + " passes"}
+	}
+}
+
+func formatOutcome(failing, total int64) string {
+	switch {
+	case total == 1 && failing == 0:
+		return "The only schedule passes"
+	case total == 1:
+		return "The only schedule fails"
+	case failing == 0:
+		return "All " + formatCount(total) + " schedules pass"
+	case failing == total:
+		return "All " + formatCount(total) + " schedules fail"
+	case failing == 1:
+		return "1 of " + formatCount(total) + " schedules fails"
+	default:
+		return formatCount(failing) + " of " + formatCount(total) + " schedules fail"
+	}
+}
+
+// formatCount returns n with commas between groups of three digits.
+func formatCount(n int64) string {
+	text := strconv.FormatInt(n, 10)
+	for i := len(text) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+var errNoSchedule = errors.New("there is no such schedule")
+
+// Square returns the first schedule of a square that fails, or else its first one.
+func (c *Check) Square(index int) (*Schedule, error) {
+	total, size := c.search.Schedules(), c.squareSize()
+	if !c.ended || !c.search.Complete() || index < 0 || index >= maxSquares || int64(index)*size >= total {
+		return nil, errNoSchedule
+	}
+	from := int64(index) * size
+	return c.drawNumber(c.search.FirstFailing(from, min(from+size, total))), nil
+}
+
+// Rule returns the shortest counterexample for an element of Result.Rules that has failed.
+func (c *Check) Rule(index int) (*Schedule, error) {
+	if index < 0 || index > len(c.search.Start().Task.Rules) || c.search.RuleVerdict(index) != interleave.Failed {
+		return nil, errNoSchedule
+	}
+	title := "The shortest counterexample to rule " + strconv.Itoa(index+1)
+	return c.draw(title, c.search.RuleCounterexample(index), index), nil
+}
+
+func (c *Check) drawNumber(number int64) *Schedule {
+	path, _ := c.search.Schedule(number)
+	s := c.draw(c.square(number, number+1).Label, path)
+	s.Square = int(number / c.squareSize())
+	return s
+}
+
+// draw returns the schedule of a path from the search. If its last step violates several rules, it explains the first
+// of those in preferredRules, or else the first of all.
+func (c *Check) draw(title string, path interleave.Path, preferredRules ...int) *Schedule {
+	start := c.search.Start()
+	steps, _ := start.Replay(path) // the search has made the same moves
+	s := &Schedule{Title: title, Square: -1, History: start.DrawHistory(steps)}
+	if c.search.Complete() {
+		s.Square = int(c.search.Number(path) / c.squareSize())
+	}
+	initialRows := len(s.History.Rows) - len(steps)
+	s.Frames = []Frame{drawFrame(start, nil, initialRows)}
+	for i, step := range steps {
+		s.Frames = append(s.Frames, drawFrame(step.After, steps[:i+1], initialRows+i+1))
+		retitle(&s.History.Rows[initialRows+i], step)
+	}
+	if len(steps) == 0 || steps[len(steps)-1].Violations == nil {
+		return s
+	}
+	last := steps[len(steps)-1]
+	isPreferred := func(v interleave.Violation) bool { return slices.Contains(preferredRules, v.Rule) }
+	violation := last.Violations[max(0, slices.IndexFunc(last.Violations, isPreferred))]
+	text := violation.Explain(last)
+	if text == "" {
+		text = "The last step violates a rule. " + start.Task.Rules[violation.Rule].Text
+	}
+	text = explainCompares(last, text)
+	if names := start.Task.UnmarkedVariables(); names != nil {
+		// This comes first, because the rule's own text assumes that the answer uses the client's keys.
+		text = fmt.Sprintf("`%s` is plain text in your answer. For the variable, write `$%[1]s`. %s", names[0], text)
+	}
+	if s.Violation, s.Explanation, _ = strings.Cut(text, ". "); s.Explanation != "" {
+		s.Violation += "."
+	}
+	if txn, ok := last.Response.(kv.TxnResponse); ok && last.Blank() != "" {
+		s.Blank, s.Branch = last.Blank(), "else"
+		if txn.Succeeded {
+			s.Branch = "then"
+		}
+	}
+	return s
+}
+
+func drawFrame(state *interleave.State, steps []*interleave.Step, rows int) Frame {
+	f := Frame{Keys: state.DrawKeys(), Rows: rows}
+	for i := range min(len(state.Clients), 2) { // the figure has two sides
+		f.Clients = append(f.Clients, state.DrawClient(i, steps))
+	}
+	return f
+}
+
+// retitle names the learner's transaction in a row, because the form beside it already shows the text. The row then
+// has room for the numbers that a successful transaction compared.
+func retitle(row *figure.Row, step *interleave.Step) {
+	task := step.Before.Task
+	i := slices.IndexFunc(task.Blanks, func(b interleave.Blank) bool { return b.Name == step.Blank() })
+	if i < 0 {
+		return
+	}
+	row.Title, row.Request = row.Client+" "+task.Blanks[i].Verb, ""
+	if step.Move.Kind == interleave.Arrive {
+		row.Title = row.Client + "’s delayed request arrives"
+	}
+	if strings.HasPrefix(row.Note, "compare: ") {
+		row.Note = figure.RevisionRow(step.Events, task.LeaseOwner).Note
+	}
+	if txn, _ := step.Response.(kv.TxnResponse); !txn.Succeeded || step.Move.Kind.TimesOut() {
+		return
+	}
+	var held []string
+	for _, compare := range step.Request.(kv.TxnRequest).Compare {
+		c := figure.Compare(step.Before.Machine().Store(), compare, task.LeaseOwner)
+		held = append(held, c.Actual.Text+"\u00a0"+c.Operator+"\u00a0"+c.Expected.Text)
+	}
+	reason := "because " + cmp.Or(strings.Join(held, " and "), "there is no compare")
+	if step.Move.Kind == interleave.Arrive {
+		row.Response = ""
+	}
+	row.Response = strings.TrimSuffix(reason+"; "+row.Response, "; ")
+}

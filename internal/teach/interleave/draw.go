@@ -1,0 +1,182 @@
+package interleave
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Row returns the step as a row of the history of revisions.
+func (s *Step) Row() figure.Row {
+	task := s.Before.Task
+	name, owners := task.Clients[s.Move.Client].Name, task.LeaseOwner
+	row := figure.Row{Kind: figure.PendingRow, Client: name}
+	switch {
+	case s.Request == nil:
+		row.Status, row.Tone = "not sent", figure.Unknown
+	case s.Move.Kind == LoseRequest || s.Move.Kind == Delay:
+		row.Request = figure.FormatRequest(s.Request, owners)
+	default:
+		row = figure.Step{
+			Client: name, Request: s.Request, Response: s.Response, Err: s.Err, Owners: owners,
+			Before: s.Before.machine.Store(), After: s.After.machine.Store(),
+		}.Row()
+	}
+	timeout := func(reason string) { row.Status, row.Response, row.Tone = "timeout", reason, figure.Unknown }
+	switch s.Move.Kind {
+	case Serve:
+	case LoseResponse:
+		timeout("the response is lost")
+	case LoseRequest:
+		timeout("the request is lost")
+	case Delay:
+		timeout("the request is delayed")
+	case Arrive:
+		row.Title, row.Response = "arrives late:", name+" doesn’t know"
+	case Expire:
+		row.Kind, row.Request = figure.EventRow, ""
+		row.Title, row.Response = name+"’s lease expires", name+" doesn’t know"
+		row.Note = "with the lease"
+		if row.Revision == 0 {
+			row.Note = "it had no keys"
+		}
+	}
+	row.Violation = s.Violations != nil
+	return row
+}
+
+// DrawClient returns a client's program and variables in the state s. steps are the steps that led there, from which
+// it marks the branch that ran and the values that were replaced.
+func (s *State) DrawClient(client int, steps []*Step) figure.Client {
+	var last *Step
+	for _, step := range steps {
+		if step.Move.Client == client && step.Move.Kind != Expire && step.Move.Kind != Arrive {
+			last = step
+		}
+	}
+	c := figure.Client{Name: s.Task.Clients[client].Name}
+	if s.Done(client) {
+		c.Status = "stopped"
+	}
+	for i, statement := range s.Task.Clients[client].Program {
+		drawn := statement.draw()
+		if last != nil && last.Statement == i && last.Move.Kind == Serve {
+			last.markBranches(drawn.Lines)
+		}
+		drawn.Next = i == s.Clients[client].Next
+		c.Program = append(c.Program, drawn)
+	}
+	for i, name := range s.Task.Variables {
+		assigned, isRevision := assigns(s.Task.Clients[client].Program, i)
+		if !assigned || name == "LEASE" {
+			continue
+		}
+		v := figure.Variable{Name: name, Value: figure.Value{Text: s.Clients[client].Vars[i], IsRevision: isRevision}}
+		if last != nil && last.sentWith[i] != v.Value.Text {
+			v.Previous = last.sentWith[i]
+		}
+		c.Variables = append(c.Variables, v)
+	}
+	return c
+}
+
+// draw returns the statement's lines.
+func (s Statement) draw() (drawn figure.Statement) {
+	if s.Kind == Txn {
+		drawn.Caption = "one transaction"
+	}
+	if s.Blank != "" {
+		drawn.Caption = "your transaction “" + s.Blank + "”"
+	}
+	for _, text := range s.Lines {
+		line := figure.Line{Code: text}
+		if s.Kind == Txn && !strings.HasPrefix(text, "txn ") {
+			line.Keyword, line.Code = cutWord(text)
+		} else if s.Kind == Txn {
+			continue
+		}
+		drawn.Lines = append(drawn.Lines, line)
+	}
+	return drawn
+}
+
+// markBranches shows in the lines of the step's transaction which compares were true, and which branch ran.
+func (s *Step) markBranches(lines []figure.Line) {
+	txn, ok := s.Request.(kv.TxnRequest)
+	if !ok || s.Err != nil {
+		return
+	}
+	branch, tone := "then", figure.Good
+	if s.outcome() == failed {
+		branch, tone = "else", figure.Stale
+	}
+	for i := range lines {
+		switch line := &lines[i]; {
+		case i >= len(txn.Compare) && line.Keyword == branch:
+			line.Note, line.Tone = "ran", tone
+		case i >= len(txn.Compare):
+			line.Skipped = true
+		case figure.Compare(s.Before.machine.Store(), txn.Compare[i], nil).Holds:
+			line.Note, line.Tone = "was true", figure.Good
+		default:
+			line.Note, line.Tone = "was false", figure.Stale
+		}
+	}
+}
+
+// assigns reports whether a program assigns a variable, and whether it stores a revision in it.
+func assigns(program []Statement, variable int) (assigned, isRevision bool) {
+	for _, s := range program {
+		for _, op := range slices.Concat(s.success, s.failure) {
+			field, command := slices.Index(op.targets, variable), op.words[0].Text
+			assigned = assigned || field >= 0
+			isRevision = isRevision || command == "get" && (field == 1 || field == 2) ||
+				(command == "put" || command == "del") && field == 0
+		}
+		for _, d := range s.decisions {
+			for _, a := range d.assigns {
+				assigned = assigned || a.variable == variable
+			}
+		}
+	}
+	return assigned, isRevision
+}
+
+// DrawKeys returns the table of keys, with the columns that the programs' compares examine.
+func (s *State) DrawKeys() figure.Keys {
+	var columns []figure.Column
+	for _, c := range []struct {
+		target kv.Target
+		column figure.Column
+	}{
+		{kv.TargetCreate, figure.CreateColumn},
+		{kv.TargetMod, figure.ModColumn},
+		{kv.TargetVersion, figure.VersionColumn},
+		{kv.TargetLease, figure.LeaseColumn},
+	} {
+		compared := s.Task.hasStatement(func(s Statement) bool {
+			return slices.ContainsFunc(s.compares, func(p comparePattern) bool { return p.target == c.target })
+		})
+		if compared || c.target == kv.TargetLease && s.Task.expireWhen != nil {
+			columns = append(columns, c.column)
+		}
+	}
+	if columns == nil {
+		columns = []figure.Column{figure.ModColumn}
+	}
+	return figure.NewKeys(s.machine.Store(), s.Task.LeaseOwner, columns...)
+}
+
+// DrawHistory returns the revisions that exist in the state s, followed by a row for each of the steps from there.
+func (s *State) DrawHistory(steps []*Step) figure.History {
+	h := figure.History{Rows: figure.InitialRows(s.machine.Store(), s.Task.LeaseOwner)}
+	for _, c := range s.Task.Clients {
+		h.Clients = append(h.Clients, c.Name)
+	}
+	for _, step := range steps {
+		h.Rows = append(h.Rows, step.Row())
+	}
+	return h
+}

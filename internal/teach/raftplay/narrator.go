@@ -1,0 +1,335 @@
+package raftplay
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/raftsim/state"
+	"github.com/castaway-kv/castaway/internal/teach/view"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// remark is one sentence of the narration.
+type remark struct {
+	at unit.Time
+	// headline is set if the sentence is a milestone, such as a new leader.
+	headline string
+	// subjects, if any, are the members that did what text says. They are kept apart so that equal sentences merge.
+	subjects []raft.ID
+	text     string
+}
+
+func (b *remark) sentence() string {
+	if len(b.subjects) == 0 {
+		return b.text
+	}
+	return names(b.subjects) + " " + b.text
+}
+
+// narrator describes a turn by comparing the members before and after each step.
+type narrator struct {
+	remarks []remark
+	now     unit.Time
+	// members and logs are the state before the next step.
+	members map[raft.ID]raftsim.MemberView
+	logs    map[raft.ID][]raft.Entry
+	// candidates are the members that have started an election in this turn.
+	candidates []raft.ID
+}
+
+func newNarrator(w *raftsim.World) *narrator {
+	n := &narrator{members: map[raft.ID]raftsim.MemberView{}, logs: map[raft.ID][]raft.Entry{}}
+	for _, id := range w.MemberIDs() {
+		n.members[id], n.logs[id] = w.Member(id), state.Log(w, id)
+	}
+	return n
+}
+
+// say adds a sentence. headline may be "".
+func (n *narrator) say(headline, format string, args ...any) {
+	n.remarks = append(n.remarks, remark{at: n.now, headline: headline, text: fmt.Sprintf(format, args...)})
+}
+
+// mergeWindow is the time within which members that do the same share a sentence. Their disks differ in speed.
+const mergeWindow = 3 * unit.Millisecond
+
+// sayOf adds a sentence about a member, whose predicate must also suit several members. It skips one that the turn
+// already has.
+func (n *narrator) sayOf(id raft.ID, headline, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	for i := range n.remarks {
+		if b := &n.remarks[i]; b.text == text && slices.Contains(b.subjects, id) {
+			return
+		}
+	}
+	subjects := []raft.ID{id}
+	isSame := func(b remark) bool { return b.text == text && b.at >= n.now-mergeWindow }
+	if i := slices.IndexFunc(n.remarks, isSame); i >= 0 {
+		subjects = append(subjects, n.remarks[i].subjects...)
+		n.remarks = slices.Delete(n.remarks, i, i+1) // it is true of all its subjects only from now on
+		slices.Sort(subjects)
+	}
+	if headline != "" {
+		headline = names(subjects) + " " + headline
+	}
+	n.remarks = append(n.remarks, remark{n.now, headline, subjects, text})
+}
+
+// observe describes the step that w has just made.
+func (n *narrator) observe(w *raftsim.World) {
+	n.now = w.Now()
+	events := w.Events()
+	for i := range events {
+		n.describeEvent(w, &events[i])
+	}
+	for _, id := range w.MemberIDs() {
+		before, after, log := n.members[id], w.Member(id), state.Log(w, id)
+		if before.Up && after.Up {
+			n.describeRole(&before, &after)
+			n.describeLog(&before, &after, n.logs[id], log)
+		}
+		n.members[id], n.logs[id] = after, log
+	}
+	if v := w.Violation(); v != nil {
+		n.say("A guarantee is violated", "**%s** is violated: %s.", v.Property, v.Detail)
+	}
+}
+
+// finish returns the narration of the turn that has led to w.
+func (n *narrator) finish(w *raftsim.World) []remark {
+	n.now = w.Now()
+	if len(n.remarks) == 0 {
+		n.say("Nothing changed", "Time passed without an election or a change to any log.")
+	}
+	facts := standingFacts(w)
+	for i := range facts {
+		// An election that was lost in an earlier turn is no news.
+		if f := &facts[i]; len(f.subjects) > 0 && !slices.Contains(n.candidates, f.subjects[0]) {
+			f.headline = ""
+		}
+	}
+	return append(n.remarks, facts...)
+}
+
+func (n *narrator) describeEvent(w *raftsim.World, e *trace.Event) {
+	switch e.Kind {
+	case trace.MemberCrashed:
+		n.sayOf(e.Member, "crashed", "lost power and stopped.")
+	case trace.MemberStarted:
+		if e.N == 1 {
+			n.sayOf(e.Member, "started", "started with an empty log.")
+		} else {
+			n.sayOf(e.Member, "restarted", "restarted from disk, in term %d, with %s.",
+				e.Term, formatLogLength(e.Index))
+		}
+	case trace.ActionDone:
+		n.describeAction(w, e)
+	case trace.MessageDelivered:
+		n.describeDelivery(w, e)
+	case trace.OpInvoked:
+		n.say("", "%s sent `%v` to %s.", e.Client, e.Request, raft.Name(e.Member))
+	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
+		n.describeResponse(w, e)
+	case trace.SnapshotSaved:
+		n.sayOf(e.Member, "", "saved a **snapshot** of the store as of index %d.", e.Index)
+	case trace.SnapshotInstalled:
+		n.sayOf(e.Member, "installed a snapshot",
+			"installed the leader's snapshot, which covers the log up to index %d.", e.Index)
+	case trace.MembersChanged:
+		n.say("The configuration changed", "A new configuration was committed: %s.", formatConfiguration(e.Members))
+	case trace.MemberRemoved:
+		n.sayOf(e.Member, "was removed", "learned of the removal from the cluster, and shut down.")
+	case trace.ActionSkipped, trace.DiskFailed, trace.StartFailed, trace.DataLossDetected, trace.FaultSkipped:
+		text, _ := e.Sentence()
+		n.say("", "%s.", english.Capitalize(text))
+	default:
+	}
+}
+
+func (n *narrator) describeAction(w *raftsim.World, e *trace.Event) {
+	switch a := e.Action.(type) {
+	case action.Partition, action.Heal, action.MultiPartition:
+		headline, text := describeNetwork(w)
+		if _, isHeal := a.(action.Heal); isHeal && headline != wholeNetwork {
+			headline = "Some links are restored"
+		}
+		n.say(headline, "%s", text)
+	case action.LoseSync:
+		n.say("A disk will lie",
+			"The disk of %v will report its next fsync as done without storing anything.", a.Member)
+	case action.Timeout, action.Crash, action.Restart, action.Each: // their consequences are described
+	default:
+		n.say("", "You ran `%v`.", a)
+	}
+}
+
+// describeDelivery describes how the receiver of a message has refused it, if it has.
+func (n *narrator) describeDelivery(w *raftsim.World, e *trace.Event) {
+	sender, before, after := raft.Name(e.Member), n.members[e.Peer], w.Member(e.Peer)
+	switch m := e.Message.(type) {
+	case *raft.RequestVote:
+		switch {
+		case after.Term == m.Term && after.Vote == e.Member:
+			n.sayOf(e.Peer, "", "voted for %s in term %d.", sender, m.Term)
+		case after.Term > m.Term:
+			n.sayOf(e.Peer, "", "refused to vote for %s, whose term %d is out of date.", sender, m.Term)
+		case after.Term < m.Term:
+			n.sayOf(e.Peer, "", "ignored the vote request of %s, having just heard from a leader.", sender)
+		case after.Vote != 0:
+			n.sayOf(e.Peer, "", "refused other candidates, having already voted in term %d.", m.Term)
+		case !raft.UpToDate(m.Last, after.Last):
+			n.sayOf(e.Peer, "refused to vote", "refused to vote for %s, whose log is less up to date: %s, against %s.",
+				sender, formatLogEnd(m.Last), formatLogEnd(after.Last))
+		}
+	case *raft.AppendEntries:
+		entry, ok := w.Entry(e.Peer, m.Prev.Index)
+		if m.Term >= before.Term && (m.Prev.Index > before.Last.Index || ok && entry.Term != m.Prev.Term) {
+			n.sayOf(e.Peer, "", "rejected AppendEntries from %s, having no entry of term %d at index %d.",
+				sender, m.Prev.Term, m.Prev.Index)
+		}
+	}
+}
+
+func (n *narrator) describeResponse(w *raftsim.World, e *trace.Event) {
+	op := w.Op(e.Op)
+	switch r := describeRequest(w, &op); {
+	case r.Outcome == view.Refused:
+		n.say(r.Client+" was refused", "The request of %s was refused, and had no effect: %s.", r.Client,
+			explainRefusal(w, op.Member, op.Err))
+	case r.Outcome == view.Unknown && isAcceptedWrite(w, e.Op):
+		n.say(r.Client+" got no response", "%s got no response, so it can't know whether its write will take effect.",
+			r.Client)
+	case r.Outcome == view.Unknown:
+		n.say(r.Client+" got no response", "%s got no response to its read.", r.Client)
+	case r.Outcome == view.Stale:
+		n.say(r.Client+" read stale data",
+			"%s got the response **%s**, although a newer write was already acknowledged.", r.Client, r.Response)
+	default:
+		n.say(r.Client+" got "+r.Response, "%s got the response **%s**.", r.Client, r.Response)
+	}
+}
+
+// explainRefusal says why member id has refused a request with err.
+func explainRefusal(w *raftsim.World, id raft.ID, err error) string {
+	switch m := w.Member(id); {
+	case !m.Up:
+		return raft.Name(id) + " is down"
+	case m.Role != raft.Leader:
+		return raft.Name(id) + " is not the leader"
+	}
+	return err.Error()
+}
+
+// describeRole describes the elections of a running member.
+func (n *narrator) describeRole(before, after *raftsim.MemberView) {
+	id := after.ID
+	if before.Role == raft.Leader && after.Role != raft.Leader {
+		if after.Term > before.Term {
+			n.sayOf(id, "stepped down", "saw term %d and stopped leading term %d.", after.Term, before.Term)
+		} else {
+			n.sayOf(id, "stepped down", "stopped leading term %d.", before.Term)
+		}
+	}
+	switch {
+	case after.Role == raft.Candidate && after.Term > before.Term:
+		n.candidates = append(n.candidates, id)
+		n.sayOf(id, fmt.Sprint("started term ", after.Term),
+			"timed out and started an election for term %d.", after.Term)
+	case after.Role == raft.Leader && before.Role != raft.Leader:
+		n.sayOf(id, fmt.Sprint("leads term ", after.Term),
+			"won the election for term %d and became the leader.", after.Term)
+	}
+}
+
+// describeLog describes how the log and the commit index of a running member have changed.
+func (n *narrator) describeLog(before, after *raftsim.MemberView, old, log []raft.Entry) {
+	id := after.ID
+	missingFrom := func(list []raft.Entry) func(raft.Entry) bool {
+		return func(e raft.Entry) bool {
+			return !slices.ContainsFunc(list, func(x raft.Entry) bool { return x.Position() == e.Position() })
+		}
+	}
+	added, removed := filter(log, missingFrom(old)), filter(old, missingFrom(log))
+	if conflicts := filter(removed, func(e raft.Entry) bool { return e.Index > after.Snapshot }); len(conflicts) > 0 {
+		n.sayOf(id, "lost entries", "deleted %s, in conflict with the leader's log.", formatEntries(conflicts))
+	} else if len(removed) > 0 && after.Last == before.Last {
+		n.sayOf(id, "compacted the log", "discarded the log up to index %d, which the snapshot replaces.",
+			removed[len(removed)-1].Index)
+	}
+	switch {
+	case len(added) > 0 && after.Role == raft.Leader:
+		n.sayOf(id, "", "appended %s.", formatEntries(added))
+	case len(added) > 0:
+		n.sayOf(id, "", "received %s.", formatEntries(added))
+	}
+	if after.Role == raft.Leader && after.Commit > before.Commit {
+		committed := filter(log, func(e raft.Entry) bool { return e.Index > before.Commit && e.Index <= after.Commit })
+		if len(committed) > 0 && committed[len(committed)-1].Kind != raft.ConfigChange && !after.Members.Joint() {
+			n.sayOf(id, "", "**committed** %s, with acknowledgements from %s.",
+				formatEntries(committed), formatShare(acknowledgers(after, after.Commit), after))
+		}
+	}
+}
+
+// acknowledgers returns the voters that, as far as the leader knows, have its log up to index on disk.
+func acknowledgers(leader *raftsim.MemberView, index raft.Index) (list []raft.ID) {
+	if leader.Durable >= index {
+		list = append(list, leader.ID)
+	}
+	for _, f := range leader.Followers {
+		if f.Match >= index {
+			list = append(list, f.ID)
+		}
+	}
+	slices.Sort(list)
+	return filter(list, func(id raft.ID) bool { return slices.Contains(leader.Members.Voters, id) })
+}
+
+// standingFacts describes what is unresolved in w: outdated leaders, stalled elections and uncommitted entries.
+func standingFacts(w *raftsim.World) []remark {
+	if w.Violation() != nil {
+		return nil
+	}
+	n := &narrator{now: w.Now()}
+	for _, id := range w.MemberIDs() {
+		m := w.Member(id)
+		quorum := len(m.Members.Voters)/2 + 1
+		switch {
+		case !m.Up:
+		case m.Role == raft.Candidate:
+			n.sayOf(id, "did not win", "got only %d of the %d votes needed in term %d.",
+				len(m.Granted), quorum, m.Term)
+		case m.Role == raft.Leader && id != w.Leader():
+			n.sayOf(id, "", "still acts as the leader of term %d, because it has not heard of term %d.",
+				m.Term, w.Member(w.Leader()).Term)
+		}
+		if m.Up && m.Disk.Differing > 0 {
+			n.say("", "The disk of %s lacks data that it has reported as synced.", raft.Name(id))
+		}
+		if last, ok := w.Entry(id, m.Last.Index); ok && m.Up && m.Role == raft.Leader && last.Index > m.Commit {
+			entry, have := formatEntries([]raft.Entry{last}), acknowledgers(&m, last.Index)
+			// The newest leader has every committed entry, but a restart or an election can leave it unaware of that.
+			if newest, _ := w.Entry(w.Leader(), last.Index); last.Index <= w.CommitIndex() && newest.Term == last.Term {
+				n.sayOf(id, "", "does not know that %s is already committed: its commitIndex is only %d.",
+					entry, m.Commit)
+			} else if len(have) < quorum {
+				n.sayOf(id, "", "can't commit %s: it has acknowledgements from %s, and a quorum is %d.",
+					entry, formatShare(have, &m), quorum)
+			} else if last.Term < m.Term {
+				n.sayOf(id, "", "has not committed %s, despite acknowledgements from %s: the entry is from term %d, "+
+					"and %s leads term %d.", entry, formatShare(have, &m), last.Term, raft.Name(id), m.Term)
+			}
+		}
+	}
+	if w.HasLostWrite() {
+		n.say("An acknowledged write is lost", "The leader lacks a write that was acknowledged to a client.")
+	} else if w.Leader() == 0 {
+		n.say("", "The cluster has no leader.")
+	}
+	return n.remarks
+}

@@ -1,0 +1,47 @@
+package raftplay
+
+import (
+	"github.com/castaway-kv/castaway/internal/teach/view"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+const (
+	// leadIn is the simulated time before a remark that is played slowly. It covers a request and its reply.
+	leadIn = 12 * unit.Millisecond
+	// slowdown is the ratio of real to simulated time during the lead-in. A message then takes about a second.
+	slowdown = 150
+	// maxIdleMs is the real time in which the rest of an interval passes, however long it is.
+	maxIdleMs = 900
+	// After a remark with a headline, such as a new leader, the figure stands still for longHoldMs.
+	longHoldMs, shortHoldMs = 1200, 300
+)
+
+// pace returns the animation of a turn that lasts from start to end.
+func pace(start, end unit.Time, remarks []remark) (stops []view.Stop) {
+	now := start
+	idleUntil := func(t unit.Time) {
+		if t > now {
+			stops = append(stops, view.Stop{Time: int64(t), Travel: min(maxIdleMs, realMs(t-now))})
+			now = t
+		}
+	}
+	for i := range remarks {
+		b := &remarks[i]
+		if b.at >= end {
+			break
+		}
+		if b.at > now {
+			idleUntil(b.at - leadIn)
+			stops = append(stops, view.Stop{Time: int64(b.at), Travel: realMs(b.at - now), Hold: shortHoldMs})
+			now = b.at
+		}
+		if b.headline != "" && len(stops) > 0 {
+			stops[len(stops)-1].Hold = longHoldMs
+		}
+	}
+	idleUntil(end)
+	return stops
+}
+
+// realMs returns how long a simulated duration lasts in slow motion, in milliseconds.
+func realMs(d unit.Time) int { return int(d * slowdown / unit.Millisecond) }

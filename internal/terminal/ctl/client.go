@@ -1,0 +1,224 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+)
+
+// Backend is the node that commands run on. Its errors match those of package kv under errors.Is.
+type Backend interface {
+	// Do executes a request. If ctx ends first, a write may still take effect.
+	Do(ctx context.Context, request kv.Request) (kv.Response, error)
+	// Watch calls receive with each response of a watcher, of which the first has Created set. It returns nil when
+	// receive returns false, kv.ErrCompacted if events are missing, and the context's error when that ends.
+	Watch(ctx context.Context, request watch.CreateRequest, receive func(watch.Response) (more bool)) error
+	Status(ctx context.Context) (Status, error)
+	Defragment(ctx context.Context) error
+}
+
+// Status describes a node.
+type Status struct {
+	// Revision is the newest revision, and Compacted the oldest one that can be read.
+	Revision, Compacted kv.Revision
+	// Size is the size of the store in bytes, and Quota its limit, or less than 0 if there is none.
+	Size, Quota int64
+	// Cluster and Member are the IDs in etcd's response headers.
+	Cluster, Member uint64
+	// Term and Index are those of the last entry in the Raft log.
+	Term, Index uint64
+}
+
+// Client runs etcdctl commands on a node.
+type Client struct {
+	Backend Backend
+	// OnTxn, if set, gets the result of each txn command that was sent. It returns a note on the response, or "".
+	OnTxn func(context.Context, kv.TxnRequest, kv.TxnResponse, error) string
+	// lastLease is the ID of the lease that `lease grant` has created last.
+	lastLease atomic.Int64
+}
+
+// NewSession starts a shell in which etcdctl is c. emit is as in [shell.Config].
+func (c *Client) NewSession(emit func(shell.Event)) *shell.Session {
+	return newSession(func(ctx context.Context, p *shell.Process) int {
+		return (&call{Process: p, client: c}).run(ctx)
+	}, emit, nil)
+}
+
+func newSession(
+	etcdctl shell.Program, emit func(shell.Event), refusals map[string]string, moreSubcommands ...string,
+) *shell.Session {
+	return shell.NewSession(shell.Config{
+		Etcdctl: etcdctl, Emit: emit, Refusals: refusals,
+		Subcommands: slices.Concat(root.childNames(), []string{"compact"}, moreSubcommands),
+		// etcd's tutorials use this variable, but set it on another page.
+		Variables: map[string]string{"ENDPOINTS": defaultEndpoint},
+	})
+}
+
+// Exit statuses of etcdctl.
+const (
+	exitFailure       = 1
+	exitBadConnection = 2
+	exitInvalidInput  = 3
+	exitBadFeature    = 4
+	exitWatchCanceled = 5
+	exitBadArguments  = 128
+)
+
+// exitError is an error with an exit status other than exitFailure, or with a note.
+type exitError struct {
+	status int
+	err    error
+	note   shell.Note
+	// epilogue follows the error's line.
+	epilogue string
+}
+
+func (f *exitError) Error() string { return f.err.Error() }
+func (f *exitError) Unwrap() error { return f.err }
+
+func fail(status int, format string, args ...any) *exitError {
+	return &exitError{status: status, err: fmt.Errorf(format, args...)}
+}
+
+// explain sets the text of the note.
+func (f *exitError) explain(format string, args ...any) *exitError {
+	f.note.Text = fmt.Sprintf(format, args...)
+	return f
+}
+
+// silentExit ends a command with an exit status, but without a message.
+type silentExit int
+
+func (e silentExit) Error() string { return fmt.Sprint("exit status ", int(e)) }
+
+// call is one run of etcdctl.
+type call struct {
+	*shell.Process
+	commandLine
+	client *Client
+	// lab, if set, receives the command in the syntax of scenarios, and nothing is sent.
+	lab func(command string)
+	// node has the IDs for response headers. It is only read for the formats that show them.
+	node Status
+	// hints are notes that follow the output.
+	hints []shell.Note
+	// lease is the lease that the command names, if any.
+	lease kv.LeaseID
+}
+
+func (c *call) run(ctx context.Context) int {
+	err := c.dispatch(ctx)
+	var silent silentExit
+	f := &exitError{status: exitFailure}
+	switch isExitError := errors.As(err, &f); {
+	case err == nil:
+		f.status = 0
+	case !isExitError && ctx.Err() != nil || errors.Is(err, context.Canceled) && f.status != exitFailure:
+		return shell.Interrupted
+	case !isExitError && errors.As(err, &silent):
+		f.status = int(silent)
+	default:
+		c.Errorf("Error: %v\n", err)
+		if note := cmp.Or(f.note, c.explainError(ctx, err)); note != (shell.Note{}) {
+			c.Note(note)
+		}
+		c.Errorf("%s", f.epilogue)
+		if c.lab != nil || strings.HasPrefix(err.Error(), "castaway: ") { // etcdctl itself has no such error
+			c.Unsupported()
+		}
+	}
+	for _, hint := range c.hints {
+		c.Note(hint)
+	}
+	return f.status
+}
+
+func (c *call) dispatch(ctx context.Context) (err error) {
+	if c.commandLine, err = parseCommandLine(root, c.Args); err != nil {
+		return err
+	}
+	switch cmd := c.command; {
+	case c.isSet("help") || cmd.run == nil && cmd.refusal == "":
+		c.Printf("%s", cmd.help())
+		return nil
+	case cmd.refusal != "":
+		return fail(exitFailure, "castaway: %s", cmd.refusal)
+	case cmd.isLocal:
+		return cmd.run(c, ctx)
+	case c.lab != nil:
+		err = c.checkForLab()
+	default:
+		err = c.prepareOutput(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if c.Getenv("ETCDCTL_API") == "2" {
+		c.hint("etcdctl 3.7 ignores ETCDCTL_API, and speaks only version 3")
+	}
+	return c.command.run(c, ctx)
+}
+
+func (c *call) hint(format string, args ...any) {
+	c.hints = append(c.hints, shell.Note{Text: fmt.Sprintf(format, args...)})
+}
+
+// global returns the value of a global flag, which can also come from the environment, as in ETCDCTL_WRITE_OUT.
+func (c *call) global(name string) string {
+	return cmp.Or(c.value(name), c.Getenv("ETCDCTL_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))))
+}
+
+// withTimeout limits a request to --command-timeout.
+func (c *call) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	timeout, err := time.ParseDuration(c.global("command-timeout"))
+	if err != nil {
+		timeout = 5 * time.Second
+	}
+	return context.WithTimeout(ctx, timeout)
+}
+
+// do sends a request whose response has the type R.
+func do[R kv.Response](ctx context.Context, c *call, request kv.Request) (R, error) {
+	ctx, cancel := c.withTimeout(ctx)
+	defer cancel()
+	response, err := c.client.Backend.Do(ctx, request)
+	typed, _ := response.(R)
+	return typed, err
+}
+
+func (c *call) status(ctx context.Context) (Status, error) {
+	ctx, cancel := c.withTimeout(ctx)
+	defer cancel()
+	return c.client.Backend.Status(ctx)
+}
+
+// explainError returns the note for an error of the node, if there is more to say.
+func (c *call) explainError(ctx context.Context, err error) (note shell.Note) {
+	switch {
+	case c.lab != nil:
+	case errors.Is(err, kv.ErrLeaseNotFound):
+		return c.offerLease(ctx)
+	case errors.Is(err, kv.ErrCompacted):
+		if status, err := c.status(ctx); err == nil && status.Compacted > 0 {
+			note.Text = fmt.Sprintf("the store is compacted at revision %d", status.Compacted)
+		}
+	case errors.Is(err, kv.ErrFutureRevision):
+		if status, err := c.status(ctx); err == nil {
+			note.Text = fmt.Sprintf("the newest revision is %d", status.Revision)
+		}
+	case errors.Is(err, context.DeadlineExceeded):
+		note.Text = "the node has not responded in time; a write may still take effect"
+	}
+	return note
+}

@@ -1,0 +1,128 @@
+// Package ctltest runs the terminal's etcdctl on a native node, for tests.
+package ctltest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/castaway-kv/castaway/internal/terminal/ctl"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Backend returns node as a ctl.Backend. It reports the default quota.
+func Backend(node *server.Node) ctl.Backend { return backend{node} }
+
+type backend struct{ *server.Node }
+
+func (b backend) Status(context.Context) (ctl.Status, error) {
+	s, id := b.Node.Status(), b.Identity()
+	return ctl.Status{
+		Revision: s.Revision, Compacted: s.Compacted, Size: s.Size, Quota: machine.DefaultQuota,
+		Cluster: id.Cluster, Member: id.Member, Term: uint64(s.Term), Index: uint64(s.Index),
+	}, nil
+}
+
+func (b backend) Watch(ctx context.Context, request watch.CreateRequest, receive func(watch.Response) bool) error {
+	stream := b.Node.Watch(ctx)
+	defer stream.Close()
+	for stream.Create(request); ; stream.Next() {
+		select {
+		case r, open := <-stream.Responses():
+			switch {
+			case !open:
+				return stream.Err()
+			case r.CompactRevision != 0:
+				return kv.ErrCompacted
+			case r.Canceled:
+				return errors.New(r.Reason)
+			case !receive(r):
+				return nil
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// Terminal is a session on a new node in memory, and a record of its events.
+type Terminal struct {
+	*shell.Session
+	Client *ctl.Client
+
+	mu      sync.Mutex
+	changed *sync.Cond
+	events  []shell.Event
+}
+
+// New returns a terminal that is ready for input, and is closed at the end of the test.
+func New(tb testing.TB) *Terminal {
+	tb.Helper()
+	node, err := server.Open(server.Config{})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	t := &Terminal{Client: &ctl.Client{Backend: Backend(node)}}
+	t.changed = sync.NewCond(&t.mu)
+	t.Session = t.Client.NewSession(func(e shell.Event) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.events = append(t.events, e)
+		t.changed.Broadcast()
+	})
+	tb.Cleanup(func() {
+		t.Close()
+		if err := node.Close(); err != nil {
+			tb.Error(err)
+		}
+	})
+	return t
+}
+
+// IsReady reports whether e says that the shell waits for input.
+func IsReady(e shell.Event) bool { return e.Kind == shell.Ready }
+
+// Until removes the events up to the first one for which last returns true, and returns them. It waits for that one.
+func (t *Terminal) Until(last func(shell.Event) bool) (events []shell.Event) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for len(events) == 0 || !last(events[len(events)-1]) {
+		for len(t.events) == 0 {
+			t.changed.Wait()
+		}
+		events, t.events = append(events, t.events[0]), t.events[1:]
+	}
+	return events
+}
+
+// Take removes the events so far, and returns them.
+func (t *Terminal) Take() (events []shell.Event) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	events, t.events = t.events, nil
+	return events
+}
+
+// Run enters text, and returns the events until the shell waits for more input.
+func (t *Terminal) Run(text string) []shell.Event {
+	t.Input(text)
+	return t.Until(IsReady)
+}
+
+// Output returns what events print on standard output and standard error.
+func Output(events []shell.Event) string {
+	var text strings.Builder
+	for _, e := range events {
+		if e.Kind == shell.Stdout || e.Kind == shell.Stderr {
+			fmt.Fprintln(&text, e.Text)
+		}
+	}
+	return text.String()
+}

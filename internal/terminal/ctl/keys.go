@@ -1,0 +1,230 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// clientFlags don't change the request, so the parser of requests does not have them.
+var clientFlags = []string{"print-value-only", "stream", "range", "physical", "interactive", "progress-notify"}
+
+// parse returns the request of a command line, with args in place of its arguments.
+func (l *commandLine) parse(args ...string) (etcdctl.Command, error) {
+	var words []syntax.Word
+	for _, name := range l.command.path()[1:] {
+		words = append(words, syntax.Word{Text: name})
+	}
+	for _, f := range l.command.flags {
+		switch value := l.value(f.name); {
+		case !l.has(f.name) || slices.Contains(clientFlags, f.name):
+		case value == "" && (f.name == "order" || f.name == "sort-by"):
+		case f.kind != boolFlag:
+			words = append(words, syntax.Word{Text: "--" + f.name + "=" + value})
+		case l.isSet(f.name):
+			words = append(words, syntax.Word{Text: "--" + f.name})
+		}
+	}
+	for _, arg := range args {
+		words = append(words, syntax.Word{Text: arg, Literal: true})
+	}
+	return readCommand(words)
+}
+
+func readCommand(words []syntax.Word) (etcdctl.Command, error) {
+	r := syntax.NewReader(words, 0)
+	return etcdctl.Read(&r)
+}
+
+// numberError returns the error of strconv for text, which etcdctl includes in its messages.
+func numberError(text string, base int) error {
+	_, err := strconv.ParseInt(text, base, 64)
+	return err
+}
+
+// rephrase turns an error of the parser into etcdctl's error for the same mistake in a get, put or del.
+func rephrase(err error) error {
+	var bad *syntax.ValueError
+	switch isValue := errors.As(err, &bad); {
+	case err == nil:
+		return nil
+	case errors.Is(err, etcdctl.ErrPrefixAndFromKey):
+		return fail(exitBadArguments, "`--prefix` and `--from-key` cannot be set at the same time, choose one")
+	case errors.Is(err, etcdctl.ErrTwoKeys):
+		return fail(exitBadArguments,
+			"too many arguments, only accept one argument when `--prefix` or `--from-key` is set")
+	case !isValue:
+		return fail(exitBadArguments, "%w", err)
+	case bad.Option == "lease":
+		return fail(exitBadArguments, "bad lease ID (%w), expecting ID in Hex", numberError(bad.Value, 16)).
+			explain("use an ID that lease grant has printed")
+	case bad.Option == "order":
+		return fail(exitBadFeature, "bad sort order %s", bad.Value).explain("it is ASCEND or DESCEND")
+	case bad.Option == "sort-by":
+		return fail(exitBadFeature, "bad sort target %s", bad.Value).explain("%v", bad.Err)
+	default:
+		return fail(exitBadFeature, "unknown consistency flag %q", bad.Value).explain("%v", bad.Err)
+	}
+}
+
+// parseOperation returns the request of a get, put or del. l is c's own command line, or a line of its transaction.
+func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, error) {
+	name, args := l.command.name, l.args
+	var err error
+	switch {
+	case name == "put":
+		args, err = c.putArguments(ctx, l)
+	case len(args) == 0 || name == "del" && len(args) > 2:
+		f := fail(exitBadArguments, "%s command needs one argument as key and an optional argument as range_end", name)
+		if len(args) == 0 && name == "get" {
+			f.note = shell.Note{Text: "for all keys, use an empty prefix", Suggestion: `etcdctl get "" --prefix`}
+		}
+		err = f
+	case name == "get":
+		err = checkGet(l)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(args) > 2 {
+		c.hint("etcdctl ignores the words after %s; a text with spaces needs quotes", syntax.Quote(args[1]))
+	}
+	parsed, err := l.parse(args[:min(len(args), 2)]...)
+	if err != nil {
+		return nil, rephrase(err)
+	}
+	if put, ok := parsed.Request.(kv.PutRequest); ok && put.Lease != 0 {
+		c.lease = put.Lease
+	}
+	if name == "del" && len(args) == 2 && !l.isSet("range") && c.lab == nil {
+		c.Errorf("Warning: Keys between %q and %q will be deleted. Please interrupt the command within next 2 seconds "+
+			"to cancel. You can provide `--range` flag to avoid the delay.\n", args[0], args[1])
+		err = sleep(ctx, 2*time.Second)
+	}
+	return parsed.Request, err
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// putArguments returns the key and the value of a put. A missing value is read from standard input.
+func (c *call) putArguments(ctx context.Context, l *commandLine) ([]string, error) {
+	errCount := fail(exitBadArguments, "put command needs 1 argument and input from stdin or 2 arguments")
+	switch {
+	case len(l.args) == 0:
+		return nil, errCount
+	case l.isSet("ignore-value") && len(l.args) > 1:
+		return nil, fail(exitBadArguments, "put command needs only 1 argument when 'ignore-value' is set")
+	case l.isSet("ignore-value") || len(l.args) > 1:
+		return l.args, nil
+	case l != &c.commandLine || c.lab != nil && c.Interactive():
+		return nil, errCount
+	case c.Interactive():
+		c.Note(shell.Note{Text: "there is no value, so put reads it from the next lines, until Ctrl-D"})
+	}
+	value, err := c.ReadAll(ctx)
+	if err == nil && value == "" {
+		err = errCount
+	}
+	return []string{l.args[0], value}, err
+}
+
+// checkGet refuses the flags that etcdctl refuses, although a server would accept them.
+func checkGet(l *commandLine) error {
+	if l.isSet("keys-only") && l.isSet("count-only") {
+		return fail(exitBadArguments, "`--keys-only` and `--count-only` cannot be set at the same time, choose one")
+	}
+	if order := l.value("order"); strings.EqualFold(order, "none") {
+		return fail(exitBadFeature, "bad sort order %s", order)
+	}
+	for _, bound := range [][2]string{{"create", "Create"}, {"mod", "Mod"}} {
+		if low, high := l.number("min-"+bound[0]+"-rev"), l.number("max-"+bound[0]+"-rev"); high > 0 && low > high {
+			return fail(exitBadFeature, "getMin%sRev(=%d) > getMax%[1]sRev(=%[3]d)", bound[1], low, high)
+		}
+	}
+	// etcdctl does not send negative revisions.
+	l.flags = slices.DeleteFunc(l.flags, func(f flagValue) bool {
+		return strings.HasSuffix(f.name, "rev") && strings.HasPrefix(f.value, "-")
+	})
+	return nil
+}
+
+func (c *call) runOperation(ctx context.Context) error {
+	request, err := c.parseOperation(ctx, &c.commandLine)
+	if err != nil || c.sendToLab(request) {
+		return err
+	}
+	response, err := do[kv.Response](ctx, c, request)
+	switch {
+	case err != nil:
+		return err
+	case c.isSet("count-only") && c.format() != "fields":
+		f := fail(exitBadArguments, "--count-only is only for `--write-out=fields`")
+		f.note = shell.Note{Text: "add -w fields", Suggestion: "etcdctl " + shell.Join(c.Args) + " -w fields"}
+		return f
+	case c.isSet("print-value-only") && c.format() != "simple":
+		return fail(exitBadArguments, "print-value-only is only for `--write-out=simple`")
+	}
+	if err := c.print(response); err != nil {
+		return err
+	}
+	c.noteChange(response)
+	if r, ok := response.(kv.RangeResponse); ok && len(r.KVs) == 0 && c.format() == "simple" {
+		if len(c.args) > 1 {
+			c.NoteOutput(shell.Note{Text: "no key is in this range; to read two keys, use two commands"})
+		} else {
+			c.NoteOutput(shell.Note{Text: "no key matches"})
+		}
+	}
+	return nil
+}
+
+// noteChange notes the revision of a response, if its request has changed the store.
+func (c *call) noteChange(r kv.Response) {
+	if kv.Wrote(r) {
+		c.NoteOutput(shell.Note{Revision: int64(r.At())})
+	}
+}
+
+func (c *call) runCompaction(ctx context.Context) error {
+	if len(c.args) != 1 {
+		return fail(exitBadArguments, "compaction command needs 1 argument")
+	}
+	parsed, err := c.parseNumber(10)
+	if err != nil || c.sendToLab(parsed) {
+		return err
+	}
+	return c.compact(ctx, parsed.(kv.CompactRequest))
+}
+
+// parseNumber returns the request of a command whose one argument is a number in the given base.
+func (c *call) parseNumber(base int) (kv.Request, error) {
+	n, err := strconv.ParseInt(c.args[0], base, 64)
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := c.parse(strconv.FormatInt(n, base))
+	return parsed.Request, err
+}
+
+func (c *call) compact(ctx context.Context, request kv.CompactRequest) error {
+	_, err := do[kv.Response](ctx, c, request)
+	if err == nil {
+		c.Printf("compacted revision %d\n", request.Revision)
+	}
+	return err
+}

@@ -1,0 +1,171 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// FormatLease formats a lease's ID as etcdctl's simple format does.
+func FormatLease(id kv.LeaseID) string { return fmt.Sprintf("%016x", int64(id)) }
+
+func (c *call) runGrant(ctx context.Context) error {
+	if len(c.args) != 1 {
+		return fail(exitBadArguments, "lease grant command needs TTL argument")
+	}
+	request, err := c.parseNumber(10)
+	if err != nil {
+		return fail(exitBadArguments, "bad TTL (%w)", err).explain("it is a whole number of seconds")
+	}
+	if c.sendToLab(request) {
+		return nil
+	}
+	response, err := do[kv.LeaseGrantResponse](ctx, c, request)
+	if err != nil {
+		return fmt.Errorf("failed to grant lease (%w)", err)
+	}
+	c.client.lastLease.Store(int64(response.ID))
+	return c.print(response)
+}
+
+// parseLeaseArgument returns the request of a command whose argument is the ID of a lease, and sets c.lease. need is
+// etcdctl's way of saying that it is missing.
+func (c *call) parseLeaseArgument(need string) (kv.Request, error) {
+	if len(c.args) != 1 {
+		return nil, fail(exitBadArguments, "lease %s command needs %s", c.command.name, need)
+	}
+	request, err := c.parseNumber(16)
+	switch r := request.(type) {
+	case kv.LeaseRevokeRequest:
+		c.lease = r.ID
+	case kv.LeaseKeepAliveRequest:
+		c.lease = r.ID
+	case kv.LeaseTimeToLiveRequest:
+		c.lease = r.ID
+	default:
+		err = fail(exitBadArguments, "bad lease ID arg (%w), expecting ID in Hex", err).
+			explain("use an ID that lease grant has printed")
+	}
+	return request, err
+}
+
+func (c *call) runRevoke(ctx context.Context) error {
+	request, err := c.parseLeaseArgument("1 argument")
+	if err != nil || c.sendToLab(request) {
+		return err
+	}
+	response, err := do[kv.Response](ctx, c, request)
+	if err != nil {
+		return fmt.Errorf("failed to revoke lease (%w)", err)
+	}
+	return c.print(response)
+}
+
+func (c *call) runTimeToLive(ctx context.Context) error {
+	request, err := c.parseLeaseArgument("lease ID as argument")
+	if err != nil || c.sendToLab(request) {
+		return err
+	}
+	response, err := do[kv.LeaseTimeToLiveResponse](ctx, c, request)
+	if err != nil {
+		return fail(exitBadConnection, "%w", err)
+	}
+	if !response.Exists() {
+		c.hints = append(c.hints, c.offerLease(ctx))
+	}
+	return c.print(response)
+}
+
+func (c *call) runLeaseList(ctx context.Context) error {
+	if c.sendToLab(kv.LeaseListRequest{}) {
+		return nil
+	}
+	response, err := do[kv.Response](ctx, c, kv.LeaseListRequest{})
+	if err != nil {
+		return fail(exitBadConnection, "%w", err)
+	}
+	return c.print(response)
+}
+
+func (c *call) runKeepAlive(ctx context.Context) error {
+	request, err := c.parseLeaseArgument("lease ID as argument")
+	if err != nil || c.sendToLab(request) {
+		return err
+	}
+	response, err := do[kv.LeaseKeepAliveResponse](ctx, c, request)
+	if c.isSet("once") && err == nil && response.TTL <= 0 {
+		err = kv.ErrLeaseNotFound
+	}
+	switch {
+	case err != nil:
+		return fail(exitBadConnection, "%w", err)
+	case c.isSet("once"):
+		return c.print(response)
+	case response.TTL <= 0:
+		c.hints = append(c.hints, c.offerLease(ctx))
+	}
+	for response.TTL > 0 {
+		c.Block("renewing the lease")
+		c.Renew()
+		if err := c.print(response); err != nil {
+			return err
+		}
+		if response, err = c.renewLater(ctx, response.ID, response.TTL); err != nil {
+			return err
+		}
+	}
+	if c.format() == "simple" {
+		c.Printf("lease %s expired or revoked.\n", FormatLease(c.lease))
+	}
+	return nil
+}
+
+// renewLater renews a lease after a third of its TTL, as etcd's client does. While the node is unavailable, it tries
+// again. The response has the TTL 0 if the lease is gone. The only error is that of ctx.
+func (c *call) renewLater(ctx context.Context, id kv.LeaseID, ttl kv.TTL) (kv.LeaseKeepAliveResponse, error) {
+	for delay := time.Duration(ttl) * time.Second / 3; ; delay = time.Second / 2 {
+		if err := sleep(ctx, delay); err != nil {
+			return kv.LeaseKeepAliveResponse{}, err
+		}
+		response, err := do[kv.LeaseKeepAliveResponse](ctx, c, kv.LeaseKeepAliveRequest{ID: id})
+		if err == nil || errors.Is(err, kv.ErrLeaseNotFound) {
+			return response, nil
+		}
+	}
+}
+
+// offerLease returns the note for a command that names a lease which does not exist. That is usually a tutorial's ID.
+func (c *call) offerLease(ctx context.Context) shell.Note {
+	last := kv.LeaseID(c.client.lastLease.Load())
+	if last != 0 && last == c.lease {
+		return shell.Note{Text: "this lease has expired or was revoked"}
+	}
+	list, err := do[kv.LeaseListResponse](ctx, c, kv.LeaseListRequest{})
+	// Any other lease may be another tab's, and revoking it would release that tab's lock.
+	if err != nil || len(list.Leases) == 0 || c.command.name == "revoke" && !slices.Contains(list.Leases, last) {
+		return shell.Note{Text: "the server chooses each ID: use one that lease grant prints here"}
+	}
+	note := shell.Note{Text: "the server chooses each ID, and yours is " + FormatLease(last)}
+	if !slices.Contains(list.Leases, last) {
+		last = list.Leases[len(list.Leases)-1]
+		note.Text = "the server chooses each ID; one that exists is " + FormatLease(last)
+	}
+	args := slices.Clone(c.Args)
+	for i, arg := range args {
+		if id, isFlag := strings.CutPrefix(arg, "--lease="); isFlag && id == c.value("lease") {
+			args[i] = "--lease=" + FormatLease(last)
+		} else if i > 0 && args[i-1] == "--lease" || c.command.parent.name == "lease" && arg == c.args[0] {
+			args[i] = FormatLease(last)
+		}
+	}
+	if !slices.Equal(args, c.Args) {
+		note.Suggestion = "etcdctl " + shell.Join(args)
+	}
+	return note
+}

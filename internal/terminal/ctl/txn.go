@@ -1,0 +1,351 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// txnPrompts are what txn --interactive prints before each of its lists.
+var txnPrompts = []string{"compares:", "success requests (get, put, del):", "failure requests (get, put, del):"}
+
+// txnOptions give the parts of a transaction on the command line. etcdctl has no such flags.
+var txnOptions = []string{"compare", "then", "else", "action"}
+
+// operations is the parent of the commands that a transaction can contain.
+var operations = new(command)
+
+func init() { operations.adopt(operationCommands()) }
+
+func (c *call) runTxn(ctx context.Context) (err error) {
+	var parsed etcdctl.Command
+	switch {
+	case slices.ContainsFunc(txnOptions, c.has):
+		parsed, err = c.parseTxnOptions()
+	case len(c.args) > 0:
+		err = fail(exitBadArguments, "txn command does not accept argument").
+			explain("it reads the transaction from standard input: see etcdctl help txn")
+	default:
+		parsed.Request, err = c.readTxn(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if c.lab != nil && parsed.Then != nil {
+		c.lab(parsed.ShortForm)
+		return nil
+	}
+	if c.sendToLab(parsed.Request) {
+		return nil
+	}
+	request := parsed.Request.(kv.TxnRequest)
+	response, err := do[kv.TxnResponse](ctx, c, request)
+	var reason string
+	if c.client.OnTxn != nil {
+		ctx, cancel := c.withTimeout(ctx)
+		reason = c.client.OnTxn(ctx, request, response, err)
+		cancel()
+	}
+	if err == nil {
+		err = c.printTxn(response, reason)
+	}
+	if then, ok := parsed.Then.(kv.CompactRequest); ok && err == nil && response.Succeeded {
+		then.Revision = cmp.Or(then.Revision, response.Revision)
+		err = c.compact(ctx, then)
+	}
+	return err
+}
+
+func (c *call) printTxn(response kv.TxnResponse, reason string) error {
+	note := shell.Note{Text: reason, Failed: !response.Succeeded}
+	if kv.Wrote(response) {
+		note.Revision = int64(response.Revision)
+	}
+	text, err := c.render(response)
+	if err != nil {
+		return err
+	}
+	// In the simple format, the note belongs to the first line.
+	end := len(text)
+	if c.format() == "simple" {
+		end = strings.IndexByte(text, '\n') + 1
+	}
+	c.Printf("%s", text[:end])
+	if note != (shell.Note{}) {
+		c.NoteOutput(note)
+	}
+	c.Printf("%s", text[end:])
+	return nil
+}
+
+// readTxn reads a transaction from standard input.
+func (c *call) readTxn(ctx context.Context) (kv.Request, error) {
+	if c.Interactive() && !c.isSet("interactive") && len(c.Pasted(1)) == 0 {
+		c.Note(shell.Note{
+			Text: "txn now reads compares, success requests and failure requests; an empty line ends each list",
+		})
+	}
+	var txn kv.TxnRequest
+	for list, prompt := range txnPrompts {
+		if c.isSet("interactive") {
+			c.Printf("%s\n", prompt)
+		}
+		if err := c.readTxnList(ctx, &txn, list); err != nil {
+			c.discardPastedTxn(ctx)
+			return nil, err
+		}
+	}
+	return txn, nil
+}
+
+// readTxnList reads the comparisons (list 0), the success branch (1) or the failure branch (2).
+func (c *call) readTxnList(ctx context.Context, txn *kv.TxnRequest, list int) error {
+	isTranscript := c.skipPastedPrompt(ctx, list)
+	for n := 0; !c.pastedListEnds(ctx, list); n++ {
+		if isTranscript && list == 2 && len(c.Pasted(1)) == 0 { // a web page does not show the last empty line
+			break
+		}
+		line, err := c.ReadLine(ctx)
+		switch line = strings.TrimSpace(line); {
+		case errors.Is(err, io.EOF):
+			f := fail(exitInvalidInput, "EOF").
+				explain("each of the three lists must end with an empty line, even the last one")
+			if line == "" && list+n > 0 {
+				f.note.Suggestion, _ = formatTxn(*txn)
+			}
+			return f
+		case err != nil || line == "":
+			return err
+		case n > 100*kv.MaxTxnOps:
+			return kv.ErrTooManyOps
+		}
+		if err := c.addTxnLine(ctx, txn, list, line); err != nil {
+			if f, ok := errors.AsType[*exitError](err); ok && promptIndex(line) >= 0 {
+				f.note.Text = "this line is a prompt that txn --interactive prints, not input: remove it"
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// promptIndex returns the list that a line of a transcript is the prompt of, or -1. Their wording varies.
+func promptIndex(line string) int {
+	line = strings.TrimLeft(line, "# ")
+	return slices.IndexFunc([]string{"compares:", "success requests", "failure requests"}, func(prompt string) bool {
+		return strings.HasPrefix(line, prompt)
+	})
+}
+
+// skipPastedPrompt drops the prompt for a list from a pasted transcript, with the empty lines and comments before it.
+// It reports whether there was one.
+func (c *call) skipPastedPrompt(ctx context.Context, list int) bool {
+	const maxLinesBefore = 8
+	lines := c.Pasted(maxLinesBefore + 1)
+	i := slices.IndexFunc(lines, func(l shell.PastedLine) bool {
+		return l.Text != "" && l.Text[0] != '#' || promptIndex(l.Text) >= 0
+	})
+	if i < 0 || promptIndex(lines[i].Text) != list {
+		return false
+	}
+	for range i + 1 {
+		c.Discard(ctx)
+	}
+	return true
+}
+
+// pastedListEnds reports whether a pasted transcript goes on without the empty line that ends a list. It drops
+// comments.
+func (c *call) pastedListEnds(ctx context.Context, list int) bool {
+	for ; ctx.Err() == nil; c.Discard(ctx) {
+		next := c.Pasted(1)
+		if len(next) == 0 {
+			break
+		}
+		text := next[0].Text
+		outcome := strings.TrimLeft(text, "# ")
+		if next[0].ForShell || promptIndex(text) > list || outcome == "SUCCESS" || outcome == "FAILURE" {
+			return true
+		}
+		if !strings.HasPrefix(text, "#") {
+			break
+		}
+	}
+	return false
+}
+
+// discardPastedTxn drops the rest of a pasted transaction after an error. The shell would otherwise run the requests of
+// both branches, because it accepts them without the word etcdctl.
+func (c *call) discardPastedTxn(ctx context.Context) {
+	n := 0
+	for next := c.Pasted(1); len(next) > 0 && !next[0].ForShell && ctx.Err() == nil; next = c.Pasted(1) {
+		c.Discard(ctx)
+		n++
+	}
+	if n > 0 {
+		c.hint("the pasted lines up to the next etcdctl command are ignored")
+	}
+}
+
+func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, line string) error {
+	if list == 0 {
+		compare, err := parseCompare(line)
+		txn.Compare = append(txn.Compare, compare)
+		return err
+	}
+	words, err := splitRequest(line)
+	if err != nil {
+		return err
+	}
+	if len(words) < 2 {
+		return fail(exitInvalidInput, "invalid txn compare request: %s", line).explain("a request needs a key")
+	}
+	l, err := parseCommandLine(operations, words)
+	if err != nil || l.command == operations {
+		f := fail(exitInvalidInput, "invalid txn request: %s", line)
+		if l.command != nil && err != nil {
+			return f.explain("%v", err)
+		}
+		return f.explain("expected get, put or del, or an empty line to end this list")
+	}
+	request, err := c.parseOperation(ctx, &l)
+	branch := []*[]kv.Request{1: &txn.Success, 2: &txn.Failure}[list]
+	*branch = append(*branch, request)
+	return err
+}
+
+// parseCompare is stricter than etcdctl.ParseCompare, so that what works here also works with etcdctl.
+func parseCompare(line string) (kv.Compare, error) {
+	target, rest, hasParenthesis := strings.Cut(line, "(")
+	var key, operator, operand string
+	n, _ := fmt.Sscanf(rest, "%q) %s %q", &key, &operator, &operand)
+	var f *exitError
+	switch {
+	case !hasParenthesis:
+		f = fail(exitInvalidInput, "malformed comparison: %s", line)
+	case n != 3:
+		f = fail(exitInvalidInput, "malformed comparison: %s; got %s(%q) %s %q", line, target, key, operator, operand)
+	case !slices.Contains(strings.Fields("ver version c create m mod val value lease"), target):
+		f = fail(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
+	case !slices.Contains([]string{"=", "!=", "<", ">"}, operator):
+		return kv.Compare{}, fail(exitInvalidInput, "castaway: the operator must be =, !=, < or >: %s", line)
+	default:
+		compare, err := etcdctl.ParseCompare(fmt.Sprintf("%s(%q) %s %q", target, key, operator, operand))
+		if err != nil {
+			return compare, fail(exitInvalidInput, "invalid txn compare request: %s", line).explain("%v", err)
+		}
+		return compare, nil
+	}
+	if meant, err := etcdctl.ParseCompare(line); err == nil && meant.End == "" {
+		return meant, f.explain("etcdctl needs exactly these quotes and spaces: %s", formatCompare(meant))
+	}
+	return kv.Compare{}, f.explain(`expected one such as value("key") = "text", or an empty line to end the compares`)
+}
+
+func formatCompare(c kv.Compare) string {
+	operand := strconv.FormatInt(c.Number, 10)
+	if c.Target == kv.TargetValue {
+		operand = c.Value
+	}
+	return fmt.Sprintf("%v(%q) %v %q", c.Target, c.Key, c.Operator, operand)
+}
+
+// splitRequest splits a line of standard input into words, as etcdctl does. Quotes count only at the start of a word,
+// and one that is never closed is ignored.
+func splitRequest(line string) (words []string, err error) {
+	unclosed := 0
+	for line = strings.TrimLeft(line, " \t"); line != ""; line = strings.TrimLeft(line, " \t") {
+		end := strings.IndexAny(line, " \t")
+		if end < 0 {
+			end = len(line)
+		}
+		word := line[:end]
+		if quote := line[0]; quote == '"' || quote == '\'' {
+			if end = closingQuote(line) + 1; end == 0 {
+				if line, unclosed = line[1:], unclosed+1; unclosed > 100 { // each one costs a scan of the line
+					return nil, fail(exitInvalidInput, "castaway: too many quotes are never closed")
+				}
+				continue
+			}
+			word = line[1 : end-1]
+			if quote == '"' {
+				if word, err = strconv.Unquote(line[:end]); err != nil {
+					return nil, fail(exitInvalidInput, "%w", err).explain("double quotes have Go's escapes")
+				}
+			}
+		}
+		words, line = append(words, word), line[end:]
+	}
+	return words, nil
+}
+
+// closingQuote returns the index of the quote that ends the quoted text at the start of line, or -1.
+func closingQuote(line string) int {
+	for i := 1; i < len(line); i++ {
+		if line[i] == line[0] {
+			return i
+		} else if line[i] == '\\' && line[0] == '"' {
+			i++
+		}
+	}
+	return -1
+}
+
+// parseTxnOptions parses a transaction whose parts are options, and adds a note with etcdctl's real syntax.
+func (c *call) parseTxnOptions() (etcdctl.Command, error) {
+	words := []syntax.Word{{Text: "txn"}}
+	for _, f := range c.flags {
+		if f.name == "key" || slices.Contains(txnOptions, f.name) {
+			words = append(words, syntax.Word{Text: "--" + f.name + "=" + f.value})
+		}
+	}
+	for _, arg := range c.args {
+		words = append(words, syntax.Word{Text: arg, Literal: true})
+	}
+	const invented = "etcdctl has no such options for txn, although some tutorials show them"
+	parsed, err := readCommand(words)
+	if err != nil {
+		return parsed, fail(exitBadArguments, "castaway: %w", err).explain("%s: see etcdctl help txn", invented)
+	}
+	note := shell.Note{Text: invented + ", and can't express this transaction"}
+	if script, ok := formatTxn(parsed.Request.(kv.TxnRequest)); ok {
+		note = shell.Note{Text: invented + ". It reads the transaction from standard input:", Suggestion: script}
+	}
+	if parsed.Then != nil {
+		c.hint("a compaction is a separate request, not part of the transaction")
+	}
+	c.hints = append(c.hints, note)
+	return parsed, nil
+}
+
+// formatTxn returns the command with which etcdctl runs txn. ok is false if there is none.
+func formatTxn(txn kv.TxnRequest) (script string, ok bool) {
+	lines := []string{"etcdctl txn <<'EOF'"}
+	for _, compare := range txn.Compare {
+		if compare.End != "" || compare.Target == kv.TargetLease {
+			return "", false
+		}
+		lines = append(lines, formatCompare(compare))
+	}
+	for _, branch := range [][]kv.Request{txn.Success, txn.Failure} {
+		lines = append(lines, "")
+		for _, request := range branch {
+			line := kv.Command(request)
+			if _, isNested := request.(kv.TxnRequest); isNested || strings.Contains(line, " '-") {
+				return "", false
+			}
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(append(lines, "", "EOF"), "\n"), true
+}

@@ -1,0 +1,285 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/internal/terminal/shell"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/action"
+)
+
+const watching = "watching"
+
+// errEmptyRange is the server's reason for canceling a watch of no keys.
+var errEmptyRange = errors.New("mvcc: watcher range is empty")
+
+// watcher is one watch of a call.
+type watcher struct {
+	action.Watch
+	// exec is the command to run after each event, if any.
+	exec []string
+}
+
+// parseWatch parses c's own command line, or a line of watch --interactive. If the server would cancel the watch at
+// once, the error is not a *exitError.
+func (c *call) parseWatch(l *commandLine) (w watcher, err error) {
+	keys := l.args
+	if l.dash >= 0 {
+		if keys, w.exec = l.args[:l.dash], l.args[l.dash:]; len(w.exec) == 0 {
+			return w, fail(exitBadArguments, "bad number of arguments (found separator --, but no commands)")
+		}
+	}
+	if key, end := c.Getenv("ETCDCTL_WATCH_KEY"), c.Getenv("ETCDCTL_WATCH_RANGE_END"); key != "" && len(keys) > 0 {
+		return w, fail(exitBadArguments, "bad number of arguments (found conflicting environment key)").
+			explain("unset ETCDCTL_WATCH_KEY first")
+	} else if key != "" {
+		keys = slices.DeleteFunc([]string{key, end}, func(s string) bool { return s == "" })
+	}
+	switch {
+	case len(keys) == 0:
+		return w, fail(exitBadArguments, "bad number of arguments").explain("watch needs a key")
+	case len(keys) > 2:
+		c.hint("with more than two keys, etcdctl watches only the first")
+		keys = keys[:1]
+	}
+	if keys = slices.Clone(keys); keys[0] == "" && !l.isSet("prefix") {
+		keys[0] = "\x00" // as the server does
+	}
+	if l.number("rev") < 0 {
+		return w, kv.ErrCompacted
+	}
+	parsed, err := l.parse(keys...)
+	switch {
+	case errors.Is(err, etcdctl.ErrEmptyRange):
+		return w, errEmptyRange
+	case err != nil:
+		return w, fail(exitBadArguments, "`range_end` and `--prefix` are mutually exclusive")
+	}
+	w.Watch = *parsed.Watch
+	return w, nil
+}
+
+func (c *call) runWatch(ctx context.Context) error {
+	if c.isSet("interactive") {
+		return c.watchInteractively(ctx)
+	}
+	w, err := c.parseWatch(&c.commandLine)
+	if _, isExitError := errors.AsType[*exitError](err); isExitError || c.lab != nil {
+		if err == nil {
+			c.lab("watch " + w.String())
+		}
+		return err
+	}
+	if err == nil {
+		err = c.watch(ctx, w)
+	}
+	if !c.reportCanceled(ctx, err) {
+		return err
+	}
+	return &exitError{
+		status: exitWatchCanceled, err: errors.New("watch is canceled by the server"), note: c.explainError(ctx, err),
+	}
+}
+
+func (c *call) watch(ctx context.Context, w watcher) error {
+	// A watch that fails at once should not become a job first.
+	if status, err := c.status(ctx); err != nil {
+		return err
+	} else if w.Start > 0 && w.Start < status.Compacted {
+		return kv.ErrCompacted
+	}
+	var printErr error
+	request := watch.CreateRequest{Span: w.Span, Start: w.Start, PrevKV: w.PrevKV}
+	err := c.client.Backend.Watch(ctx, request, func(r watch.Response) bool {
+		c.Block(watching)
+		printErr = c.printEvents(ctx, w, r)
+		return printErr == nil
+	})
+	if err != nil {
+		return err
+	}
+	return printErr
+}
+
+// reportCanceled prints that the server has canceled a watch, if that is what err means.
+func (c *call) reportCanceled(ctx context.Context, err error) bool {
+	if !errors.Is(err, kv.ErrCompacted) && !errors.Is(err, errEmptyRange) {
+		return false
+	}
+	c.Errorf("watch was canceled (%v)\n", err)
+	r, node := watch.Response{Canceled: true}, Status{} // etcdctl has no header for a watch that was never created
+	if errors.Is(err, kv.ErrCompacted) {
+		node, _ = c.status(ctx) // the message above has the reason, even if this fails
+		r.CompactRevision = node.Compacted
+	}
+	if text, err := c.renderFor(node, r); err == nil {
+		c.Printf("%s", text)
+	}
+	return true
+}
+
+func (c *call) printEvents(ctx context.Context, w watcher, r watch.Response) error {
+	if len(r.Events) == 0 {
+		return nil
+	}
+	c.Renew()
+	if c.format() != "simple" {
+		if err := c.print(r); err != nil {
+			return err
+		}
+	}
+	for _, e := range r.Events {
+		if c.format() == "simple" {
+			_ = c.print(watch.Response{Events: []kv.Event{e}}) // the simple format has everything
+			c.NoteOutput(shell.Note{Revision: int64(e.KV.ModRevision)})
+		}
+	}
+	for _, e := range r.Events {
+		if len(w.exec) == 0 {
+			break
+		}
+		status := c.Run(ctx, w.exec, []string{
+			fmt.Sprintf("ETCD_WATCH_REVISION=%d", r.Revision), fmt.Sprintf("ETCD_WATCH_EVENT_TYPE=%q", eventType(e)),
+			fmt.Sprintf("ETCD_WATCH_KEY=%q", e.KV.Key), fmt.Sprintf("ETCD_WATCH_VALUE=%q", e.KV.Value),
+		}, watching)
+		if status != 0 && ctx.Err() == nil {
+			c.Errorf("command %q error (%v)\n", w.exec, silentExit(status))
+			return silentExit(exitFailure)
+		}
+	}
+	return ctx.Err()
+}
+
+// maxWatchers bounds the watchers of watch --interactive.
+const maxWatchers = 16
+
+// watchGroup is the state of watch --interactive.
+type watchGroup struct {
+	*call
+	running sync.WaitGroup
+	// printing keeps the lines of one response together.
+	printing sync.Mutex
+	// delivered has, for each watcher, the revision up to which it has printed all events, or -1 after its end.
+	delivered []*atomic.Int64
+}
+
+// watchInteractively reads the commands watch and progress. At any other line from the terminal, it becomes a job.
+func (c *call) watchInteractively(ctx context.Context) error {
+	g := &watchGroup{call: c}
+	defer g.running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for {
+		line, err := g.readLine(ctx)
+		if errors.Is(err, io.EOF) && c.Interactive() && len(g.delivered) > 0 {
+			c.Block(watching)
+			<-ctx.Done()
+			return ctx.Err()
+		} else if errors.Is(err, io.EOF) {
+			return fail(exitInvalidInput, "error reading watch request line: EOF")
+		}
+		var words []string
+		if err == nil {
+			words, err = splitRequest(line)
+		}
+		switch {
+		case err != nil:
+		case len(words) == 0:
+			c.Errorf("Invalid command: %s (watch and progress supported)\n", line)
+		case words[0] == "progress":
+			err = g.reportProgress(ctx)
+		case words[0] == "watch":
+			err = g.add(ctx, words)
+		default:
+			c.Errorf("Invalid command %s (only support watch)\n", line)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (g *watchGroup) readLine(ctx context.Context) (string, error) {
+	if !g.Interactive() {
+		return g.ReadLine(ctx)
+	}
+	for next := g.Pasted(1); len(next) > 0 && ctx.Err() == nil; next = g.Pasted(1) {
+		if text := next[0].Text; text != "" && text[0] != '#' && !strings.HasPrefix(text, "progress notify") {
+			break
+		}
+		g.Discard(ctx)
+	}
+	return g.ReadCommand(ctx, func(line string) bool {
+		return line == "" || line == "progress" || line == "watch" || strings.HasPrefix(line, "watch ")
+	})
+}
+
+// add starts a watcher. It watches all keys and filters the events, so that it sees every revision, and reportProgress
+// can tell when it is up to date.
+func (g *watchGroup) add(ctx context.Context, words []string) error {
+	if len(g.delivered) == maxWatchers {
+		return fail(exitFailure, "castaway: one command can have at most %d watchers", maxWatchers)
+	}
+	l, err := parseCommandLine(root, words)
+	if err != nil {
+		return err
+	}
+	w, err := g.parseWatch(&l)
+	if g.reportCanceled(ctx, err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	delivered, started := new(atomic.Int64), make(chan struct{})
+	g.delivered = append(g.delivered, delivered)
+	signal := sync.OnceFunc(func() { close(started) })
+	g.running.Go(func() {
+		defer signal()
+		defer delivered.Store(-1)
+		request := watch.CreateRequest{Span: kv.Prefix(""), Start: w.Start, PrevKV: w.PrevKV}
+		g.reportCanceled(ctx, g.client.Backend.Watch(ctx, request, func(r watch.Response) bool {
+			defer signal()
+			switch {
+			case len(r.Events) > 0:
+				defer delivered.Store(int64(r.Events[len(r.Events)-1].KV.ModRevision))
+			case r.Created && w.Start == 0:
+				delivered.Store(int64(r.Revision))
+			case r.Created:
+				delivered.Store(int64(max(w.Start-1, 1))) // revision 1 has no events
+			}
+			r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool { return !w.Contains(e.KV.Key) })
+			g.printing.Lock()
+			defer g.printing.Unlock()
+			return g.printEvents(ctx, w, r) == nil
+		}))
+	})
+	<-started
+	return nil
+}
+
+// reportProgress prints the current revision for each watcher, once that has printed all events up to it.
+func (g *watchGroup) reportProgress(ctx context.Context) error {
+	status, err := g.status(ctx)
+	for _, delivered := range g.delivered {
+		for err == nil && delivered.Load() >= 0 && delivered.Load() < int64(status.Revision) {
+			err = sleep(ctx, 10*time.Millisecond)
+		}
+		if err == nil && delivered.Load() >= 0 {
+			g.printing.Lock()
+			g.Printf("progress notify: %d\n", status.Revision)
+			err = g.print(watch.Response{Revision: status.Revision})
+			g.printing.Unlock()
+		}
+	}
+	return err
+}

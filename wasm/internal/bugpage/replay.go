@@ -1,0 +1,197 @@
+package bugpage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/teach/figure"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
+)
+
+// replay is a run in progress, with what the figures need of its past.
+type replay struct {
+	world  *raftsim.World
+	length unit.Time
+	spec   figureSpec
+	events []trace.Event
+	// violation is the first one.
+	violation *trace.Violation
+	// writes lists the revisions so far.
+	writes []write
+	// focusTerm is the term of the entry whose copies a page counts: the first one that a step has counted.
+	focusTerm raft.Term
+	// lastLogs holds the log of each member when it last ran. It is drawn if the member can't recover its disk.
+	lastLogs map[int][]protocol.Entry
+	// periods is recorded for KindVotes, and roles for KindLanes.
+	periods []Period
+	roles   map[raft.ID][]figure.Bar
+}
+
+// write is a revision of the store, and the log entry that created it.
+type write struct {
+	at     unit.Time
+	index  raft.Index
+	events []kv.Event
+}
+
+func newReplay(text string, spec figureSpec) (*replay, error) {
+	s, err := scenario.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	w, err := raftsim.New(s.Config())
+	return &replay{
+		world: w, length: s.Length(), spec: spec,
+		lastLogs: map[int][]protocol.Entry{}, roles: map[raft.ID][]figure.Bar{},
+	}, err
+}
+
+// step runs the next event and records it. It returns false if there is none up to limit.
+func (r *replay) step(limit unit.Time) bool {
+	w := r.world
+	next, ok := w.NextStepTime()
+	if r.spec.kind == KindLanes {
+		r.sampleRoles(min(next, limit))
+	}
+	if !ok || next > limit {
+		return false
+	}
+	revision := w.CommittedStore().Revision()
+	w.Step()
+	r.events = append(r.events, w.Events()...)
+	if r.violation == nil {
+		r.violation = w.Violation()
+	}
+	w.IgnoreViolation()
+	r.recordWrites(revision)
+	for _, m := range view.Members(w) {
+		if m.Role != protocol.RoleDown {
+			r.lastLogs[m.ID] = m.Log
+		}
+		if r.spec.kind == KindVotes {
+			r.recordPeriod(&m)
+		}
+	}
+	return true
+}
+
+// recordWrites records the revisions after the given one, which the last step has created.
+func (r *replay) recordWrites(revision kv.Revision) {
+	for _, e := range r.world.Events() {
+		if e.Kind != trace.EntryApplied || !e.First || e.Response == nil || e.Response.At() <= revision {
+			continue
+		}
+		revision = e.Response.At()
+		later, _ := r.world.CommittedStore().Events(revision) // a revision that new is not compacted
+		for _, events := range later {
+			r.writes = append(r.writes, write{e.Time, e.Index, events})
+			break
+		}
+	}
+}
+
+// advanceTo runs up to a time, or through the next event whose description contains moment.
+func (r *replay) advanceTo(moment string) error {
+	if at, ok := parseTime(moment); ok {
+		if at <= r.world.Now() || at > r.length {
+			return fmt.Errorf("%v is not between the previous step and the end of the run", at)
+		}
+		for r.step(at) {
+		}
+		r.world.RunUntil(at)
+		return nil
+	}
+	for first := len(r.events); r.step(r.length); first = len(r.events) {
+		if r.hasEvent(moment, first) {
+			return nil
+		}
+	}
+	return fmt.Errorf("there is no event %q after the previous step", moment)
+}
+
+// hasEvent reports whether the description of an event, from the one with index first on, contains part.
+func (r *replay) hasEvent(part string, first int) bool {
+	return slices.ContainsFunc(r.events[first:], func(e trace.Event) bool {
+		return strings.Contains(e.Describe(), part)
+	})
+}
+
+// ops returns the clients' operations so far.
+func (r *replay) ops() []record.Op {
+	ops := make([]record.Op, r.world.NumOps())
+	for i := range ops {
+		ops[i] = r.world.Op(i)
+	}
+	return ops
+}
+
+// members returns the members as in a frame. A frame notices missing entries only on a disk with damaged sectors, but
+// a failed fsync leaves none.
+func (r *replay) members() []protocol.Member {
+	members := view.Members(r.world)
+	for i := range members {
+		members[i].Missing = view.MissingEntries(r.world, raft.ID(members[i].ID))
+	}
+	return members
+}
+
+// draw fills in the parts of the figure at the present moment.
+func (r *replay) draw(step *Step) {
+	members := r.members()
+	for i := range members {
+		if m := &members[i]; m.Role == protocol.RoleDown && m.Last == 0 && m.Term == 0 && len(r.lastLogs[m.ID]) > 0 &&
+			m.DiskBytes > 0 {
+			m.Log, m.DiskState = r.lastLogs[m.ID], "recovery rejects it"
+		}
+		step.Members = append(step.Members, newMember(&members[i], r.spec.kind == KindLogs))
+		for _, to := range members {
+			if from := members[i].ID; r.world.IsBlocked(raft.ID(from), raft.ID(to.ID)) {
+				step.Blocked = append(step.Blocked, protocol.BlockedLink{From: from, To: to.ID})
+			}
+		}
+	}
+	switch r.spec.kind {
+	case KindLogs:
+		step.Clients = r.clients()
+	case KindVotes:
+		step.Marks = r.voteMarks()
+	case KindStore:
+		step.Marks, step.History = r.storeMarks(), r.history()
+	case KindLanes:
+		step.Marks, step.Lanes, step.Holders = r.storeMarks(), r.lanes(), r.holders()
+	case KindRevisions:
+		step.Revisions, step.History = r.revisions(), r.history()
+	}
+}
+
+// addMark adds a script's mark to the figure of a step.
+func (r *replay) addMark(step *Step, m mark) error {
+	if i := slices.IndexFunc(step.Members, func(x Member) bool { return x.Name == m.target }); i >= 0 {
+		return addMemberMark(step, &step.Members[i], m)
+	}
+	if m.target == "copies" {
+		step.Caption = &Caption{strings.TrimSpace(m.text + " " + r.copies()), m.bad}
+		return nil
+	}
+	found := false
+	for i := range step.Clients {
+		if step.Clients[i].Name == m.target {
+			step.Clients[i].Bad, found = m.bad, true
+		}
+	}
+	found = markHistory(step.History, m) || found
+	found = markLanes(step.Lanes, m) || found
+	if found = markRevisions(step.Revisions, m) || found; !found {
+		return fmt.Errorf("the figure has no %s to mark", m.target)
+	}
+	return nil
+}
