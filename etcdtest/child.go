@@ -158,12 +158,16 @@ func seedRandomSources(t *testing.T, seed uint64) {
 
 // runInBubble is like synctest.Test, but abandons the goroutines that are still blocked when test has ended.
 func runInBubble(t *testing.T, test func(*testing.T)) {
+	var ended atomic.Bool
 	defer func() {
-		if p := recover(); p != nil && !strings.Contains(fmt.Sprint(p), "main bubble goroutine has exited") {
-			panic(p)
+		if ended.Load() {
+			_ = recover() // synctest.Test panics if goroutines remain
 		}
 	}()
-	synctest.Test(t, test)
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { ended.Store(true) })
+		test(t)
+	})
 }
 
 // run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client

@@ -18,8 +18,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/internal/stacks"
 	"github.com/castaway-kv/castaway/internal/tail"
 )
 
@@ -151,17 +151,17 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	}
 	inside, after, ended := strings.Cut(inside, endMarker)
 	x.outsideOutput = cleanOutput(before + after)
-	message, dump, panicked := stacks.LastPanic(inside)
+	lastPanic, panicked := goruntime.LastPanic(inside)
 	switch {
 	case x.outcome == unreached:
 		x.failsAroundRun = !x.NoSeed || !state.Success()
 	case x.outcome == castawayBug:
 	case !ended && panicked:
-		x.interpretPanic(message, dump)
-		inside = stacks.BeforePanic(inside)
+		x.interpretPanic(lastPanic)
+		inside = goruntime.BeforePanic(inside)
 	case !ended:
 		x.outcome, x.text = crashed, fmt.Sprintf("the process has ended during the test (%v)", state)
-	case !x.isFailure() && strings.Contains(inside, "WARNING: DATA RACE"):
+	case !x.isFailure() && goruntime.HasRace(inside):
 		x.outcome, x.text = failed, "the race detector has found a data race"
 	case x.outcome == failed && x.text == "":
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
@@ -195,21 +195,17 @@ func failurePlaces(output string) (places []string) {
 }
 
 // interpretPanic completes x from a panic or a fatal error of the runtime.
-func (x *result) interpretPanic(message, dump string) {
-	x.outcome, x.text = crashed, "panic: "+message
-	if strings.Contains(message, "synctest") { // for example, a goroutine from init has used a channel of the bubble
-		x.outcome, x.text = stalled, "a goroutine from outside the test takes part ("+message+")"
+func (x *result) interpretPanic(p goruntime.Panic) {
+	x.outcome, x.text = crashed, "panic: "+p.Message
+	if p.CrossesBubble() { // for example, a goroutine from init has used a channel of the bubble
+		x.outcome, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
 	}
-	all := stacks.Parse([]byte(dump))
-	if len(all) == 0 {
-		return
-	}
-	if f, ok := stall.ProgramFrame(all[0]); ok {
+	if f, ok := stall.ProgramFrame(p.Goroutine); ok {
 		x.places = []string{f.String()}
-	} else if x.outcome == crashed && slices.ContainsFunc(all[0].Frames, stall.IsCastaway) {
+	} else if x.outcome == crashed && slices.ContainsFunc(p.Goroutine.Frames, stall.IsCastaway) {
 		x.outcome, x.text = castawayBug, simserver.ErrBug.Error()+": "+x.text
 	}
-	for _, f := range all[0].Frames {
+	for _, f := range p.Goroutine.Frames {
 		if !f.IsStandard() && x.outcome != stalled && (x.outcome == castawayBug || !stall.IsCastaway(f)) {
 			x.text += "\n    at " + f.String()
 		}

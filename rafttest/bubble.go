@@ -1,15 +1,19 @@
 package rafttest
 
 import (
+	"context"
 	crand "crypto/rand"
 	"io"
 	"math/rand"
 	"os"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
@@ -47,6 +51,24 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 	})
 	<-done
 	return run, setupErr
+}
+
+// eventCount counts the simulated events that this process has completed.
+var eventCount atomic.Int64
+
+// maxEventTime is how long one simulated event may compute, or wait for real I/O.
+const maxEventTime = 20 * time.Second
+
+// watchForStall calls onStall with the reason if virtual time stalls before ctx is done. With a maxCPU of 0, it
+// tolerates busy loops. It must run outside the bubble.
+func watchForStall(ctx context.Context, maxCPU time.Duration, onStall func(reason string)) {
+	watchdog := goruntime.Watchdog{
+		Progress: eventCount.Load, MaxWait: maxEventTime, MaxCPU: maxCPU,
+		IsLoop: func(g goruntime.Goroutine, _ time.Duration) bool { return failure.InUserCode(g) },
+	}
+	if stall, ok := watchdog.Await(ctx); ok {
+		onStall(failure.FormatStall(stall))
+	}
 }
 
 // seededReader replaces crypto/rand.Reader with the seeded math/rand, because clients in MIT's labs generate their IDs

@@ -15,7 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/pauses"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // cluster is one run of the Raft under test, inside a synctest bubble.
@@ -178,7 +177,7 @@ func (c *cluster) step() {
 // and RPC requests that they have queued.
 func (c *cluster) processOutputs() {
 	synctest.Wait()
-	virtual.NoteProgress()
+	eventCount.Add(1)
 	for _, m := range c.members {
 		if m.node != nil {
 			m.node.lockCount.Store(0)

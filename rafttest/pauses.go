@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
@@ -58,7 +58,8 @@ func (c *cluster) explainLocks(f *trace.Finding) *trace.Finding {
 		return !slices.ContainsFunc(c.members, running)
 	})
 	if len(waits) > 0 && (f == nil || f.Property == "Liveness") {
-		if found, certain := failure.Deadlock(stacks.All(), waits); certain || f != nil && found != nil {
+		all, _ := goruntime.Goroutines() // Deadlock can do without
+		if found, certain := failure.Deadlock(all, waits); certain || f != nil && found != nil {
 			return found
 		}
 	}

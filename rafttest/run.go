@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -76,6 +78,10 @@ func Run(t *testing.T, start Start, options ...Option) {
 			}
 			t.Skipf("built %s", *debugFlag)
 		}
+
+		if _, err := goruntime.Goroutines(); err != nil {
+			fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, stalls and panics.\n", err)
+		}
 		if seed, ok := seedtest.SingleSeed(); ok {
 			runSingleSeed(t, start, seed, s)
 		} else {
@@ -108,7 +114,10 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
 	reduced := slices.ContainsFunc(plan.Faults, disabled)
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
-	go virtual.Watchdog(false, func(reason string) {
+
+	ctx, stopWatching := context.WithCancel(context.Background())
+	defer stopWatching()
+	go watchForStall(ctx, 0, func(reason string) {
 		fmt.Fprintln(os.Stderr, "This Raft could not be tested.", reason)
 		os.Exit(1)
 	})

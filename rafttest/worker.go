@@ -7,10 +7,10 @@ import (
 	"os"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // taskEnv is the environment variable that passes a workerTask to a child process, as JSON.
@@ -78,7 +78,7 @@ func runWorker(t *testing.T, start Start, task workerTask) {
 			t.Fatal(err)
 		}
 	}
-	go virtual.Watchdog(true, func(reason string) {
+	go watchForStall(t.Context(), maxEventTime, func(reason string) {
 		write(workerRecord{Stall: reason})
 		os.Exit(0)
 	})
@@ -201,7 +201,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		run.Finding = failure.Crash(output)
 		r.runs++
 		r.failures = append(r.failures, run)
-	} else if bytes.Contains(output, []byte("WARNING: DATA RACE")) {
+	} else if goruntime.HasRace(string(output)) {
 		r.dataRace = failure.Crash(output)
 	}
 	return r

@@ -23,7 +23,7 @@ var impure = []string{
 	"fuzz/simtest",
 	"internal/certtest",
 	"internal/cputime",
-	"internal/stacks",
+	"internal/goruntime",
 	"internal/seedtest",
 	"linearize/internal/kvtest",
 	"internal/raftsim/simtestutil",

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -173,7 +174,7 @@ func untestable(summary, output string) outcome {
 // timeoutOutcome returns the outcome of a submission that timed out. output holds the test's goroutine dump, or is nil
 // if the build timed out.
 func (g *grader) timeoutOutcome(output []byte) outcome {
-	f := failure.BusyLoop(output)
+	f := failure.BusyLoop(goruntime.Diagnose(goruntime.Parse(string(output))))
 	if f == nil {
 		f = &trace.Finding{Summary: fmt.Sprintf("There is no result after %v.", g.timeout)}
 	}

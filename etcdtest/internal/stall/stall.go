@@ -1,20 +1,14 @@
-// Package stall finds out why the virtual time of a testing/synctest bubble does not pass, and where a test waits.
-//
-// Virtual time passes only while every goroutine of the bubble is durably blocked: on a channel of the bubble, a timer,
-// a sync.Cond or a sync.WaitGroup. A goroutine that waits for a mutex, for I/O or for a channel from outside stops the
-// clock. If what it waits for takes virtual time, as a response does, the bubble is stuck although the program is
-// correct. A goroutine that never blocks stops the clock too. The stacks of all goroutines tell these cases apart.
+// Package stall describes, in lines of the program under test, why virtual time does not pass and where a test waits.
 package stall
 
 import (
+	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/cputime"
-	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // Stall says why virtual time does not pass.
@@ -25,68 +19,41 @@ type Stall struct {
 	Text string
 }
 
-const (
-	// interval is the real time between two looks at the bubble.
-	interval = 50 * time.Millisecond
-	// A wait for a mutex is a stall if it is seen mutexSamples times in a row. Other waits, which may end by
-	// themselves, take otherSamples.
-	mutexSamples, otherSamples = 3, 40
-	// maxBusyCPU is the CPU time that one instant of virtual time may take. A limit on real time would blame a correct
-	// program for an overloaded machine.
-	maxBusyCPU = 5 * time.Second
-)
+// maxBusyCPU is the CPU time that one instant of virtual time may take.
+const maxBusyCPU = 5 * time.Second
 
 // Await returns when the only bubble of the process has stalled. now returns its virtual time, or any other number that
 // changes with it. Once isOver returns true, the bubble has only moments to end. Await must be called outside the
 // bubble.
 func Await(now func() int64, isOver func() bool) Stall {
-	last, cpu, blockedSamples, lateSamples := now(), cputime.Used(), 0, 0
-	for {
-		time.Sleep(interval)
-		if t := now(); t != last {
-			last, cpu, blockedSamples = t, cputime.Used(), 0
-			continue
+	w := goruntime.Watchdog{Progress: now, MaxWait: 2 * time.Second, MaxCPU: maxBusyCPU, IsLoop: isLoop, IsOver: isOver}
+	s, _ := w.Await(context.Background())
+
+	where := at(locations(s.Culprits, func(goruntime.Goroutine) bool { return true }))
+	switch s.Cause {
+	case goruntime.Busy:
+		return Stall{true, fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)}
+	case goruntime.Mutex:
+		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
+			where += ", while another waits for a response" + at(holders)
 		}
-		all := slices.DeleteFunc(stacks.Parse(stacks.All()), func(g stacks.Goroutine) bool { return g.Bubble == 0 })
-		if isOver() && slices.ContainsFunc(all, waitsForOutside) {
-			if lateSamples++; lateSamples >= mutexSamples {
-				return Stall{Text: "a goroutine continues after the test"}
-			}
-		}
-		if slices.ContainsFunc(all, isActive) {
-			blockedSamples = 0
-			// A loop inside a library gets more time, in the hope of seeing the line of the program that drives it.
-			loops, used := locations(all, isLooping), cputime.Used()-cpu
-			if len(loops) > 0 && used > maxBusyCPU || used > 3*maxBusyCPU && slices.ContainsFunc(all, isLooping) {
-				return Stall{Busy: true, Text: fmt.Sprintf("a goroutine has computed for %v without waiting%s",
-					maxBusyCPU, at(loops))}
-			}
-			continue
-		}
-		blockedSamples++
-		switch {
-		case blockedSamples >= mutexSamples && slices.ContainsFunc(all, waitsForMutex):
-			return Stall{Text: describeMutex(all)}
-		case blockedSamples >= otherSamples && slices.ContainsFunc(all, waitsForOutside):
-			return Stall{Text: "a goroutine waits for I/O, or for a channel that was made outside the test" +
-				at(locations(all, waitsForOutside))}
-		}
+		return Stall{Text: "a goroutine waits for a mutex" + where}
+	case goruntime.Outside:
+		return Stall{Text: "a goroutine waits for I/O, or for a channel that was made outside the test" + where}
+	default:
+		return Stall{Text: fmt.Sprintf("a goroutine waits or computes somewhere (%v)", goruntime.ErrUnreadable)}
 	}
 }
 
-func isActive(g stacks.Goroutine) bool {
-	return g.State == "running" || g.State == "runnable" || g.State == "preempted" || g.State == "copystack" ||
-		strings.HasPrefix(g.State, "GC ")
+// isLoop reports whether g has computed for too long. The checker may take any time. A loop inside a library gets more
+// time, in the hope of seeing the line of the program that drives it.
+func isLoop(g goruntime.Goroutine, cpu time.Duration) bool {
+	_, inProgram := ProgramFrame(g)
+	inChecker := g.Calls(project + "internal/etcdtest/simserver.(*Cluster).")
+	return !inChecker && (inProgram || cpu > 3*maxBusyCPU)
 }
 
-// isLooping reports whether g computes for the program. The checker may take longer.
-func isLooping(g stacks.Goroutine) bool {
-	return isActive(g) && !calls(g, project+"internal/etcdtest/simserver.(*Cluster).")
-}
-
-func waitsForMutex(g stacks.Goroutine) bool {
-	return strings.HasPrefix(g.State, "sync.Mutex.") || strings.HasPrefix(g.State, "sync.RWMutex.")
-}
+func waitsForMutex(g goruntime.Goroutine) bool { return g.State == goruntime.OnMutex }
 
 // deadlockSamples is how many looks at a program in real time, one per second, must show a deadlock. Stacks don't show
 // timers, which may still release a mutex.
@@ -96,7 +63,7 @@ const deadlockSamples = 10
 func AwaitDeadlock() string {
 	for samples, last := 0, ""; ; samples++ {
 		time.Sleep(time.Second)
-		all := stacks.Parse(stacks.All())
+		all, _ := goruntime.Goroutines() // without stacks, a deadlock ends at the time limit
 		if where := at(locations(all, waitsForMutex)); !isDeadlock(all) || where != last {
 			samples, last = 0, where
 		} else if samples >= deadlockSamples {
@@ -106,40 +73,24 @@ func AwaitDeadlock() string {
 }
 
 // isDeadlock reports whether the program waits for a mutex of its own, and for nothing else that could end.
-func isDeadlock(process []stacks.Goroutine) (found bool) {
+func isDeadlock(process []goruntime.Goroutine) (found bool) {
 	for _, g := range process {
 		_, inProgram := ProgramFrame(g)
-		caller := slices.IndexFunc(g.Frames, func(f stacks.Frame) bool { return !f.IsStandard() })
+		caller := slices.IndexFunc(g.Frames, func(f goruntime.Frame) bool { return !f.IsStandard() })
 		switch {
-		case !inProgram, calls(g, "testing.(*T).Run"):
+		case !inProgram, g.Calls("testing.(*T).Run"):
 		case !isProgram(g.Frames[caller]):
 			return false
 		case waitsForMutex(g):
 			found = true
-		case !strings.HasPrefix(g.State, "sync.WaitGroup.Wait"):
+		case g.State != goruntime.OnWaitGroup:
 			return false
 		}
 	}
 	return found
 }
 
-// waitsForOutside reports whether g keeps the clock from advancing.
-func waitsForOutside(g stacks.Goroutine) bool { return !strings.HasSuffix(g.State, "(durable)") }
-
-func waitsForResponse(g stacks.Goroutine) bool { return !waitsForMutex(g) && calls(g, etcdClient) }
-
-// calls reports whether g is in a function whose name has the given prefix.
-func calls(g stacks.Goroutine, prefix string) bool {
-	return slices.ContainsFunc(g.Frames, func(f stacks.Frame) bool { return strings.HasPrefix(f.Function, prefix) })
-}
-
-func describeMutex(all []stacks.Goroutine) string {
-	text := "a goroutine waits for a mutex" + at(locations(all, waitsForMutex))
-	if holders := locations(all, waitsForResponse); len(holders) > 0 {
-		text += ", while another waits for a response" + at(holders)
-	}
-	return text
-}
+func waitsForResponse(g goruntime.Goroutine) bool { return !waitsForMutex(g) && g.Calls(etcdClient) }
 
 // at formats the first of some locations as the end of a clause.
 func at(locations []string) string {
@@ -153,18 +104,23 @@ func at(locations []string) string {
 // innermost line of some other goroutines. function is the prefix of a qualified name.
 func Waiting(function string) (lines []string) {
 	const maxOthers = 5
-	all := stacks.Parse(stacks.All())
+	all, err := goruntime.Goroutines()
+	if err != nil {
+		return []string{"an unknown line: " + err.Error()}
+	}
+
 	for _, g := range all {
 		for _, f := range g.Frames {
-			if strings.HasPrefix(f.Function, function) || !calls(g, function) {
+			if strings.HasPrefix(f.Function, function) || !g.Calls(function) {
 				break
 			}
 			if isProgram(f) {
-				lines = append(lines, f.String()+sourceLine(f))
+				lines = append(lines, formatFrame(f))
 			}
 		}
 	}
-	others := locations(all, func(g stacks.Goroutine) bool { return !calls(g, "testing.tRunner") })
+
+	others := locations(all, func(g goruntime.Goroutine) bool { return !g.IsTest() })
 	for _, line := range others[:min(len(others), maxOthers)] {
 		lines = append(lines, "another goroutine: "+line)
 	}
@@ -172,13 +128,13 @@ func Waiting(function string) (lines []string) {
 }
 
 // locations returns the innermost lines of the program in the goroutines that match, sorted and without duplicates.
-func locations(all []stacks.Goroutine, matches func(stacks.Goroutine) bool) (list []string) {
+func locations(all []goruntime.Goroutine, matches func(goruntime.Goroutine) bool) (list []string) {
 	for _, g := range all {
 		if !matches(g) {
 			continue
 		}
 		if f, ok := ProgramFrame(g); ok {
-			list = append(list, f.String()+sourceLine(f))
+			list = append(list, formatFrame(f))
 		}
 	}
 	slices.Sort(list)
@@ -194,30 +150,29 @@ const (
 var libraries = []string{etcdClient, "go.etcd.io/etcd/api/", "google.golang.org/", "golang.org/x/", "go.uber.org/"}
 
 // IsCastaway reports whether f is in this project, other than in its tests and sample programs.
-func IsCastaway(f stacks.Frame) bool {
+func IsCastaway(f goruntime.Frame) bool {
 	return strings.HasPrefix(f.Function, project) &&
 		!strings.HasPrefix(f.Function, project+"etcdtest/internal/programs") &&
 		!strings.HasSuffix(f.File, "_test.go")
 }
 
-func isProgram(f stacks.Frame) bool {
+func isProgram(f goruntime.Frame) bool {
 	return !f.IsStandard() && !IsCastaway(f) &&
 		!slices.ContainsFunc(libraries, func(prefix string) bool { return strings.HasPrefix(f.Function, prefix) })
 }
 
 // ProgramFrame returns the innermost frame of g that belongs to the program under test, and whether there is one.
-func ProgramFrame(g stacks.Goroutine) (stacks.Frame, bool) {
+func ProgramFrame(g goruntime.Goroutine) (goruntime.Frame, bool) {
 	if i := slices.IndexFunc(g.Frames, isProgram); i >= 0 {
 		return g.Frames[i], true
 	}
-	return stacks.Frame{}, false
+	return goruntime.Frame{}, false
 }
 
-// sourceLine returns the code at f in parentheses, or "" if its file can't be read.
-func sourceLine(f stacks.Frame) string {
-	text, _ := os.ReadFile(f.File)
-	if lines := strings.Split(string(text), "\n"); len(text) > 0 && f.Line >= 1 && f.Line <= len(lines) {
-		return " (" + strings.TrimSpace(lines[f.Line-1]) + ")"
+// formatFrame returns the location of f and, if its file can be read, the code there.
+func formatFrame(f goruntime.Frame) string {
+	if code := f.Source(); code != "" {
+		return fmt.Sprintf("%v (%s)", f, code)
 	}
-	return ""
+	return f.String()
 }

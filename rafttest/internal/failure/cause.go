@@ -3,6 +3,7 @@ package failure
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -19,6 +20,7 @@ const (
 	heldDuringWaitGroup
 	heldDuringChannelOp
 	heldDuringSleep
+	unknownCause
 )
 
 const (
@@ -74,6 +76,10 @@ var deadlockTexts = map[deadlockCause]struct {
 		releaseFirstRule, lockingAdviceSource,
 		"The member can't reply while it sleeps, so the others hold an election.",
 	},
+	unknownCause: {
+		summaryFormat: "%[1]s has taken a lock, and %[2]s waits for it. The reason is unknown: " +
+			goruntime.ErrUnreadable.Error() + ".",
+	},
 	notReleased: {
 		"%[1]s returns without releasing a lock, and %[2]s waits for it.",
 		"the lock is never released",
@@ -92,6 +98,6 @@ func (b lockWait) explain() *trace.Finding {
 		Rule:        e.rule,
 		RuleSource:  e.ruleSource,
 		Consequence: e.consequence,
-		Locations:   b.locations(),
+		Locations:   locations(b.lines),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 )
 
@@ -125,6 +126,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestCrash(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	for name, c := range crashCases {
 		t.Run(name, func(t *testing.T) {
 			switch detector := withRaceDetector(); {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -15,72 +15,99 @@ import (
 type lockWait struct {
 	cause deadlockCause
 	// lines are where the holder is blocked, where it took the lock, and where the waiter is blocked.
-	lines [3]stacks.Frame
+	lines []goruntime.Frame
 }
 
-// Deadlock explains why the goroutines in waits don't get their locks, given the stacks of all goroutines. It returns
-// nil if no holder is known. certain is true if the holders wait for each other or have exited.
-func Deadlock(stackDump []byte, waits []locks.Wait) (f *trace.Finding, certain bool) {
-	goroutines, holders := map[int]*stacks.Goroutine{}, map[int]*locks.Call{}
-	for _, g := range stacks.Parse(stackDump) {
-		goroutines[g.ID] = &g
+// Deadlock explains why the goroutines in waits don't get their locks. all has every goroutine of the process, or none
+// if their stacks can't be read. It returns nil if no holder is known. certain is true if the holders wait for each
+// other or have exited.
+func Deadlock(all []goruntime.Goroutine, waits []locks.Wait) (f *trace.Finding, certain bool) {
+	goroutines := map[int]goruntime.Goroutine{}
+	for _, g := range all {
+		goroutines[g.ID] = g
 	}
+	graph := waitGraph{}
 	for _, w := range waits {
-		holders[w.Waiter.Goroutine] = w.Holder
+		graph[w.Waiter.Goroutine] = w.Holder
 	}
+	delete(graph, 0) // unknown goroutines must not look like a single one that waits for itself
+
 	var found []lockWait
 	for _, w := range waits {
 		if w.Holder == nil {
 			continue
 		}
-		taken := userFrame(stackOf(w.Holder.Stack))
-		b := lockWait{notReleased, [3]stacks.Frame{taken, taken, userFrame(stackOf(w.Waiter.Stack))}}
-		holder := goroutines[w.Holder.Goroutine]
-		if holder != nil {
-			b.cause, b.lines[0] = blockedOn(holder, goroutines[w.Waiter.Goroutine]), userFrame(holder)
-		}
-		next := w.Holder
-		for range waits { // follow the wait-for graph, which may lead back to the waiter
-			if next != nil && next.Goroutine != w.Waiter.Goroutine {
-				next = holders[next.Goroutine]
-			}
-		}
-		_, holderWaits := holders[w.Holder.Goroutine]
-		cycle := next != nil && next.Goroutine == w.Waiter.Goroutine
-		switch {
-		case cycle && inApply(holder) && !inApply(stackOf(w.Holder.Stack)):
-			b.cause = heldDuringApply
-		case w.Holder.Goroutine == w.Waiter.Goroutine:
-			b.cause = takenTwice
-		case cycle:
-			b.cause = lockOrderInversion
-		case holderWaits:
+		cycle := graph.inCycle(w.Waiter.Goroutine)
+		if _, holderWaits := graph[w.Holder.Goroutine]; holderWaits && !cycle {
 			continue // the cause is further down the chain
 		}
-		certain = certain || holder == nil || cycle
+		b := classify(w, cycle, goroutines)
+		certain = certain || cycle || b.cause == notReleased
 		found = append(found, b)
 	}
 	if len(found) == 0 {
 		return nil, false
 	}
+
 	return slices.MinFunc(found, func(a, b lockWait) int {
-		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(a.locations(), b.locations()))
+		return cmp.Or(cmp.Compare(a.cause, b.cause), slices.Compare(locations(a.lines), locations(b.lines)))
 	}).explain(), certain
 }
 
-// blockedOn returns what g does while it holds a lock that waiter wants.
-func blockedOn(g, waiter *stacks.Goroutine) deadlockCause {
-	inCall := func(f stacks.Frame) bool { return !isUserCode(f) && strings.HasSuffix(f.Function, ").Call") }
-	state, _, _ := strings.Cut(g.State, " (")
+// waitGraph maps each waiting goroutine to the holder of its lock, which is nil if it is unknown.
+type waitGraph map[int]*locks.Call
+
+// inCycle reports whether a goroutine waits, directly or through others, for itself.
+func (g waitGraph) inCycle(goroutine int) bool {
+	holder := g[goroutine]
+	for steps := 0; holder != nil && steps < len(g); steps++ {
+		if holder.Goroutine == goroutine {
+			return true
+		}
+		holder = g[holder.Goroutine]
+	}
+	return false
+}
+
+// classify finds the cause of w, given whether it is part of a cycle, and all goroutines by their IDs.
+func classify(w locks.Wait, cycle bool, goroutines map[int]goruntime.Goroutine) lockWait {
+	waiter, readable := goroutines[w.Waiter.Goroutine]
+	holder, alive := goroutines[w.Holder.Goroutine]
+	atLock := stackOf(w.Holder.Stack)
+	b := lockWait{lines: []goruntime.Frame{userFrame(atLock), userFrame(atLock), userFrame(stackOf(w.Waiter.Stack))}}
+	if alive {
+		b.lines[0] = userFrame(holder)
+	}
+
 	switch {
-	case inCall(g.Frames[max(0, slices.IndexFunc(g.Frames, isUserCode)-1)]):
+	case !readable || w.Holder.Goroutine == 0: // then the holder's absence does not mean that it has exited
+		b.cause = unknownCause
+	case !alive:
+		b.cause = notReleased
+	case !cycle:
+		b.cause = blockedOn(holder, waiter)
+	case inApply(holder) && !inApply(atLock):
+		b.cause = heldDuringApply
+	case holder.ID == waiter.ID:
+		b.cause = takenTwice
+	default:
+		b.cause = lockOrderInversion
+	}
+	return b
+}
+
+// blockedOn returns what g does while it holds a lock that waiter wants.
+func blockedOn(g, waiter goruntime.Goroutine) deadlockCause {
+	callee := slices.IndexFunc(g.Frames, isUserCode) - 1 // what the code under test has called
+	mentionsApply := strings.Contains(strings.ToLower(userFrame(g).Source()), "apply")
+	switch {
+	case callee >= 0 && strings.HasSuffix(g.Frames[callee].Function, ").Call"):
 		return heldDuringRPC
-	case state == "sleep":
+	case g.State == goruntime.OnSleep:
 		return heldDuringSleep
-	case state == "sync.WaitGroup.Wait":
+	case g.State == goruntime.OnWaitGroup:
 		return heldDuringWaitGroup
-	case state == "chan send" && (inApply(waiter) ||
-		strings.Contains(strings.ToLower(sourceText(userFrame(g))), "apply")):
+	case g.State == goruntime.OnSend && (inApply(waiter) || mentionsApply):
 		return heldDuringApply
 	default:
 		return heldDuringChannelOp
@@ -88,15 +115,11 @@ func blockedOn(g, waiter *stacks.Goroutine) deadlockCause {
 }
 
 // inApply reports whether g is in a call that the state machine made back into the Raft.
-func inApply(g *stacks.Goroutine) bool {
-	return slices.ContainsFunc(g.Frames, func(f stacks.Frame) bool {
-		return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply")
-	})
-}
+func inApply(g goruntime.Goroutine) bool { return g.Calls(rafttestPath + ".(*Node).Apply") }
 
-// locations formats the source lines of the wait.
-func (b lockWait) locations() (list []string) {
-	for _, f := range b.lines {
+// locations formats frames, without repetitions.
+func locations(frames []goruntime.Frame) (list []string) {
+	for _, f := range frames {
 		if !slices.Contains(list, f.String()) {
 			list = append(list, f.String())
 		}
@@ -108,13 +131,12 @@ func (b lockWait) locations() (list []string) {
 func CallingLine(stack locks.Stack) string { return userFrame(stackOf(stack)).String() }
 
 // stackOf resolves the program counters of stack.
-func stackOf(stack locks.Stack) *stacks.Goroutine {
-	var g stacks.Goroutine
+func stackOf(stack locks.Stack) (g goruntime.Goroutine) {
 	for frames, more := runtime.CallersFrames(stack[:]), true; more; {
 		var f runtime.Frame
 		if f, more = frames.Next(); f.Function != "" {
-			g.Frames = append(g.Frames, stacks.Frame{Function: f.Function, File: f.File, Line: f.Line})
+			g.Frames = append(g.Frames, goruntime.Frame{Function: f.Function, File: f.File, Line: f.Line})
 		}
 	}
-	return &g
+	return g
 }

@@ -2,25 +2,22 @@ package failure
 
 import (
 	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// allStacks returns the stacks of all goroutines.
-func allStacks() []byte {
-	text := make([]byte, 1<<20)
-	return text[:runtime.Stack(text, true)]
-}
-
-// runInBubbleUntil runs a program in a bubble until done accepts the stacks. The bubble is then abandoned.
-func runInBubbleUntil(t *testing.T, run func(), done func(stacks []byte) bool) {
+// awaitStall runs a program in a bubble until done accepts its state. The bubble is then abandoned.
+func awaitStall(t *testing.T, run func(), done func(goruntime.Stall) bool) goruntime.Stall {
 	t.Helper()
+	goruntime.SkipIfUnknown(t)
 	started := make(chan struct{})
 	go synctest.Test(t, func(*testing.T) {
 		close(started)
@@ -28,31 +25,67 @@ func runInBubbleUntil(t *testing.T, run func(), done func(stacks []byte) bool) {
 		time.Sleep(time.Hour)
 	})
 	<-started
-	for !done(allStacks()) {
+	for {
+		all, err := goruntime.Goroutines()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s := goruntime.Diagnose(all); done(s) {
+			return s
+		}
 		runtime.Gosched()
 	}
 }
 
+// diagnose runs the program of d, and returns the results of Deadlock.
+func (d deadlockCase) diagnose(t *testing.T) (f *trace.Finding, certain bool) {
+	done, never := make(chan bool), make(chan bool)
+	go synctest.Test(t, func(*testing.T) {
+		locks.BeginRun()
+		locks.NewMember(func() {}).Enter()
+		d.run(newRafts())
+		time.Sleep(time.Minute)
+		all, _ := goruntime.Goroutines()
+		f, certain = Deadlock(all, locks.Stuck(time.Second))
+		done <- true
+		<-never
+	})
+	<-done
+	return f, certain
+}
+
 func TestDeadlock(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
 	for _, d := range deadlockCases {
-		t.Run(d.name, func(t *testing.T) {
-			result, never := make(chan *trace.Finding), make(chan bool)
-			go synctest.Test(t, func(*testing.T) {
-				locks.BeginRun()
-				locks.NewMember(func() {}).Enter()
-				d.run(newRafts())
-				time.Sleep(time.Minute)
-				f, _ := Deadlock(allStacks(), locks.Stuck(time.Second))
-				result <- f
-				<-never
+		for _, setting := range []string{"tracebacklabels=0", "tracebacklabels=1"} {
+			t.Run(d.name+"/"+setting, func(t *testing.T) {
+				t.Setenv("GODEBUG", setting)
+				found, _ := d.diagnose(t)
+				t.Logf("%+v", found)
+				if found.Property != "Liveness" || found.Mistake != d.mistake {
+					t.Errorf("got the mistake %q, want %q", found.Mistake, d.mistake)
+				}
+				checkLocations(t, found, d.code)
 			})
-			found := <-result
-			t.Logf("%+v", found)
-			if found.Property != "Liveness" || found.Mistake != d.mistake {
-				t.Errorf("got the mistake %q, want %q", found.Mistake, d.mistake)
+		}
+	}
+}
+
+// Without readable stacks, no mistake is named, and only a cycle of known goroutines is certain.
+func TestUnreadableDumpIsNoEvidence(t *testing.T) {
+	goruntime.SkipIfUnknown(t)
+	defer func() { goruntime.Dump = runtime.Stack }()
+	for _, damaged := range []string{"goroutine ", "["} {
+		goruntime.Dump = func(b []byte, all bool) int {
+			return copy(b, strings.ReplaceAll(string(b[:runtime.Stack(b, all)]), damaged, "?"))
+		}
+		for _, d := range deadlockCases {
+			f, certain := d.diagnose(t)
+			provable := damaged == "[" && slices.Contains([]string{"twice", "order", "upgrade"}, d.name)
+			if certain != provable || f.Mistake != "" || !strings.Contains(f.Summary, "can't read the stack traces") {
+				t.Errorf("%s without %q: got %+v, certain: %t", d.name, damaged, f, certain)
 			}
-			checkLocations(t, found, d.code)
-		})
+		}
 	}
 }
 
@@ -63,21 +96,18 @@ func checkLocations(t *testing.T, f *trace.Finding, parts []string) {
 		t.Fatalf("got the lines %q, want %q", f.Locations, parts)
 	}
 	for i, location := range f.Locations {
-		frame, ok := stacks.ParseFrame("", strings.Fields(location)[0])
-		if text := sourceText(frame); !ok || !strings.Contains(text, parts[i]) {
+		file, number, _ := strings.Cut(strings.Fields(location)[0], ":")
+		line, _ := strconv.Atoi(number)
+		if text := (goruntime.Frame{File: file, Line: line}).Source(); !strings.Contains(text, parts[i]) {
 			t.Errorf("line %d is %s: %q, want %q", i, location, text, parts[i])
 		}
 	}
 }
 
 func TestBusyLoop(t *testing.T) {
-	var found *trace.Finding
 	a, _ := newRafts()
 	defer a.dead.Store(true)
-	runInBubbleUntil(t, func() { go a.busy() }, func(stacks []byte) bool {
-		found = BusyLoop(stacks)
-		return found != nil
-	})
+	found := BusyLoop(awaitStall(t, func() { go a.busy() }, func(s goruntime.Stall) bool { return BusyLoop(s) != nil }))
 	t.Logf("%+v", found)
 	if !strings.Contains(strings.Join(found.Locations, "\n"), "in (*raft).busy") {
 		t.Errorf("the lines %q don't include the loop", found.Locations)

@@ -2,10 +2,12 @@ package failure
 
 import (
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -14,34 +16,35 @@ func TestBlockedOnIO(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var found *trace.Finding
-	runInBubbleUntil(t, func() {
+	s := awaitStall(t, func() {
 		go reader.Read(make([]byte, 1)) //nolint:errcheck // nobody writes before the end
-	}, func(stacks []byte) bool {
-		found = BlockedOnIO(stacks)
-		return found != nil
+	}, func(s goruntime.Stall) bool {
+		return s.Cause == goruntime.Outside && s.Culprits[0].State == goruntime.OnIO
 	})
-	checkLocations(t, found, []string{"go reader.Read("})
+	checkStall(t, s, "go reader.Read(", "waits for a network")
 	if err := writer.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestBlockedOnMutex(t *testing.T) {
-	var found *trace.Finding
 	var mu sync.Mutex
-	runInBubbleUntil(t, func() {
+	s := awaitStall(t, func() {
 		mu.Lock()
 		go func() {
 			mu.Lock() // waits
 		}()
 		time.Sleep(time.Millisecond)
-	}, func(stacks []byte) bool {
-		found = BlockedOnMutex(stacks)
-		return found != nil
-	})
-	checkLocations(t, found, []string{"// waits"})
-	if found.Property != "" {
-		t.Errorf("a stall violates %s", found.Property)
+	}, func(s goruntime.Stall) bool { return s.Cause == goruntime.Mutex })
+	checkStall(t, s, "// waits", "waits for a sync.Mutex")
+}
+
+// checkStall checks that the description of s has the line with the given code, and the reason.
+func checkStall(t *testing.T, s goruntime.Stall, code, reason string) {
+	t.Helper()
+	text := strings.TrimPrefix(FormatStall(s), "Virtual time stalls at ")
+	checkLocations(t, &trace.Finding{Locations: []string{text}}, []string{code})
+	if !strings.Contains(text, reason) {
+		t.Errorf("got %q, want %q", text, reason)
 	}
 }

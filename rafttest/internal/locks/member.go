@@ -11,7 +11,8 @@ import (
 	"runtime/pprof"
 	"sync"
 	"sync/atomic"
-	"unsafe"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // Substituted is set if this program was built with the overlay of Rewrite.
@@ -20,8 +21,7 @@ var Substituted bool
 var (
 	// currentRun numbers the runs of this process.
 	currentRun atomic.Uint64
-	// members maps the address of a goroutine's profiler labels to its *Member. Labels are the only state that a
-	// goroutine inherits from the one that starts it.
+	// members maps the address of a goroutine's profiler labels to its *Member.
 	members sync.Map
 	// waits is the set of each *waiter of the current run.
 	waits sync.Map
@@ -50,17 +50,12 @@ func NewMember(pause func()) *Member {
 // Enter assigns the calling goroutine, and all that it starts, to m.
 func (m *Member) Enter() {
 	pprof.SetGoroutineLabels(m.labels)
-	members.LoadOrStore(profilerLabels(), m)
+	members.LoadOrStore(goruntime.Labels(), m)
 }
 
 // currentMember returns the member of the calling goroutine, or nil.
 func currentMember() *Member {
-	found, _ := members.Load(profilerLabels())
+	found, _ := members.Load(goruntime.Labels())
 	m, _ := found.(*Member)
 	return m
 }
-
-// The runtime guarantees to keep this function: see go.dev/issue/67401.
-//
-//go:linkname profilerLabels runtime/pprof.runtime_getProfLabel
-func profilerLabels() unsafe.Pointer

@@ -1,12 +1,12 @@
 package locks
 
 import (
-	"bytes"
 	"runtime"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // Mutex replaces sync.Mutex.
@@ -164,7 +164,7 @@ func (m *RWMutex) setHolder(c *Call) { m.holder = c }
 // Call is a call of Lock or RLock.
 type Call struct {
 	Member    *Member
-	Goroutine int
+	Goroutine int // 0 if it is unknown
 	Stack     Stack
 }
 
@@ -178,12 +178,7 @@ func Callers() (s Stack) {
 }
 
 // newCall describes the calling goroutine, which belongs to member.
-func newCall(member *Member) *Call {
-	header := make([]byte, 32) // "goroutine 7 [running]:"
-	runtime.Stack(header, false)
-	id, _ := strconv.Atoi(string(bytes.Fields(header)[1]))
-	return &Call{member, id, Callers()}
-}
+func newCall(member *Member) *Call { return &Call{member, goruntime.CurrentID(), Callers()} }
 
 // waiter is a goroutine in the queue of a lock.
 type waiter struct {

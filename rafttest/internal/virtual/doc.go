@@ -6,6 +6,5 @@
 //   - It leaks goroutines, for which synctest.Test would wait forever. [RunTests] therefore abandons each bubble when
 //     its test returns: the bubble's main goroutine blocks on a channel from outside, which freezes its clock.
 //   - Waiting for a sync.Mutex is not durable. For example, if one goroutine sleeps while holding a lock that another
-//     one wants, the sleep never ends. [Watchdog] notices from outside the bubble that nothing progresses, and has
-//     package failure explain the goroutines' stacks. Package locks avoids this, where it can be used.
+//     one wants, the sleep never ends. [RunTests] notices that from outside the bubble, and fails the test.
 package virtual

@@ -1,33 +1,30 @@
 package virtual
 
 import (
-	"context"
 	"fmt"
 	"os"
-	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
-	"unsafe"
 
-	"github.com/castaway-kv/castaway/internal/stacks"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 )
 
 // RunTests runs each test of m in its own synctest bubble. It implements rafttest.VirtualTime.
 func RunTests(m *testing.M) {
-	tests := testingField[[]testing.InternalTest](m, "tests")
-	if tests == nil {
+	tests, ok := goruntime.Tests(m)
+	if !ok {
 		fmt.Fprintf(os.Stderr,
-			"rafttest.VirtualTime does not work with %s yet. Remove it from TestMain to test in real time.\n",
+			"warning: rafttest.VirtualTime does not work with %s yet, so the tests run in real time.\n",
 			runtime.Version())
-		os.Exit(2)
 	}
-	for i, test := range *tests {
-		(*tests)[i].F = func(t *testing.T) { runInBubble(t, test.F) }
+	for i, test := range tests {
+		tests[i].F = func(t *testing.T) { runInBubble(t, test.F) }
 	}
 	m.Run()
 }
@@ -75,47 +72,35 @@ func startBubble(t *testing.T, test func(*testing.T)) (took chan time.Duration) 
 	return took
 }
 
-// checkProgress fails t if a mutex stalls virtual time. If they wait for I/O instead, it prints a warning once
+// checkProgress fails t if a mutex stalls virtual time. If I/O does instead, it prints a warning once
 // interval, the real time since the last check, exceeds two seconds.
 func checkProgress(t *testing.T, interval time.Duration) {
-	text := stacks.All()
-	if f := failure.BlockedOnMutex(text); f != nil {
-		_, _ = fmt.Fprintln(t.Output(), formatStall(f))
+	all, err := goruntime.Goroutines()
+	stall := goruntime.Diagnose(all)
+	if stall.Cause == goruntime.Mutex {
+		_, _ = fmt.Fprintln(t.Output(), failure.FormatStall(stall))
 		t.FailNow()
 	}
-	if f := failure.BlockedOnIO(text); f != nil && interval > 2*time.Second {
-		fmt.Fprintln(os.Stderr, t.Name()+":", formatStall(f))
+
+	// Waits for channels from outside are normal here: t.Parallel does that, and so does an abandoned bubble.
+	isNoIO := func(g goruntime.Goroutine) bool { return g.State != goruntime.OnIO }
+	stall.Culprits = slices.DeleteFunc(stall.Culprits, isNoIO)
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: warning: a stall of virtual time would go unnoticed: %v\n", t.Name(), err)
+	} else if len(stall.Culprits) > 0 && interval > 2*time.Second {
+		fmt.Fprintln(os.Stderr, t.Name()+":", failure.FormatStall(stall))
 	}
 }
 
 // runCleanups cancels the test's context and runs its cleanup functions. That must happen inside the bubble, because
 // they close channels that were created there.
 func runCleanups(t *testing.T) {
-	if cancel := testingField[context.CancelFunc](t, "cancelCtx"); cancel != nil {
-		(*cancel)()
-	}
-	functions := testingField[[]func()](t, "cleanups")
-	for functions != nil && len(*functions) > 0 {
-		last := len(*functions) - 1
-		f := (*functions)[last]
-		*functions = (*functions)[:last]
-		f()
-	}
-	if parallel := testingField[[]*testing.T](t, "sub"); parallel != nil && len(*parallel) > 0 {
+	goruntime.RunCleanups(t)
+	if goruntime.HasParallelSubtests(t) {
 		fmt.Fprintf(os.Stderr,
 			"rafttest.VirtualTime can't run the subtests of %s in parallel. Remove t.Parallel from them.\n", t.Name())
 		os.Exit(2)
 	}
-}
-
-// testingField returns a pointer to an unexported field of a struct of package testing, or nil if this version of Go
-// has no such field.
-func testingField[T any](pointer any, name string) *T {
-	f := reflect.ValueOf(pointer).Elem().FieldByName(name)
-	if !f.IsValid() || f.Type() != reflect.TypeFor[T]() {
-		return nil
-	}
-	return (*T)(unsafe.Pointer(f.UnsafeAddr()))
 }
 
 // bubbleExit lets a test inside a synctest bubble run functions outside it. The test sends a function on functions,

@@ -1,13 +1,31 @@
-package stacks
+package goruntime
 
 import (
 	"fmt"
+	"os"
 	"path"
 	"reflect"
 	"regexp"
 	"runtime"
 	"strings"
 )
+
+// Frame is a call on the stack of a goroutine.
+type Frame struct {
+	// Function is the fully qualified name: "example.com/raft.(*Raft).ticker.func1".
+	Function string
+	File     string
+	Line     int
+}
+
+// Source returns the code in the frame's line, or "" if its file can't be read.
+func (f Frame) Source() string {
+	text, _ := os.ReadFile(f.File)
+	if lines := strings.Split(string(text), "\n"); f.Line >= 1 && f.Line <= len(lines) {
+		return strings.TrimSpace(lines[f.Line-1])
+	}
+	return ""
+}
 
 // stdlibDir is the directory of the standard library as it appears in stack traces.
 var stdlibDir = func() string {

@@ -1,0 +1,69 @@
+package goruntime
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Panic is a panic, or a fatal error of the runtime.
+type Panic struct {
+	Message string
+	// Goroutine has no frames if its stack trace can't be read.
+	Goroutine Goroutine
+}
+
+// CrossesBubble reports whether the cause is something shared across the border of a synctest bubble, such as a
+// channel. The program may be correct in real time.
+func (p Panic) CrossesBubble() bool { return strings.Contains(p.Message, "synctest") }
+
+// panicLine matches the start of the runtime's message for a panic or fatal error.
+var panicLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): `)
+
+// BeforePanic returns the output of a process up to its first panic, or all of it if there is none.
+func BeforePanic(output string) string { return panicLine.Split(output, 2)[0] }
+
+// LastPanic returns the last panic in the output of a process, and whether there is one.
+func LastPanic(output string) (Panic, bool) {
+	for _, place := range slices.Backward(panicLine.FindAllStringIndex(output, -1)) {
+		message, dump, hasDump := strings.Cut(output[place[1]:], "\ngoroutine ")
+		message, _, _ = strings.Cut(message, "\n")
+		message, _, _ = strings.Cut(message, " [recovered")
+		first, _, _ := strings.Cut(dump, "\n\n")
+		p := Panic{strings.TrimPrefix(message, "runtime error: "), parseGoroutine("goroutine " + first)}
+
+		// Without a dump, the program may have printed the line itself. But a verdict depends on CrossesBubble, so that
+		// must not need a readable dump.
+		if hasDump || p.CrossesBubble() {
+			return p, true
+		}
+	}
+	return Panic{}, false
+}
+
+const raceWarning = "WARNING: DATA RACE\n"
+
+// HasRace reports whether the output of a process has a report of the race detector.
+func HasRace(output string) bool { return strings.Contains(output, raceWarning) }
+
+// Access is one side of a data race.
+type Access struct {
+	// Kind is "read" or "write".
+	Kind   string
+	Frames []Frame
+}
+
+// accessLine matches the first line of each of the two accesses in a race report.
+var accessLine = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write) at 0x`)
+
+// FirstRace returns the accesses in the first report of the race detector, as far as they can be read.
+func FirstRace(output string) (accesses []Access) {
+	_, report, _ := strings.Cut(output, raceWarning)
+	report, _, _ = strings.Cut(report, "\n==================")
+	for paragraph := range strings.SplitSeq(report, "\n\n") {
+		if match := accessLine.FindStringSubmatch(paragraph); match != nil {
+			accesses = append(accesses, Access{strings.ToLower(match[1]), parseFrames(paragraph)})
+		}
+	}
+	return accesses
+}

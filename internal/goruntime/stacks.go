@@ -1,0 +1,153 @@
+package goruntime
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Goroutine is one goroutine in a stack dump.
+type Goroutine struct {
+	ID    int
+	State State
+	// Frames is the goroutine's call stack, innermost call first.
+	Frames []Frame
+	// Creator is the location of the go statement that started the goroutine.
+	Creator Frame
+
+	// bubble is the ID of the goroutine's testing/synctest bubble, or 0 if it is in none.
+	bubble int
+	// durable is set if the goroutine is blocked in a way that lets virtual time pass.
+	durable bool
+}
+
+// State is what a goroutine is doing.
+type State int
+
+// A goroutine is running, which includes waiting for a CPU, or it is blocked on something.
+const (
+	OnOther State = iota
+	Running
+	OnMutex
+	OnIO
+	OnSleep
+	OnWaitGroup
+	OnSend
+)
+
+// states maps the beginning of the runtime's name for a state to its meaning.
+var states = map[string]State{
+	"running": Running, "runnable": Running, "preempted": Running, "copystack": Running, "GC ": Running,
+	"sync.Mutex.": OnMutex, "sync.RWMutex.": OnMutex, "IO wait": OnIO, "syscall": OnIO,
+	"sleep": OnSleep, "sync.WaitGroup.": OnWaitGroup, "chan send": OnSend,
+}
+
+// Calls reports whether g is in a function whose qualified name has the given prefix.
+func (g Goroutine) Calls(prefix string) bool {
+	return slices.ContainsFunc(g.Frames, func(f Frame) bool { return strings.HasPrefix(f.Function, prefix) })
+}
+
+// IsTest reports whether package testing has started g to run a test.
+func (g Goroutine) IsTest() bool { return g.Calls("testing.tRunner") }
+
+// ErrUnreadable means that a stack dump has an unknown format.
+var ErrUnreadable = errors.New("this version of Castaway can't read the stack traces of " + runtime.Version())
+
+// Dump is runtime.Stack. Tests replace it to imitate another version of Go.
+var Dump = runtime.Stack
+
+// Goroutines returns all goroutines of this process, or none and [ErrUnreadable].
+func Goroutines() ([]Goroutine, error) {
+	var dump string
+	for size := 1 << 20; dump == ""; size *= 2 {
+		buffer := make([]byte, size)
+		if n := Dump(buffer, true); n < size {
+			dump = string(buffer[:n])
+		}
+	}
+
+	all := Parse(dump)
+	if len(all) < 2 || len(all) != strings.Count(dump, "\n\n")+1 { // a test has at least two goroutines
+		return nil, ErrUnreadable
+	}
+	// The first goroutine is this one, so we know what the dump must say about it.
+	own := all[0]
+	if own.ID != CurrentID() || own.State != Running || len(own.Frames) == 0 {
+		return nil, ErrUnreadable
+	}
+	return all, nil
+}
+
+// CurrentID returns the ID of the calling goroutine, or 0 if it can't be read.
+func CurrentID() int {
+	header := make([]byte, 32) // "goroutine 7 [running]:"
+	Dump(header, false)
+	number, _, _ := bytes.Cut(bytes.TrimPrefix(header, []byte("goroutine ")), []byte(" "))
+	id, _ := strconv.Atoi(string(number))
+	return id
+}
+
+// Parse returns the goroutines in the output of a process. It skips what it can't read, so a goroutine's absence from
+// the result proves nothing.
+func Parse(output string) (all []Goroutine) {
+	for paragraph := range strings.SplitSeq(output, "\n\n") {
+		if g := parseGoroutine(paragraph); g.ID != 0 {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// goroutineHeader captures the ID and the state in a line such as "goroutine 7 [sleep (durable), synctest bubble 1]:".
+// Profiler labels may follow the state: inside the brackets in Go 1.26, and after them since Go 1.27.
+var goroutineHeader = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[(.+?)(?:\]| labels:)`)
+
+// parseGoroutine reads one goroutine's stack trace. It returns the zero value if text is something else.
+func parseGoroutine(text string) (g Goroutine) {
+	header, body, _ := strings.Cut(text, "\n")
+	match := goroutineHeader.FindStringSubmatch(header)
+	if match == nil {
+		return g
+	}
+
+	g.ID, _ = strconv.Atoi(match[1])
+	status, bubble, _ := strings.Cut(match[2], ", synctest bubble ")
+	g.bubble, _ = strconv.Atoi(bubble)
+	g.durable = strings.Contains(status, "(durable)")
+	for prefix, state := range states {
+		if strings.HasPrefix(status, prefix) {
+			g.State = state
+		}
+	}
+
+	calls, creation, _ := strings.Cut(body, "\ncreated by ")
+	g.Frames = parseFrames(calls)
+	if creators := parseFrames(creation); len(creators) > 0 {
+		g.Creator = creators[0]
+	}
+	return g
+}
+
+// parseFrames reads pairs of lines such as "raft.(*Raft).send(0xc000012008, 0x3)" and "/home/me/raft.go:7 +0x91".
+func parseFrames(text string) (frames []Frame) {
+	lines := strings.Split(text, "\n")
+	for i := 1; i < len(lines); i++ {
+		location, _, _ := strings.Cut(strings.TrimSpace(lines[i]), " +0x")
+		colon := strings.LastIndexByte(location, ':')
+		line, err := strconv.Atoi(location[colon+1:])
+		if colon < 0 || err != nil {
+			continue
+		}
+
+		function, _, _ := strings.Cut(strings.TrimSpace(lines[i-1]), " in goroutine ")
+		if arguments := strings.LastIndexByte(function, '('); arguments >= 0 && strings.HasSuffix(function, ")") {
+			function = function[:arguments]
+		}
+		frames = append(frames, Frame{function, location[:colon], line})
+	}
+	return frames
+}

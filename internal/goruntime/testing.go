@@ -1,0 +1,51 @@
+package goruntime
+
+import (
+	"context"
+	"reflect"
+	"testing"
+)
+
+// Tests returns the tests that m will run, which the caller may modify. ok is false if package testing lacks one of the
+// private fields that this file uses. RunCleanups and HasParallelSubtests must then not be called.
+func Tests(m *testing.M) (tests []testing.InternalTest, ok bool) {
+	list := privateField[[]testing.InternalTest](m, "tests")
+	cancel, cleanups, subtests := fieldsOf(new(testing.T))
+	if list == nil || cancel == nil || cleanups == nil || subtests == nil {
+		return nil, false
+	}
+	return *list, true
+}
+
+// RunCleanups cancels the context of t and runs its cleanup functions, as package testing would do later.
+func RunCleanups(t *testing.T) {
+	cancel, cleanups, _ := fieldsOf(t)
+	(*cancel)()
+	for len(*cleanups) > 0 { // a cleanup may add another one
+		last := len(*cleanups) - 1
+		cleanup := (*cleanups)[last]
+		*cleanups = (*cleanups)[:last]
+		cleanup()
+	}
+}
+
+// HasParallelSubtests reports whether subtests wait for the function of t to return.
+func HasParallelSubtests(t *testing.T) bool {
+	_, _, subtests := fieldsOf(t)
+	return len(*subtests) > 0
+}
+
+func fieldsOf(t *testing.T) (cancel *context.CancelFunc, cleanups *[]func(), subtests *[]*testing.T) {
+	return privateField[context.CancelFunc](t, "cancelCtx"),
+		privateField[[]func()](t, "cleanups"),
+		privateField[[]*testing.T](t, "sub")
+}
+
+// privateField returns a pointer to an unexported field of a struct, or nil if it has no such field.
+func privateField[T any](pointer any, name string) *T {
+	f := reflect.ValueOf(pointer).Elem().FieldByName(name)
+	if !f.IsValid() || f.Type() != reflect.TypeFor[T]() {
+		return nil
+	}
+	return (*T)(f.Addr().UnsafePointer())
+}

@@ -1,0 +1,28 @@
+package goruntime
+
+import (
+	_ "embed" // for versions.txt
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// knownVersions has one toolchain of each supported release. Scripts read the file too.
+//
+//go:embed versions.txt
+var knownVersions string
+
+// Release is the release of Go that has built this program: "go1.26".
+var Release = regexp.MustCompile(`go\d+\.\d+`).FindString(runtime.Version())
+
+// IsKnown reports whether Castaway is tested with this release of Go.
+func IsKnown() bool { return strings.Contains("\n"+knownVersions, "\n"+Release+".") }
+
+// SkipIfUnknown skips a test that depends on Go's internals, unless they are known for this release.
+func SkipIfUnknown(t testing.TB) {
+	t.Helper()
+	if !IsKnown() {
+		t.Skipf("it depends on internals of Go, and %s is not in internal/goruntime/versions.txt", Release)
+	}
+}
