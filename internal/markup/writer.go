@@ -14,11 +14,13 @@ type Writer struct {
 	text strings.Builder
 }
 
-// Printf appends formatted HTML. format must be a trusted constant; args are HTML-escaped.
+// Printf appends formatted HTML. format must be a trusted constant; args are HTML-escaped, except for writers.
 func (w *Writer) Printf(format string, args ...any) {
 	for i, a := range args {
 		switch a := a.(type) {
 		case int, int64, uint64:
+		case *Writer:
+			args[i] = a.String()
 		case string:
 			args[i] = Escape(a)
 		default:

@@ -54,38 +54,37 @@ func groupByMistake(rows []row) []mistakeGroup {
 // writeIndex writes the HTML overview of all results to the named file.
 func writeIndex(name string, rows []row) error {
 	rows = slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Compare(a.ID, b.ID) })
-	w := markup.NewPage("Results", "table { width: 100%; } th, td { border-bottom: 1px solid var(--line); }")
+	w := markup.NewPage("Results", "")
 	w.Printf("<h1>%d submissions</h1>\n<p>%s</p>\n", len(rows), formatResultCounts(rows))
-	if list := groupByMistake(rows); len(list) > 0 {
-		w.Printf("<h2>What to explain again</h2>\n<table><tr><th>Students<th>Mistake<th>Who\n")
-		for _, t := range list {
-			w.Printf("<tr><td>%d<td>%s<td>", len(t.Rows), t.Name)
-			for i, r := range t.Rows {
-				if i > 0 {
-					w.Printf(", ")
-				}
-				writeLink(w, r)
+
+	if groups := groupByMistake(rows); len(groups) > 0 {
+		w.Printf("<h2>What to explain again</h2>\n")
+		w.Table("runs", "Students", "Mistake", "Who")
+		for _, group := range groups {
+			who := link(group.Rows[0])
+			for _, r := range group.Rows[1:] {
+				who.Printf(", %s", link(r))
 			}
+			w.Row("", len(group.Rows), group.Name, who)
 		}
-		w.Printf("</table>\n")
+		w.EndTable()
 	}
-	w.Printf("<h2>All submissions</h2>\n<table><tr><th>Submission<th>Result<th>Likely mistake<th>What happened\n")
+
+	w.Printf("<h2>All submissions</h2>\n")
+	w.Table("runs", "Submission", "Result", "Likely mistake", "What happened")
 	for _, r := range rows {
-		w.Printf("<tr><td>")
-		writeLink(w, r)
-		w.Printf("<td>%s<td>%s<td>%s\n", r.Result, r.Mistake, cmp.Or(r.Sentence, r.Remark))
+		w.Row("", link(r), r.Result, r.Mistake, cmp.Or(r.Sentence, r.Remark))
 	}
-	w.Printf("</table>\n")
+	w.EndTable()
 	return os.WriteFile(name, []byte(w.String()), 0o644)
 }
 
-// writeLink writes the ID of a submission, linked to its report if it has one.
-func writeLink(w *markup.Writer, r row) {
+// link returns the ID of a submission, linked to its report if it has one.
+func link(r row) *markup.Writer {
 	if r.Page == "" {
-		w.Printf("%s", r.ID)
-		return
+		return markup.Sprintf("%s", r.ID)
 	}
-	w.Printf(`<a href="%s">%s</a>`, &url.URL{Path: r.Page}, r.ID)
+	return markup.Sprintf(`<a href="%s">%s</a>`, &url.URL{Path: r.Page}, r.ID)
 }
 
 // maxOutputBytes limits the program output that a report shows.

@@ -55,6 +55,7 @@ func readFindings(dir, report string) (list []listedFinding, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	files, err := os.ReadDir(found)
 	for _, file := range files {
 		name, ok := strings.CutSuffix(file.Name(), ".scenario")
@@ -62,6 +63,7 @@ func readFindings(dir, report string) (list []listedFinding, err error) {
 		if !ok || digest < 0 {
 			continue
 		}
+
 		label, whole := strings.CutSuffix(name[:digest], wholeSuffix)
 		f := listedFinding{label: label, scenarioFile: filepath.Join(relative, file.Name())}
 		if !whole && label != undecidedLabel {
@@ -109,6 +111,7 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 	for _, n := range t.Violations {
 		failed += n
 	}
+
 	settings := map[string]bool{}
 	for _, s := range t.Shards {
 		text := fmt.Sprintf("profile %s, seed %d", s.Profile, s.Seed)
@@ -118,6 +121,7 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 		settings[text] = true
 	}
 	detail := strings.Join(slices.Sorted(maps.Keys(settings)), "; ") + " · castaway " + cli.Version()
+
 	switch {
 	case failed > 0 || slices.ContainsFunc(r.findings, func(f listedFinding) bool { return f.label != undecidedLabel }):
 		w.Verdict("violation", "violations found", detail)
@@ -128,6 +132,7 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 	default:
 		w.Verdict("linearizable", "no violation", detail)
 	}
+
 	w.Printf(`<dl class="totals">`)
 	for _, x := range [][2]string{
 		{"runs", formatNumber(t.Runs)},
@@ -151,6 +156,7 @@ func (r *campaignReport) writeFindings(w *markup.Writer) {
 	for _, f := range r.findings {
 		byLabel[f.label] = append(byLabel[f.label], f)
 	}
+
 	if len(byLabel) > 0 {
 		w.Printf("<h2>Findings</h2>\n")
 	}
@@ -179,30 +185,31 @@ func writeRuns(w *markup.Writer, list []listedFinding) {
 		}
 		w.Printf("<pre>%s</pre>\n", strings.TrimSpace(f.shrunk))
 		if f.scenarioFile != "" {
-			w.Printf("<p>")
-			f.writeLinks(w)
-			w.Printf("</p>\n")
+			w.Printf("<p>%s</p>\n", f.links())
 		}
 	}
 	if len(whole) == 0 {
 		return
 	}
+
 	w.Printf("<details><summary>Runs as they were generated (%d)</summary><ul>\n", len(whole))
 	for _, f := range whole {
-		w.Printf("<li>")
-		f.writeLinks(w)
-		w.Printf("</li>\n")
+		w.Printf("<li>%s</li>\n", f.links())
 	}
 	w.Printf("</ul></details>\n")
 }
 
-// writeLinks writes links to the files of f.
-func (f *listedFinding) writeLinks(w *markup.Writer) {
-	link := func(path string) string { return (&url.URL{Path: filepath.ToSlash(path)}).String() }
-	if f.reportFile != "" {
-		w.Printf(`<a href="%s">Report with diagrams</a> · `, link(f.reportFile))
+// links returns links to the files of f.
+func (f *listedFinding) links() *markup.Writer {
+	link := func(path, text string) *markup.Writer {
+		return markup.Sprintf(`<a href="%s">%s</a>`, &url.URL{Path: filepath.ToSlash(path)}, text)
 	}
-	w.Printf(`<a href="%s">%s</a>`, link(f.scenarioFile), filepath.Base(f.scenarioFile))
+
+	scenario := link(f.scenarioFile, filepath.Base(f.scenarioFile))
+	if f.reportFile == "" {
+		return scenario
+	}
+	return markup.Sprintf("%s · %s", link(f.reportFile, "Report with diagrams"), scenario)
 }
 
 // maxCurves is the number of shards whose coverage is plotted.
@@ -229,6 +236,7 @@ func (r *campaignReport) writeCoverage(w *markup.Writer) {
 	}
 	w.Printf(`</p><figure class="plot"><svg role="img" aria-label="Coverage grows to %d features in %d runs">`+"\n",
 		r.total.Features, r.total.Runs)
+
 	for n := 0; n <= top; n += step {
 		w.Printf(`<line x2="100%%" y1="%[1]s%%" y2="%[1]s%%"/>`+
 			`<text x="-8" y="%[1]s%%" dy="4" text-anchor="end">%s</text>`+"\n", y(n), formatNumber(n))
@@ -238,9 +246,11 @@ func (r *campaignReport) writeCoverage(w *markup.Writer) {
 		w.Printf(`<line x1="%[1]s%%" x2="%[1]s%%" y2="100%%"/>`+
 			`<text x="%[1]s%%" y="100%%" dy="20" text-anchor="middle">%s</text>`+"\n", x(n), formatShort(int64(n)))
 	}
+
 	w.Printf(`<line class="union" x2="100%%" y1="%[1]s%%" y2="%[1]s%%"/>`+
 		`<text class="union" x="6" y="%[1]s%%" dy="-6">%s in total</text>`+"\n",
 		y(r.total.Features), formatNumber(r.total.Features))
+
 	w.Printf(`<svg viewBox="0 0 100 100" preserveAspectRatio="none">`)
 	for _, s := range shards {
 		w.Printf(`<polyline points="`)
@@ -302,16 +312,19 @@ func (r *campaignReport) writeCounts(w *markup.Writer) {
 		if len(rows) == 0 {
 			continue
 		}
-		w.Printf(`<section><h3>%s</h3><table><tr><td><td><th>runs<th>times`+"\n", t.heading)
+
+		w.Printf("<section><h3>%s</h3>", t.heading)
+		w.Table("", "", "", "runs", "times")
 		for _, row := range rows {
 			share, class := float64(row.Runs)/float64(max(row.Runs, r.total.Runs)), ""
 			if share < 0.01 {
 				class = "rare"
 			}
-			w.Printf(`<tr class="%s"><td>%s<td><div class="bar" style="width:%s%%"></div><td>%s<td>%s`+"\n",
-				class, row.Label, formatPercent(share), formatNumber(row.Runs), formatShort(row.Times))
+			bar := markup.Sprintf(`<div class="bar" style="width:%s%%"></div>`, formatPercent(share))
+			w.Row(class, row.Label, bar, formatNumber(row.Runs), formatShort(row.Times))
 		}
-		w.Printf("</table></section>\n")
+		w.EndTable()
+		w.Printf("</section>\n")
 	}
 	w.Printf("</div>\n")
 }
