@@ -17,9 +17,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -52,38 +54,49 @@ var ownTask = func() (t *task) {
 	return t
 }()
 
-// outcome is how a seed has ended.
-type outcome string
+// ending is how a seed has ended.
+type ending string
 
 const (
 	// unreached means that the child has ended before the call of Run.
-	unreached outcome = ""
+	unreached ending = ""
 	// crashed is a seed that has begun and not ended. The child's output says why.
-	crashed outcome = "crashed"
-	passed  outcome = "passed"
-	// unstarted is a seed for which there is no process.
-	unstarted outcome = "unstarted"
-	// untested is a seed that was skipped, or in which no client has sent a request.
-	untested outcome = "untested"
+	crashed ending = "crashed"
+	// completed is a seed whose test has returned without a failure.
+	completed ending = "completed"
 	// stalled is a seed that needs real time, or more of it.
-	stalled     outcome = "stalled"
-	failed      outcome = "failed"
-	castawayBug outcome = "bug"
+	stalled     ending = "stalled"
+	failed      ending = "failed"
+	castawayBug ending = "bug"
 	// hung is a seed that takes too much time, and stuck one with a busy loop or a deadlock.
-	hung  outcome = "hung"
-	stuck outcome = "stuck"
+	hung  ending = "hung"
+	stuck ending = "stuck"
 )
+
+// verdict returns the least verdict of a seed that has ended in this way.
+func (e ending) verdict() seedtest.Verdict {
+	switch e {
+	case unreached:
+		return seedtest.NotRun
+	case completed:
+		return seedtest.Passed
+	case stalled:
+		return seedtest.Undecided
+	case castawayBug:
+		return seedtest.Bug
+	default:
+		return seedtest.Failed
+	}
+}
 
 // record is a line of recordsFile. The child writes it at once, because it may crash at any time. Each field that is
 // set replaces its earlier value, except that faults add up.
 type record struct {
-	Outcome   outcome            `json:",omitempty"`
-	Text      string             `json:",omitempty"`
-	Fault     *faults.Fault      `json:",omitempty"`
-	Narrative string             `json:",omitempty"`
-	Summary   *simserver.Summary `json:",omitempty"`
-	// Had comes with Summary.
-	Had seedFaults `json:",omitzero"`
+	Ending    ending          `json:",omitempty"`
+	Text      string          `json:",omitempty"`
+	Fault     *seedtest.Fault `json:",omitempty"`
+	Narrative string          `json:",omitempty"`
+	Result    *inject.Result  `json:",omitempty"`
 }
 
 // The child prints these lines before and after the seed, and soon after the test has failed. They let the parent find
@@ -104,7 +117,7 @@ type child struct {
 	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
 	markFailed func()
-	// ended is set once the outcome is recorded, and returned once Run returns.
+	// ended is set once the ending is recorded, and returned once Run returns.
 	ended, returned atomic.Bool
 }
 
@@ -114,13 +127,16 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	c := &child{task: ownTask, records: records, markFailed: sync.OnceFunc(func() { fmt.Print(failedMarker) })}
-	s.seed, s.timeout = c.Seed, cmp.Or(s.timeout, c.Timeout)
+	s.seed = c.Seed
+	s.timeout = cmp.Or(s.timeout, c.Timeout)
 	c.faultsEnd.Store(new(time.Now()))
 	seedRandomSources(t, c.Seed)
-	c.write(record{Outcome: crashed})
+
+	c.write(record{Ending: crashed}) // until a later record says otherwise
 	fmt.Print(beginMarker)
-	t.Run(subtestName(c.Seed), func(t *testing.T) {
+	t.Run(gotest.SubtestName(c.Seed), func(t *testing.T) {
 		if c.RealTime > 0 {
 			defer time.AfterFunc(c.RealTime, c.onRealTimeOver).Stop()
 			go func() { c.abort(stuck, "the test does not end: "+stall.AwaitDeadlock()) }()
@@ -137,12 +153,12 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 // onRealTimeOver aborts a seed in real time.
 func (c *child) onRealTimeOver() {
 	limit := fmt.Sprintf("%v of real time (-castaway.realtime)", c.RealTime.Round(time.Second))
-	c.abort(unfinishedOutcome(time.Since(*c.faultsEnd.Load())), describeHang(limit))
+	c.abort(unfinishedEnding(time.Since(*c.faultsEnd.Load())), describeHang(limit))
 }
 
-// unfinishedOutcome returns the outcome of a seed whose real time is over, given how long it has had no fault. Within
+// unfinishedEnding returns the ending of a seed whose real time is over, given how long it has had no fault. Within
 // a minute, the program may still be working or recovering.
-func unfinishedOutcome(withoutFaults time.Duration) outcome {
+func unfinishedEnding(withoutFaults time.Duration) ending {
 	if withoutFaults < time.Minute {
 		return stalled
 	}
@@ -173,28 +189,31 @@ func runInBubble(t *testing.T, test func(*testing.T)) {
 // run runs test with a new cluster. It leaves the cluster running, because many libraries panic or spin if their client
 // is closed under them.
 func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
-	cluster := startCluster(t, s, func(e *trace.Event) {
-		if c.virtualTime.Swap(int64(e.Time)) != int64(e.Time) && t.Failed() {
+	onEvent := func(e *trace.Event) {
+		isNewInstant := c.virtualTime.Swap(int64(e.Time)) != int64(e.Time)
+		if isNewInstant && t.Failed() {
 			c.markFailed()
 		}
 		if e.Kind == trace.PropertyViolated { // in case the program crashes because of it
-			c.write(record{Outcome: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
+			c.write(record{Ending: castawayBug, Text: fmt.Sprintf("%v: %v", simserver.ErrBug, e.Err)})
 		}
-	})
+	}
+	onFault := func(f seedtest.Fault, length time.Duration) {
+		c.faultsEnd.Store(new(time.Now().Add(length)))
+		c.write(record{Fault: &f})
+	}
+	cluster := startCluster(t, s, inject.Config{OnEvent: onEvent, OnFault: onFault})
 	c.cluster.Store(cluster)
 	cluster.sim.WatchNarrative(cluster.hasFailed, func(text string) { c.write(record{Narrative: text}) })
+
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
 		cancel()
-		c.finish(cluster.outcome(t.Skipped()))
+		c.finish(completed, "")
 	})
 	if c.RealTime == 0 {
 		go awaitHang(ctx, cluster, s.timeout, func(text string) { c.abort(hung, text) })
 	}
-	cluster.startInjecting(s, func(f faults.Fault) {
-		c.faultsEnd.Store(new(time.Now().Add(f.Length)))
-		c.write(record{Fault: &f})
-	})
 	callTest(t, test, cluster)
 }
 
@@ -203,34 +222,36 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 //go:noinline
 func callTest(t *testing.T, test func(*testing.T, *Cluster), cluster *Cluster) { test(t, cluster) }
 
-// outcome checks the run so far. The text is "" if the test's own output explains the outcome.
-func (c *Cluster) outcome(skipped bool) (o outcome, text string) {
-	switch err := c.check(); {
-	case errors.Is(err, simserver.ErrBug), errors.Is(err, simserver.ErrUndecided):
-		return castawayBug, err.Error()
-	case c.t.Failed():
-		return failed, ""
-	case errors.Is(err, simserver.ErrNoRequests), err == nil && skipped:
-		return untested, ""
-	case err != nil:
-		return failed, err.Error()
+// result checks the run so far. A failure has no reason if the test's own output explains it.
+func (c *Cluster) result() inject.Result {
+	r := c.sim.Result()
+	if c.t.Skipped() {
+		r.Raise(seedtest.Untested, "the test was skipped")
 	}
-	return passed, ""
+	if c.t.Failed() {
+		r.Raise(seedtest.Failed, "")
+	}
+	if violation := c.lockViolation.Load(); violation != nil {
+		r.Raise(seedtest.Failed, (*violation).Error())
+	}
+	return r
 }
 
-// finish records the outcome, unless there already is one. It must not block on anything in the bubble.
-func (c *child) finish(o outcome, text string) {
+// finish records how the seed has ended, unless that is already known. An earlier failure takes precedence over e. It
+// must not block on anything in the bubble.
+func (c *child) finish(e ending, text string) {
 	if c.ended.Swap(true) {
 		return
 	}
-	if o == failed {
-		c.markFailed()
-	}
-	r := record{Outcome: o, Text: text}
-	if cluster := c.cluster.Load(); cluster != nil && o != stalled {
-		r.Narrative, r.Summary = cluster.sim.Narrative(), new(cluster.sim.Summary())
-		r.Had = cluster.seedFaults()
-		if o != passed && o != untested || c.Save {
+
+	r := record{Ending: e, Text: text}
+	if cluster := c.cluster.Load(); cluster != nil {
+		r.Result = new(cluster.result())
+		if r.Result.Verdict.IsFailure() {
+			r.Ending, r.Text = failed, r.Result.Reason
+			c.markFailed()
+		}
+		if c.Save || r.Ending.verdict().IsFailure() {
 			c.save(cluster)
 		}
 	}
@@ -245,18 +266,13 @@ func (c *child) save(cluster *Cluster) {
 	}
 }
 
-// abort ends the process because the test will never return. An earlier failure takes precedence over o. If the test
-// has returned after all, only goroutines that it has leaked are stuck, and its outcome stands.
-func (c *child) abort(o outcome, text string) {
+// abort ends the process because the test will never return. If the test has returned after all, only goroutines that
+// it has leaked are stuck, and its ending stands.
+func (c *child) abort(e ending, text string) {
 	if c.returned.Load() {
 		return
 	}
-	if cluster := c.cluster.Load(); cluster != nil && !c.ended.Load() {
-		if earlier, why := cluster.outcome(false); earlier == failed || earlier == castawayBug {
-			o, text = earlier, why
-		}
-	}
-	c.finish(o, text)
+	c.finish(e, text)
 	fmt.Print(endMarker)
 	os.Exit(abortStatus)
 }
@@ -293,6 +309,7 @@ func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onH
 	if timeout > 0 {
 		step = timeout
 	}
+
 	for elapsed := step; ; elapsed += step {
 		select {
 		case <-ctx.Done():

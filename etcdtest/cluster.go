@@ -16,19 +16,18 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.
 type Cluster struct {
 	t       testing.TB
-	sim     *simserver.Cluster
+	sim     *inject.Session
 	members int
 	// seed determines the random faults, and the random choices of clients.
 	seed uint64
@@ -36,18 +35,11 @@ type Cluster struct {
 	domain    string
 	inProcess bool
 	// ctx is canceled when the cluster is closed.
-	ctx    context.Context //nolint:containedctx // bounds the cluster's lifetime
-	cancel context.CancelFunc
-	// injecting is done once the random faults have ended. stopInjecting ends them.
-	injecting     sync.WaitGroup
-	stopInjecting context.CancelFunc
-	serving       sync.WaitGroup
+	ctx     context.Context //nolint:containedctx // bounds the cluster's lifetime
+	cancel  context.CancelFunc
+	serving sync.WaitGroup
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
-	// wantsRandomFaults is set if the test expects random faults, and hasRandomFaults once one has begun.
-	wantsRandomFaults, hasRandomFaults atomic.Bool
-	// chosen follows the faults of Do, Compact, ExpireLease and the option Scenario.
-	chosen *faults.Chosen
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[error]
 
@@ -67,17 +59,16 @@ type Cluster struct {
 func New(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	s := applyOptions(t, settings{}, options)
-	c := startCluster(t, &s, nil)
-	t.Cleanup(func() { c.finish(seedtest.Command(t.Name())) })
-	c.startInjecting(&s, nil)
+	c := startCluster(t, &s, inject.Config{})
+	t.Cleanup(func() { c.finish(gotest.Command(t.Name())) })
 	return c
 }
 
 // numClusters counts the clusters of this process.
 var numClusters atomic.Int64
 
-// startCluster starts a cluster and waits for a leader. observe is as in simserver.Start.
-func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluster {
+// startCluster starts a cluster with the faults of s, and waits for a leader. injection has only callbacks.
+func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 	t.Helper()
 	config := s.config()
 	world, err := raftsim.New(config)
@@ -87,56 +78,37 @@ func startCluster(t testing.TB, s *settings, observe func(*trace.Event)) *Cluste
 	if !simserver.Elect(world) {
 		t.Fatal("etcdtest: the cluster has no leader after ten election timeouts")
 	}
+
 	now := time.Now()
 	c := &Cluster{
-		t: t, members: config.Members, seed: s.seed, chosen: faults.NewChosen(world),
+		t: t, members: config.Members, seed: s.seed,
 		// Libraries may keep clients by address, so addresses are not reused.
 		domain:    fmt.Sprintf("n%d.castaway.invalid:2379", numClusters.Add(1)),
 		inProcess: s.inProcess || now == now.Round(0), //nolint:staticcheck // only a bubble has no monotonic clock
 		clients:   map[string]*client{}, servers: map[raft.ID]*grpc.Server{}, locks: map[string]*Lock{},
 	}
-	c.sim = simserver.Start(world, func(e *trace.Event) {
-		c.chosen.Observe(e)
-		if observe != nil {
-			observe(e)
-		}
-	})
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+
+	injection.Seed = s.seed
+	injection.Length = inject.PhaseLength
+	injection.Skip = s.skip
+	injection.Only = gotest.Faults(s.seed)
+	injection.OnEnd = c.reconnectClients
+	c.sim = inject.NewSession(world, injection)
 	c.sim.WatchNarrative(c.hasFailed, nil)
 	c.sim.Advertise(c.memberURL)
 	if s.tokenTTL != 0 {
 		c.sim.SetTokenTTL(s.tokenTTL)
 	}
+
 	clusters.Store(c.domain, c)
+	if s.faults {
+		c.sim.StartFaults(0)
+	}
 	return c
 }
 
 func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load() != nil }
-
-// startInjecting starts the random faults, if s has any. onFault, if not nil, is called before each.
-func (c *Cluster) startInjecting(s *settings, onFault func(faults.Fault)) {
-	ctx, cancel := context.WithCancel(c.ctx)
-	c.stopInjecting = cancel
-	if !s.faults {
-		return
-	}
-	isAllowed := func(k faults.Kind) bool { return !slices.Contains(s.skip, k) }
-	c.wantsRandomFaults.Store(!seedtest.FaultsDisabled(s.seed) && slices.ContainsFunc(faults.Kinds(), isAllowed))
-	config := faults.Config{Seed: s.seed, Length: faults.PhaseLength, Skip: s.skip, Before: func(f faults.Fault) bool {
-		if !seedtest.FaultEnabled(s.seed, f.Number) {
-			return false
-		}
-		c.hasRandomFaults.Store(true)
-		if onFault != nil {
-			onFault(f)
-		}
-		return true
-	}}
-	c.injecting.Go(func() {
-		faults.Inject(ctx, c.sim, config)
-		c.reconnectClients()
-	})
-}
 
 // serve returns a member, and starts its gRPC server within the process unless that is running.
 func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
@@ -147,6 +119,7 @@ func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 	if !exists || c.ctx.Err() != nil {
 		return nil, errors.New("connection refused")
 	}
+
 	m := c.sim.Member(id)
 	if c.servers[id] == nil {
 		g := grpc.NewServer(
@@ -165,12 +138,14 @@ func (c *Cluster) serve(id raft.ID) (*simserver.Member, error) {
 func (c *Cluster) finish(repeatCommand string) {
 	if c.t.Failed() {
 		text, err := c.Scenario()
-		report := formatEvents(c.sim.Narrative()) + saveScenario(c.t, text, err) + "To repeat it: " + repeatCommand
-		fmt.Fprintln(c.t.Output(), report) //nolint:errcheck // a log
+		report := inject.FormatNarrative(c.sim.Narrative()) + saveScenario(c.t, text, err)
+		fmt.Fprintln(c.t.Output(), report+"To repeat it: "+repeatCommand) //nolint:errcheck // a log
 	}
+
 	c.cancel()
-	c.injecting.Wait()
+	c.sim.StopFaults()
 	clusters.Delete(c.domain)
+
 	c.mu.Lock()
 	ownClients, clients := c.ownClients, c.clients
 	c.clients = map[string]*client{}
@@ -181,6 +156,7 @@ func (c *Cluster) finish(repeatCommand string) {
 	for _, x := range clients {
 		_ = x.conn.Close() // likewise
 	}
+
 	c.sim.Close()
 	for _, s := range c.servers {
 		s.Stop()
@@ -201,7 +177,9 @@ func (c *Cluster) finish(repeatCommand string) {
 // Run calls it after each seed.
 func (c *Cluster) Check() {
 	c.t.Helper()
-	if err := c.check(); err != nil {
+	if err := c.check(); errors.Is(err, simserver.ErrNoRequests) {
+		c.t.Errorf("etcdtest: nothing was tested: %v", err)
+	} else if err != nil {
 		c.t.Errorf("etcdtest: %v", err)
 	}
 }

@@ -29,5 +29,7 @@
 // appends what happens to a file. A goroutine outside the bubble watches the virtual clock. If the clock stops because
 // of a mutex, the parent repeats the seed in real time. After a failure, it repeats the seed with fewer faults.
 //
-// docs/test/etcd-clients.md begins with a first test and continues with common mistakes.
+// [The guide] begins with a first test and continues with common mistakes.
+//
+// [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/etcd-clients.md
 package etcdtest

@@ -13,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -22,7 +23,7 @@ var repeats = flag.Int("repeats", 2, "how often the tests of determinism run eac
 // checkDeterministic runs a program repeatedly for each seed. All runs, and a replay of their scenario, must have the
 // same hash.
 func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
-	seedtest.NewQueue(t, 10).RunSubtests(t, func(t *testing.T, seed uint64) {
+	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, 10), func(t *testing.T, seed uint64) {
 		hashes := make([]uint64, *repeats)
 		for i := range hashes {
 			synctest.Test(t, func(t *testing.T) {

@@ -1,16 +1,14 @@
 package etcdtest
 
 import (
-	"context"
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Do executes an action of the scenario language (docs/reference/scenario.md), now or when an event occurs:
+// Do executes an action of the [scenario language], now or when an event occurs:
 //
 //	isolate leader                      partition the leader from the others
 //	heal                                end all partitions
@@ -29,39 +27,21 @@ import (
 //	when entry-committed of put crash leader     the leader crashes right after it commits the next put
 //
 // An invalid action fails the test. One that is impossible at the moment is skipped.
+//
+// [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func (c *Cluster) Do(command string) {
 	c.t.Helper()
 	for c.joined.Load() < c.numClients.Load() { // so that a client can be named before its first request
 		_ = c.sim.Join(fmt.Sprint("c", c.joined.Add(1))) // if it fails, so does Exec
 	}
-	if err := c.chosen.Exec(c.sim, command); err != nil {
+	if err := c.sim.Choose(command); err != nil {
 		c.t.Fatalf("etcdtest: %s: %v", command, err)
 	}
 }
 
-// seedFaults says whether a seed has had the faults that the test has asked for.
-type seedFaults struct {
-	Chosen faults.Outcome
-	// EndedEarly is set if the test expects random faults, but has had no fault at all. That fails no test, because
-	// a correct program may be short.
-	EndedEarly bool
-}
-
-func (c *Cluster) seedFaults() seedFaults {
-	hasRandomFaults := c.hasRandomFaults.Load()
-	chosen := c.chosen.Outcome(c.sim, hasRandomFaults)
-	return seedFaults{chosen, c.wantsRandomFaults.Load() && !hasRandomFaults && !chosen.HasFaults}
-}
-
 // WaitForFaults blocks until the random faults are over, which is a minute after the first request. An outage that
 // outlasts a long lease can take longer. It returns after a minute if there is no request.
-func (c *Cluster) WaitForFaults() {
-	ctx, cancel := context.WithTimeout(c.ctx, faults.PhaseLength)
-	defer cancel()
-	if c.sim.AwaitActivity(ctx) == nil {
-		c.injecting.Wait()
-	}
-}
+func (c *Cluster) WaitForFaults() { c.sim.WaitForFaults(c.ctx) }
 
 // EndFaults ends all current faults, and stops the random ones. Clients reconnect at once, but the cluster may need
 // a few seconds to elect a leader. Do can still inject new faults.
@@ -70,10 +50,10 @@ func (c *Cluster) WaitForFaults() {
 func (c *Cluster) EndFaults() {
 	c.t.Helper()
 	if c.numClients.Load() == 0 {
-		c.wantsRandomFaults.Store(false)
+		c.sim.NeedsFaults.Store(false)
 	}
-	c.stopInjecting()
-	c.injecting.Wait()
+
+	c.sim.StopFaults()
 	c.Do("end-faults")
 	c.reconnectClients()
 }
@@ -81,11 +61,11 @@ func (c *Cluster) EndFaults() {
 // Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
 // fail. If the cluster is unavailable, Compact waits for up to ten seconds, and then does nothing.
 func (c *Cluster) Compact() {
-	_ = c.chosen.Exec(c.sim, "compact") // it returns no error
+	_ = c.sim.Choose("compact") // it returns no error
 }
 
 // ExpireLease revokes a lease, as if it had not been kept alive. It waits like Compact, and does nothing if the lease
 // does not exist.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
-	_ = c.chosen.ExpireLease(c.sim, kv.LeaseID(id)) // a fault that can't be applied is no failure
+	_ = c.sim.ExpireLease(kv.LeaseID(id)) // a fault that can't be applied is no failure
 }

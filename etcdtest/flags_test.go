@@ -10,8 +10,9 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/fuzz/simtest"
-	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
@@ -24,15 +25,21 @@ func (idleRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false
 func (idleRaft) State() (term int, leader bool)             { return 0, false }
 func (idleRaft) Stop()                                      {}
 
+func counterCluster(uint64) raftsim.Config {
+	c := raftsim.DefaultConfig(3)
+	c.Clients = []raftsim.Client{{Name: "ann", Workload: &workload.CASCounter{Key: "n"}}}
+	return c
+}
+
 // One test binary can import all three runners, and the same flag selects the seed of each.
 func TestSharedFlags(t *testing.T) {
 	if *allRunners {
-		t.Run("simtest", func(t *testing.T) { simtest.Run(t, func(uint64) raftsim.Config { return raftsim.DefaultConfig(3) }) })
+		t.Run("simtest", func(t *testing.T) { simtest.Run(t, counterCluster) })
 		t.Run("etcdtest", func(t *testing.T) { etcdtest.Run(t, putWithoutFaults) })
 		t.Run("rafttest", func(t *testing.T) { rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { return idleRaft{} }) })
 		return
 	}
-	child := seedtest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seed=4711")
+	child := gotest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seed=4711")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput() // idleRaft fails
 	passed := regexp.MustCompile(`PASS: \S+/seed=\d+`).FindAllString(string(out), -1)

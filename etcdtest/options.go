@@ -133,9 +133,11 @@ func TokenTTL(d time.Duration) Option {
 	}
 }
 
-// Scenario configures the cluster from a scenario (docs/reference/scenario.md), including its scheduled faults. The
+// Scenario configures the cluster from a [scenario], including its scheduled faults. The
 // scenario's clients run alongside the program. Without a timing statement, the timing is etcd's. Members is ignored,
 // and so are the scenario's expect statements.
+//
+// [scenario]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func Scenario(text string) Option {
 	return func(s *settings) (err error) {
 		s.scenario, err = scenario.Parse(text)

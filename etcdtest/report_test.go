@@ -1,33 +1,42 @@
 package etcdtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // A seed that has not ended counts neither as passed nor, without a minute to recover, as failed.
 func TestSeedsCutOffInRealTime(t *testing.T) {
-	if early, late := unfinishedOutcome(59*time.Second), unfinishedOutcome(time.Minute); early != stalled || late != hung {
+	if early, late := unfinishedEnding(59*time.Second), unfinishedEnding(time.Minute); early != stalled || late != hung {
 		t.Errorf("after 59 s without faults it is %s, and after 60 s %s", early, late)
 	}
-	r := &runner{results: []*result{
-		{task: task{Seed: 1, RealTime: time.Minute}, outcome: stalled, text: "it waits"},
-		{task: task{Seed: 2}, outcome: stalled},
-		{task: task{Seed: 3}, outcome: stalled},
-		{task: task{Seed: 4}, outcome: passed},
-	}}
-	if text, err := r.conclude(); err == nil {
-		t.Errorf("no seed has ended in real time, but the result is %q", text)
+
+	r := &runner{suite: seedtest.NewSuite[*result](0, 0)}
+	add := func(t task, e ending) seedtest.Conclusion[*result] {
+		x := newResult(t)
+		x.ending, x.Verdict, x.text = e, e.verdict(), "it waits"
+		r.suite.Add(x)
+		r.assessStalls()
+		return r.suite.Conclude()
 	}
-	r.results = append(r.results, &result{task: task{Seed: 5, RealTime: time.Minute}, outcome: passed})
-	text, err := r.conclude()
+	add(task{Seed: 1, RealTime: time.Minute}, stalled)
+	add(task{Seed: 2}, stalled)
+	add(task{Seed: 3}, stalled)
+	if c := add(task{Seed: 4}, completed); c.Verdict != seedtest.Undecided {
+		t.Errorf("no seed has ended in real time, but the result is %v", c.Verdict)
+	}
+
+	c := add(task{Seed: 5, RealTime: time.Minute}, completed)
+	text := fmt.Sprint(len(c.Tested), c.Verdict, c.Warnings)
 	for _, want := range []string{
-		"2 seeds passed", "Not tested: 2 seeds, for lack of real time",
-		"Not tested: 1 seed, cut off too early to tell a hang. In seed 1, it waits",
+		"2 passed", "Not tested: 2 seeds. In seed 2, there was not enough real time", "to tell a hang: it waits",
 	} {
-		if err != nil || !strings.Contains(text, want) {
-			t.Errorf("got %q, %v; want %q", text, err, want)
+		if !strings.Contains(text, want) {
+			t.Errorf("got %q, want %q", text, want)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package etcdtest
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -14,8 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
 var (
@@ -27,9 +27,9 @@ var (
 
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
 // with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started. Run reports
-// the lowest failing seed, with as few faults as cause the same failure. It also fails if no seed has tested anything,
-// or if the event of a `when` has occurred in no seed. It only warns if no seed has had a fault. For a test without
-// faults, call EndFaults before you create a client.
+// the lowest failing seed, with as few faults as cause the same failure. It also fails if nothing was tested: if each
+// seed was skipped, sent no request, ended before its first fault, or lacked a fault of the test's choice that has
+// happened in no other seed either. For a test without faults, call EndFaults before you create a client.
 //
 // Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
 // runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
@@ -39,11 +39,12 @@ var (
 // A seed in which virtual time stalls, usually because a mutex is held during a request, is repeated in real time.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
-	s := applyOptions(t, settings{seeds: seedtest.DefaultSeeds(100), faults: true, inProcess: true}, options)
-	s.members = seedtest.Members(s.members)
+	s := applyOptions(t, settings{seeds: gotest.DefaultSeeds(100), faults: true, inProcess: true}, options)
+	s.members = gotest.Members(s.members)
 	if err := new(s.config()).Validate(); err != nil {
 		t.Fatalf("etcdtest: %v", err)
 	}
+
 	r := &runner{t: t, test: test, settings: s, call: identifyCall(t)}
 	if ownTask != nil {
 		if ownTask.Test == t.Name() && ownTask.Call == r.call && !ownTask.NoSeed {
@@ -51,17 +52,21 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 		}
 		return
 	}
+
 	if *isolateFlag {
 		r.runIsolated()
-		if r.failure != nil {
-			r.reportFailure()
+		if c := r.suite.Conclude(); c.Verdict.IsFailure() {
+			r.reportFailure(c.Cause)
 			return
 		}
 	}
 	if !*isolateFlag || r.needsSameProcess() {
 		r.runInThisProcess()
 	}
-	r.summarize()
+
+	if c := gotest.Conclude(t, "etcdtest", r.suite); c.Verdict == seedtest.Passed && !t.Failed() {
+		t.Log("etcdtest: " + inject.FormatPass(c.Tested))
+	}
 }
 
 // calls holds the calls of Run by the tests that are running.
@@ -94,56 +99,58 @@ type runner struct {
 	call     string
 	// realTimeEnd is when the time for seeds in real time is over.
 	realTimeEnd time.Time
+	suite       *seedtest.Suite[*result]
 
 	mu sync.Mutex
-	// results holds the seeds that have not failed, and failure the lowest one that has.
-	results []*result
-	failure *result
+	// longest is the real time of the slowest seed so far. finished counts the seeds, and stalls those that stalled.
+	longest          time.Duration
+	finished, stalls int
 }
-
-func subtestName(seed uint64) string { return fmt.Sprint("seed=", seed) }
 
 // runIsolated runs each seed in a child process, and then those that have stalled in real time.
 func (r *runner) runIsolated() {
 	r.t.Helper()
-	queue := seedtest.NewQueue(r.t, r.settings.seeds)
-	queue.RunSubtests(r.t, func(t *testing.T, seed uint64) {
-		if r.isOutOfTime() {
-			queue.StopAt(seed)
+	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
+	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
+		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
+			r.suite.Stop()
 			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)
 		}
-		x := &result{task: task{Seed: seed}, outcome: stalled}
+
+		x := newResult(task{Seed: seed})
+		x.ending = stalled
 		if !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
 		}
-		if x.isFailure() {
-			queue.StopAt(seed)
-		}
-		r.add(x)
-		endSubtest(t, x)
+		r.endSubtest(t, x)
 	})
-	stalls := r.withOutcome(stalled)
-	if r.failure != nil || len(stalls) == 0 {
+
+	stalls := r.stalledSeeds()
+	if len(stalls) == 0 || r.suite.Conclude().Verdict.IsFailure() {
 		return
 	}
 	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds need real time. In seed %d, %s.",
 		len(stalls), stalls[0].Seed, stalls[0].text)
 	r.runInRealTime(stalls)
+	r.assessStalls()
 }
 
-// isOutOfTime reports whether another seed would risk the timeout of go test, which would end all tests.
-func (r *runner) isOutOfTime() bool {
+// fitsBefore reports whether another seed is likely to end before the deadline.
+func (r *runner) fitsBefore(deadline time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	deadline, ok := r.t.Deadline()
-	return ok && slices.ContainsFunc(r.results, func(x *result) bool { return time.Until(deadline) < 2*x.elapsed })
+	return time.Until(deadline) >= 2*r.longest
 }
 
 // alwaysStalls reports whether the first seeds have all stalled, so that trying more in virtual time is a waste.
 func (r *runner) alwaysStalls() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.results) >= 4 && !slices.ContainsFunc(r.results, func(x *result) bool { return x.outcome != stalled })
+	return r.stalls >= 4 && r.stalls == r.finished
+}
+
+func (r *runner) stalledSeeds() []*result {
+	return slices.DeleteFunc(r.suite.Results(), func(x *result) bool { return x.ending != stalled })
 }
 
 // realTimeWorkers returns how many seeds run in real time at once. They mostly wait.
@@ -155,71 +162,72 @@ func (r *runner) runInRealTime(seeds []*result) {
 	if deadline, ok := r.t.Deadline(); ok && deadline.Add(-15*time.Second).Before(r.realTimeEnd) {
 		r.realTimeEnd = deadline.Add(-15 * time.Second)
 	}
+
 	// A seed that is given less than a quarter of the time is unlikely to finish.
 	needed := max(time.Until(r.realTimeEnd)/4, time.Second)
+	r.longest = 0 // how long a stall took to detect says nothing about real time
+
 	var workers errgroup.Group
 	workers.SetLimit(realTimeWorkers())
 	for _, old := range seeds {
 		workers.Go(func() error {
-			r.mu.Lock()
 			remaining := time.Until(r.realTimeEnd)
-			skip := r.failure != nil || remaining < needed
-			r.mu.Unlock()
-			if skip {
-				return nil
+			if old.Seed < r.suite.End() && remaining >= needed && r.fitsBefore(r.realTimeEnd) {
+				r.t.Run(gotest.SubtestName(old.Seed)+"/real-time", func(t *testing.T) {
+					r.endSubtest(t, r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil))
+				})
 			}
-			r.t.Run(subtestName(old.Seed)+"/real-time", func(t *testing.T) {
-				x := r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil)
-				r.mu.Lock()
-				needed = max(needed, 2*x.elapsed)
-				r.results = slices.DeleteFunc(r.results, func(x *result) bool { return x == old })
-				r.mu.Unlock()
-				r.add(x)
-				endSubtest(t, x)
-			})
 			return nil
 		})
 	}
 	_ = workers.Wait() // they return no errors
 }
 
-// add records the result of a seed.
-func (r *runner) add(x *result) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch {
-	case !x.isFailure():
-		r.results = append(r.results, x)
-	case r.failure == nil || x.Seed < r.failure.Seed:
-		r.failure = x
+// assessStalls sets the verdict of the seeds for which there was not enough real time. The stall may be where the bug
+// is, so they prevent a pass unless another seed has passed in real time.
+func (r *runner) assessStalls() {
+	verdict := seedtest.Undecided
+	if slices.ContainsFunc(r.suite.Conclude().Tested, func(x *result) bool { return x.task.RealTime > 0 }) {
+		verdict = seedtest.Untested
+	}
+
+	for _, x := range r.stalledSeeds() {
+		x.Verdict = verdict
+		x.Reason = "there was not enough real time: raise -timeout or -castaway.realtime"
+		if x.task.RealTime > 0 {
+			x.Reason += ". It was cut off too early to tell a hang: " + x.text
+		}
 	}
 }
 
-// endSubtest gives the subtest of a seed the status of its result. The output of a failure is left to reportFailure.
-func endSubtest(t *testing.T, x *result) {
-	if x.isFailure() {
+// endSubtest records the result of a seed, and gives its subtest that status. The output of a failure is left to
+// reportFailure.
+func (r *runner) endSubtest(t *testing.T, x *result) {
+	r.suite.Add(x)
+	r.mu.Lock()
+	r.longest = max(r.longest, x.elapsed)
+	r.finished++
+	if x.ending == stalled {
+		r.stalls++
+	}
+	r.mu.Unlock()
+
+	if x.Verdict.IsFailure() {
 		t.FailNow()
 	}
 	if testing.Verbose() {
 		fmt.Fprint(t.Output(), x.output) //nolint:errcheck // a log
 	}
-	if x.outcome != passed {
+	if x.Verdict != seedtest.Passed {
 		t.SkipNow()
 	}
-}
-
-// withOutcome returns the results with the given outcome, in the order of their seeds.
-func (r *runner) withOutcome(o outcome) []*result {
-	list := slices.DeleteFunc(slices.Clone(r.results), func(x *result) bool { return x.outcome != o })
-	slices.SortFunc(list, func(a, b *result) int { return cmp.Compare(a.Seed, b.Seed) })
-	return list
 }
 
 // needsSameProcess reports whether the code around Run has failed in a child process, and logs that.
 func (r *runner) needsSameProcess() bool {
 	r.t.Helper()
 	// A child that runs no seed finds out what would happen in this process.
-	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, r.results)
+	all := slices.Concat([]*result{r.spawn(task{NoSeed: true}, nil)}, r.suite.Results())
 	i := slices.IndexFunc(all, func(x *result) bool { return x.failsAroundRun })
 	switch {
 	case i < 0:
@@ -235,32 +243,24 @@ func (r *runner) needsSameProcess() bool {
 
 // runInThisProcess runs the seeds without supervision.
 func (r *runner) runInThisProcess() {
-	r.results = nil
-	queue := seedtest.NewQueue(r.t, r.settings.seeds)
-	queue.RunSubtests(r.t, func(t *testing.T, seed uint64) {
-		x, s := &result{task: task{Seed: seed}, outcome: untested}, r.settings
-		t.Cleanup(func() {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.results = append(r.results, x)
-			if t.Failed() {
-				queue.StopAt(seed)
-			}
-		})
+	r.suite = gotest.NewSuite[*result](r.t, r.settings.seeds)
+	gotest.RunSubtests(r.t, r.suite, func(t *testing.T, seed uint64) {
+		s := r.settings
 		s.seed = seed
 		runInBubble(t, func(t *testing.T) {
-			cluster := startCluster(t, &s, nil)
+			cluster := startCluster(t, &s, inject.Config{})
 			ctx, cancel := context.WithCancel(context.Background())
 			t.Cleanup(func() {
 				cancel()
-				if x.outcome, x.text = cluster.outcome(t.Skipped()); x.text != "" {
-					t.Errorf("etcdtest: %s", x.text)
+				x := &result{Result: cluster.result()}
+				r.suite.Add(x)
+				if x.Verdict.IsFailure() && x.Reason != "" {
+					t.Errorf("etcdtest: %s", x.Reason)
 				}
-				x.summary, x.had = cluster.sim.Summary(), cluster.seedFaults()
-				cluster.finish(seedtest.Command(r.t.Name(), seedtest.SeedFlag(seed)))
+				cluster.finish(gotest.Command(r.t.Name(), gotest.SeedFlag(seed)))
 			})
+
 			go awaitHang(ctx, cluster, s.timeout, func(text string) { panic("etcdtest: " + t.Name() + ": " + text) })
-			cluster.startInjecting(&s, func(f faults.Fault) { x.faults = append(x.faults, f) })
 			callTest(t, r.test, cluster)
 		})
 	})

@@ -25,6 +25,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
 var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
@@ -152,7 +153,7 @@ var subjects = map[string]subject{
 		test: putUnderMutex, flags: []string{"-castaway.realtime=24h"}, want: []string{"3 seeds passed"},
 	},
 	"fails-in-real-time": {
-		fails: true, want: []string{"seed 0:\n.*is wrong", "without any fault", "In real time"},
+		fails: true, want: []string{"seed 0:\n.*is wrong", "without any random fault", "In real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putUnderMutex(t, cluster)
 			t.Error("the result is wrong")
@@ -178,7 +179,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"has-wrong-password": {
-		fails: true, want: []string{"c1: login → etcdserver: authentication failed", "without any fault"},
+		fails: true, want: []string{"c1: login → etcdserver: authentication failed", "without any random fault"},
 		test: func(_ *testing.T, cluster *etcdtest.Cluster) {
 			cluster.AddUser("anna", "secret", "a/")
 			cluster.ClientAs("anna", "wrong")
@@ -208,7 +209,7 @@ var subjects = map[string]subject{
 	},
 	"hangs": {
 		fails: true, options: []etcdtest.Option{etcdtest.Timeout(time.Minute)},
-		want: []string{`1m0s of virtual time.*\n +run_test.go:\d+ .*\(<-client.Watch`, "without any fault"},
+		want: []string{`1m0s of virtual time.*\n +run_test.go:\d+ .*\(<-client.Watch`, "without any random fault"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
 			client := cluster.Client()
@@ -254,7 +255,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"no-real-time": {
-		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"nothing was tested in the seeds"},
+		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.HasSuffix(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)
@@ -264,7 +265,7 @@ var subjects = map[string]subject{
 	},
 	// It is no hang, because the program has not had a minute.
 	"cut-off": {
-		fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"nothing was tested in the seeds"},
+		fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.Contains(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)
@@ -273,19 +274,19 @@ var subjects = map[string]subject{
 			putWithoutFaults(t, cluster)
 		},
 	},
-	"ends-before-faults": {test: putOnce, want: []string{"warning: .*no faults", "without their faults: 3 seeds"}},
+	"ends-before-faults": {fails: true, test: putOnce, want: []string{"nothing was tested: .*before the first fault"}},
 	"ends-before-faults-in-process": {
-		test: putOnce, flags: []string{"-castaway.isolate=false"}, want: []string{"before the first fault"},
+		test: putOnce, flags: []string{"-castaway.isolate=false"}, fails: true, want: []string{"before the first fault"},
 	},
 	"ends-faults-early": {
-		want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		fails: true, want: []string{"before the first fault"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.EndFaults()
 			time.Sleep(10 * time.Second)
 		},
 	},
 	"one-seed-has-faults": {
-		want: []string{"3 seeds passed", "without their faults: 2 seeds"},
+		want: []string{"1 seed passed", "Not tested: 2 seeds"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if putOnce(t, cluster); strings.HasSuffix(t.Name(), "seed=1") {
 				time.Sleep(4 * time.Second)
@@ -320,7 +321,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"chosen-faults-are-skipped": {
-		want: []string{"warning: .*no faults", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		fails: true, want: []string{"nothing was tested: .*skipped: drop response"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.ExpireLease(1)
 			putAfter("drop response")(t, cluster)
 		},
@@ -394,7 +395,7 @@ var subjects = map[string]subject{
 	}},
 	"nondeterministic": {
 		fails: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
-		want: []string{`does not repeat.*\n.*The first difference:\n.*put k \d+\n.*put k \d+\n`},
+		want: []string{`is not deterministic.*\n.*The first difference:\n.*put k \d+\n.*put k \d+\n`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			_, _ = cluster.Client().Put(t.Context(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
 			time.Sleep(10 * time.Second)
@@ -454,7 +455,7 @@ func TestVerdicts(t *testing.T) {
 				t.Skip("it takes seconds to detect")
 			}
 			t.Parallel()
-			child := seedtest.Reexec("TestSubject/"+name, 10*time.Minute, append(s.flags, "-subjects", "-test.v")...)
+			child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, append(s.flags, "-subjects", "-test.v")...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 			out, err := child.CombinedOutput()
 			if (err != nil) != s.fails {
@@ -477,7 +478,7 @@ func TestFaultsReachThePrograms(t *testing.T) {
 	}
 	const seeds = 50
 	var lost, compacted, unknown atomic.Int64
-	seedtest.NewQueue(t, seeds).RunSubtests(t, func(t *testing.T, seed uint64) {
+	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, seeds), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := etcdtest.New(t, etcdtest.Faults(seed))
 			session, err := concurrency.NewSession(cluster.Client())

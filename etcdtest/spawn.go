@@ -15,26 +15,22 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/tail"
 )
 
 // result is what a child process has found.
 type result struct {
-	task
-	outcome outcome
-	// text explains the outcome, unless the test's own output does.
+	inject.Result
+	task   task
+	ending ending
+	// text explains the ending, unless the test's own output does.
 	text string
-	// places are the lines of the program that identify the failure; see failsLike.
-	places    []string
-	faults    []faults.Fault
-	narrative string
-	summary   simserver.Summary
-	had       seedFaults
 	// scenario is "" if the run was not saved.
 	scenario string
 	// output is what the seed has printed and logged. outsideOutput is what the process has printed besides.
@@ -44,27 +40,24 @@ type result struct {
 	elapsed        time.Duration
 }
 
-func (x *result) isFailure() bool {
-	return x.outcome != passed && x.outcome != untested && x.outcome != stalled && x.outcome != unreached
-}
-
-// failsLike reports whether x has the failure of original: the same outcome, at the same lines.
-func (x *result) failsLike(original *result) bool {
-	return x.outcome == original.outcome && !slices.ContainsFunc(original.places, func(place string) bool {
-		return !slices.Contains(x.places, place)
-	})
-}
-
-// spawn runs a seed in a child process. Unless only is nil, it injects only the faults with these numbers.
-func (r *runner) spawn(t task, only []int) *result {
-	t.Test, t.Call = r.t.Name(), r.call
+// newResult returns the result of a task that has not run yet.
+func newResult(t task) *result {
 	x := &result{task: t}
+	x.Seed = t.Seed
+	return x
+}
+
+// spawn runs a seed in a child process. Unless only is nil, it injects only these faults.
+func (r *runner) spawn(t task, only seedtest.Selection) *result {
+	t.Test, t.Call = r.t.Name(), r.call
+	x := newResult(t)
+
 	var err error
-	if x.Dir, err = os.MkdirTemp("", "castaway-seed-"); err != nil {
-		x.outcome, x.text = unstarted, err.Error()
+	if x.task.Dir, err = os.MkdirTemp("", "castaway-seed-"); err != nil {
+		x.Raise(seedtest.Undecided, err.Error())
 		return x
 	}
-	defer os.RemoveAll(x.Dir) //nolint:errcheck // temporary
+	defer os.RemoveAll(x.task.Dir) //nolint:errcheck // temporary
 
 	var output tail.Buffer
 	command := r.command(&x.task, only)
@@ -73,11 +66,16 @@ func (r *runner) spawn(t task, only []int) *result {
 	err = command.Run()
 	x.elapsed = time.Since(began)
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited && !errors.Is(err, exec.ErrWaitDelay) {
-		x.outcome, x.text = unstarted, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err)
+		x.Raise(seedtest.Undecided, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err))
 		return x
 	}
+
 	x.readRecords()
 	x.interpret(string(output.Bytes()), command.ProcessState)
+	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
+		x.Verdict, x.Reason = x.ending.verdict(), x.text
+		x.Signature = append(x.Signature, string(x.ending))
+	}
 	return x
 }
 
@@ -85,21 +83,23 @@ func (r *runner) spawn(t task, only []int) *result {
 var startDir, _ = os.Getwd()
 
 // command returns the command that performs t.
-func (r *runner) command(t *task, only []int) *exec.Cmd {
-	flags := []string{"-test.v", seedtest.SeedFlag(t.Seed)}
+func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
+	flags := []string{"-test.v", gotest.SeedFlag(t.Seed)}
 	if only != nil {
-		flags = append(flags, seedtest.FaultsFlag(only))
+		flags = append(flags, gotest.FaultsFlag(only))
 	}
 	for _, name := range []string{"test.short", "test.fullpath", "test.gocoverdir"} {
 		if f := flag.Lookup(name); f != nil && f.Value.String() != f.DefValue {
 			flags = append(flags, "-"+name+"="+f.Value.String())
 		}
 	}
+
 	var timeout time.Duration // so that no child outlives go test
 	if deadline, ok := r.t.Deadline(); ok {
 		timeout = max(time.Until(deadline), time.Second)
 	}
-	command := seedtest.Reexec(t.Test, timeout, flags...)
+	command := gotest.Reexec(t.Test, timeout, flags...)
+
 	text, _ := json.Marshal(t) // can't fail
 	// One thread is faster in a bubble, and makes the order of goroutines more repeatable.
 	command.Env = append(command.Env, taskEnv+"="+string(text), "GOMAXPROCS=1",
@@ -112,24 +112,25 @@ func (r *runner) command(t *task, only []int) *exec.Cmd {
 
 // readRecords reads the files of the child. They may be missing or incomplete.
 func (x *result) readRecords() {
-	text, _ := os.ReadFile(filepath.Join(x.Dir, recordsFile))
+	text, _ := os.ReadFile(filepath.Join(x.task.Dir, recordsFile))
 	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
 		var r record
 		if decoder.Decode(&r) != nil {
 			break
 		}
-		if r.Outcome != unreached {
-			x.outcome, x.text = r.Outcome, r.Text
+		if r.Ending != unreached {
+			x.ending, x.text = r.Ending, r.Text
 		}
-		x.narrative = cmp.Or(r.Narrative, x.narrative)
+		x.Narrative = cmp.Or(r.Narrative, x.Narrative)
 		if r.Fault != nil {
-			x.faults = append(x.faults, *r.Fault)
+			x.Faults = append(x.Faults, *r.Fault)
 		}
-		if r.Summary != nil {
-			x.summary, x.had = *r.Summary, r.Had
+		if r.Result != nil {
+			x.Result = *r.Result
 		}
 	}
-	text, _ = os.ReadFile(filepath.Join(x.Dir, scenarioFile))
+
+	text, _ = os.ReadFile(filepath.Join(x.task.Dir, scenarioFile))
 	x.scenario = string(text)
 }
 
@@ -146,28 +147,29 @@ var (
 // interpret completes x from the output and the exit status of the child.
 func (x *result) interpret(output string, state *os.ProcessState) {
 	before, inside, began := strings.Cut(output, beginMarker)
-	if !began && x.outcome != unreached { // the output was too long to keep its beginning
+	if !began && x.ending != unreached { // the output was too long to keep its beginning
 		before, inside = "", output
 	}
 	inside, after, ended := strings.Cut(inside, endMarker)
 	x.outsideOutput = cleanOutput(before + after)
+
 	lastPanic, panicked := goruntime.LastPanic(inside)
 	switch {
-	case x.outcome == unreached:
-		x.failsAroundRun = !x.NoSeed || !state.Success()
-	case x.outcome == castawayBug:
+	case x.ending == unreached:
+		x.failsAroundRun = !x.task.NoSeed || !state.Success()
+	case x.ending == castawayBug, x.Verdict == seedtest.Bug:
 	case !ended && panicked:
 		x.interpretPanic(lastPanic)
 		inside = goruntime.BeforePanic(inside)
 	case !ended:
-		x.outcome, x.text = crashed, fmt.Sprintf("the process has ended during the test (%v)", state)
-	case !x.isFailure() && goruntime.HasRace(inside):
-		x.outcome, x.text = failed, "the race detector has found a data race"
-	case x.outcome == failed && x.text == "":
+		x.ending, x.text = crashed, fmt.Sprintf("the process has ended during the test (%v)", state)
+	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
+		x.ending, x.text = failed, "the race detector has found a data race"
+	case x.ending == failed && x.text == "":
 		untilFailure, _, _ := strings.Cut(inside, failedMarker)
-		x.places = failurePlaces(untilFailure)
-	case x.isFailure():
-		x.places = goLine.FindAllString(x.text, 1)
+		x.Signature = failurePlaces(untilFailure)
+	case x.ending.verdict().IsFailure():
+		x.Signature = goLine.FindAllString(x.text, 1)
 	default:
 		x.failsAroundRun = !state.Success() && state.ExitCode() != abortStatus
 	}
@@ -182,6 +184,7 @@ func failurePlaces(output string) (places []string) {
 	for _, match := range logLine.FindAllStringSubmatch(output, -1) {
 		all = append(all, match[1])
 	}
+
 	for range 3 {
 		if n := len(all); n > 0 {
 			last := all[n-1]
@@ -196,17 +199,17 @@ func failurePlaces(output string) (places []string) {
 
 // interpretPanic completes x from a panic or a fatal error of the runtime.
 func (x *result) interpretPanic(p goruntime.Panic) {
-	x.outcome, x.text = crashed, "panic: "+p.Message
+	x.ending, x.text = crashed, "panic: "+p.Message
 	if p.CrossesBubble() { // for example, a goroutine from init has used a channel of the bubble
-		x.outcome, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
+		x.ending, x.text = stalled, "a goroutine from outside the test takes part ("+p.Message+")"
 	}
 	if f, ok := stall.ProgramFrame(p.Goroutine); ok {
-		x.places = []string{f.String()}
-	} else if x.outcome == crashed && slices.ContainsFunc(p.Goroutine.Frames, stall.IsCastaway) {
-		x.outcome, x.text = castawayBug, simserver.ErrBug.Error()+": "+x.text
+		x.Signature = []string{f.String()}
+	} else if x.ending == crashed && slices.ContainsFunc(p.Goroutine.Frames, stall.IsCastaway) {
+		x.ending, x.text = castawayBug, simserver.ErrBug.Error()+": "+x.text
 	}
 	for _, f := range p.Goroutine.Frames {
-		if !f.IsStandard() && x.outcome != stalled && (x.outcome == castawayBug || !stall.IsCastaway(f)) {
+		if !f.IsStandard() && x.ending != stalled && (x.ending == castawayBug || !stall.IsCastaway(f)) {
 			x.text += "\n    at " + f.String()
 		}
 	}

@@ -5,14 +5,12 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
-	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
-	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
@@ -53,11 +51,11 @@ func Decode(decode func(message any) any) Option { return func(s *settings) { s.
 // let it pause goroutines. No source file is changed.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
-	s := settings{seeds: seedtest.DefaultSeeds(500)}
+	s := settings{seeds: gotest.DefaultSeeds(500)}
 	for _, option := range options {
 		option(&s)
 	}
-	s.members = seedtest.Members(s.members)
+	s.members = gotest.Members(s.members)
 	s.noCrashes = s.noCrashes || testedPart < trace.Persistence
 	plain := start
 	if s.decode != nil {
@@ -82,7 +80,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 		if _, err := goruntime.Goroutines(); err != nil {
 			fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, stalls and panics.\n", err)
 		}
-		if seed, ok := seedtest.SingleSeed(); ok {
+		if seed, ok := gotest.SingleSeed(); ok {
 			runSingleSeed(t, start, seed, s)
 		} else {
 			newSeedSearch(t, s).run()
@@ -107,13 +105,11 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	t.Helper()
 	program, unexplored := rebuild(t)
 	if self, _ := os.Executable(); unexplored == "" && program != self {
-		seedtest.RunIn(t, program)
+		gotest.RunIn(t, program)
 		return
 	}
-	plan := faults.Generate(seed, s.members)
-	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
-	reduced := slices.ContainsFunc(plan.Faults, disabled)
-	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
+	plan := s.plan(seed, gotest.Faults(seed))
+	reduced := len(plan.Faults) < len(s.plan(seed, nil).Faults)
 
 	ctx, stopWatching := context.WithCancel(context.Background())
 	defer stopWatching()

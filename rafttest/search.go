@@ -2,10 +2,12 @@ package rafttest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -36,12 +38,10 @@ type seedSearch struct {
 	t        *testing.T
 	settings settings
 	dir      string
-	queue    *seedtest.Queue
+	suite    *seedtest.Suite[*result]
 
 	mu   sync.Mutex
 	runs int
-	// firstViolation is the run with the lowest seed that violated a property, or nil if none did.
-	firstViolation *trace.Run
 	// warnings holds, for each mistake, the run with the lowest seed that deviated from Figure 2 without a violation.
 	warnings   []*trace.Run
 	coverage   trace.Coverage
@@ -50,18 +50,42 @@ type seedSearch struct {
 	fileCount  atomic.Int64
 	// program is the test binary that workers run.
 	program string
-	// untestable says why there is no verdict: virtual time has stalled even without pauses, or a run is undecided.
-	untestable string
 	// undecidedRuns and undecidedReruns count the runs without a verdict while searching and while shrinking.
 	undecidedRuns, undecidedReruns int
 	// lastProgress is when the search began, or last logged its progress.
 	lastProgress time.Time
 }
 
+// result is the outcome of a seed with its follow-ups, or of a rerun.
+type result struct {
+	seedtest.Outcome
+	// run is the trace of a failure.
+	run *trace.Run
+}
+
+func newResult(seed uint64, v seedtest.Verdict, reason string) *result {
+	return &result{Outcome: seedtest.Outcome{Seed: faults.BaseSeed(seed), Verdict: v, Reason: reason}}
+}
+
+// newFailure returns the result of a run that has a finding.
+func newFailure(run *trace.Run) *result {
+	r := newResult(run.Seed, seedtest.Failed, run.Finding.Summary)
+	r.run = run
+
+	numbers := map[int]bool{} // one fault can pause at several lines
+	for _, f := range run.Faults {
+		numbers[f.Number] = true
+	}
+	for _, number := range slices.Sorted(maps.Keys(numbers)) {
+		r.Faults = append(r.Faults, seedtest.Fault{ID: fmt.Sprint(number)})
+	}
+	return r
+}
+
 // newSeedSearch prepares a search for a failing seed among the seeds that s selects.
 func newSeedSearch(t *testing.T, s settings) *seedSearch {
 	t.Helper()
-	search := &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
+	search := &seedSearch{t: t, settings: s, dir: t.TempDir(), suite: gotest.NewSuite[*result](t, s.seeds)}
 	search.program, search.coverage.Unexplored = rebuild(t)
 	search.lastProgress = time.Now()
 	return search
@@ -70,16 +94,27 @@ func newSeedSearch(t *testing.T, s settings) *seedSearch {
 // run tests all queued seeds, minimizes the faults of the lowest failing seed, and reports the result.
 func (s *seedSearch) run() {
 	s.t.Helper()
-	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
-	found := s.conclude()
-	s.writeJSON(found)
+	s.suite.RunBatches(gotest.Workers(), seedsPerWorker, func(from, to uint64) {
+		s.runBatch(workerTask{From: from, To: to})
+	})
+	found := s.findFailure()
+
+	untestable := ""
+	if c := s.suite.Conclude(); found == nil && c.Verdict != seedtest.Passed {
+		untestable = c.Reason
+		if c.Cause != nil {
+			untestable = c.Cause.Reason // it names the follow-up, if that is what has no verdict
+		}
+	}
+	s.writeJSON(found, untestable)
+
 	switch {
 	case s.setupError != "":
 		s.t.Fatal(s.setupError)
 	case found != nil:
 		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
-	case s.untestable != "":
-		s.t.Error("This Raft could not be tested.", s.untestable)
+	case untestable != "":
+		s.t.Error("This Raft could not be tested.", untestable)
 	default:
 		reportPass(s.t, fmt.Sprintf("%d runs: no violation found.", s.runs), s.coverage, len(s.warnings))
 	}
@@ -90,60 +125,73 @@ func (s *seedSearch) run() {
 func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()
-		t.To, t.Pauses = min(t.To, s.queue.End()), s.coverage.Unexplored == ""
+		t.To, t.Pauses = min(t.To, s.suite.End()), s.coverage.Unexplored == ""
 		s.mu.Unlock()
-		r := s.spawnWorker(t)
-		s.mu.Lock()
-		s.runs += r.runs
-		s.coverage.Add(r.coverage)
-		for _, run := range r.failures {
-			s.addFailure(run)
-		}
-		s.dataRace = cmp.Or(s.dataRace, r.dataRace)
-		if r.setupError != "" && s.setupError == "" {
-			s.setupError = r.setupError
-			s.queue.StopAt(0)
-		}
-		t.From = max(r.nextSeed, t.From+1)
-		if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
-			s.coverage.Unexplored, t.From = "they stall the test. "+strings.TrimSuffix(r.stall, "."), t.From-1
-		} else if reason := cmp.Or(r.stall, r.undecided); reason != "" { // another seed may still show a violation
-			s.untestable = cmp.Or(s.untestable, reason)
-			if s.undecidedRuns++; s.undecidedRuns >= maxUndecided {
-				s.queue.StopAt(0)
-			}
-		}
-		s.mu.Unlock()
+
+		t.From = s.addResults(t, s.spawnWorker(t))
 	}
 }
 
-// addFailure records a run with a finding. A violation cancels higher seeds, since only the lowest failing seed is
-// reported. The caller holds s.mu.
-func (s *seedSearch) addFailure(run *trace.Run) {
-	if run.Finding.DeviationOnly {
-		s.warnings = append(s.warnings, run)
-		slices.SortFunc(s.warnings, func(a, b *trace.Run) int {
-			return cmp.Or(cmp.Compare(a.Finding.Mistake, b.Finding.Mistake), cmp.Compare(a.Seed, b.Seed))
-		})
-		s.warnings = slices.CompactFunc(s.warnings, sameFinding)
+// addResults records what the worker for t has found, and returns the seed with which to continue.
+func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.runs += r.runs
+	s.coverage.Add(r.coverage)
+	s.dataRace = cmp.Or(s.dataRace, r.dataRace)
+	for _, seed := range r.passed {
+		s.suite.Add(newResult(seed, seedtest.Passed, ""))
+	}
+	if r.setupError != "" && s.setupError == "" {
+		s.setupError = r.setupError
+		s.suite.Stop()
+	}
+
+	next = max(r.nextSeed, t.From+1)
+	if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
+		s.coverage.Unexplored = "they stall the test. " + strings.TrimSuffix(r.stall, ".")
+		next--
+	} else if reason := cmp.Or(r.stall, r.undecided); reason != "" { // another seed may still show a violation
+		s.suite.Add(newResult(next-1, seedtest.Undecided, reason))
+		if s.undecidedRuns++; s.undecidedRuns >= maxUndecided {
+			s.suite.Stop()
+		}
+	}
+
+	for _, run := range r.failures { // last, because a violation replaces any other result of its seed
+		s.addFinding(run)
+	}
+	return next
+}
+
+// addFinding records a run with a violation or a warning. The caller holds s.mu.
+func (s *seedSearch) addFinding(run *trace.Run) {
+	if !run.Finding.DeviationOnly {
+		s.suite.Add(newFailure(run))
 		return
 	}
-	if base := faults.BaseSeed(run.Seed); s.firstViolation == nil || base < faults.BaseSeed(s.firstViolation.Seed) {
-		s.firstViolation = run
-		s.queue.StopAt(base)
-	}
+
+	s.warnings = append(s.warnings, run)
+	slices.SortFunc(s.warnings, func(a, b *trace.Run) int {
+		return cmp.Or(cmp.Compare(a.Finding.Mistake, b.Finding.Mistake), cmp.Compare(a.Seed, b.Seed))
+	})
+	s.warnings = slices.CompactFunc(s.warnings, sameFinding)
 }
 
-// conclude returns the failed run to report, with as few faults as possible. If there is none, it prints the warnings.
-func (s *seedSearch) conclude() *trace.Run {
+func (s *seedSearch) hasViolation() bool { return s.suite.Conclude().Verdict.IsFailure() }
+
+// findFailure returns the run to report, with as few faults as possible. If there is none, it prints the warnings.
+func (s *seedSearch) findFailure() *trace.Run {
 	s.t.Helper()
-	for i := 0; i < len(s.warnings) && s.firstViolation == nil; i++ {
+	for i := 0; i < len(s.warnings) && !s.hasViolation(); i++ {
 		s.warnings[i] = s.shrink(s.warnings[i]) // this may come across a violation
 	}
-	if s.firstViolation != nil {
+	if s.hasViolation() {
 		s.warnings = nil
-		return s.shrink(s.firstViolation)
+		return s.shrink(s.suite.Conclude().Cause.run)
 	}
+
 	for _, run := range s.warnings {
 		reportFailure(s.t, run, len(faults.Generate(run.Seed, s.settings.members).Faults))
 	}
@@ -163,7 +211,7 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 		return workerResults{setupError: err.Error()}
 	}
 	var output tail.Buffer
-	run := seedtest.Reexec(t.Test, 0)
+	run := gotest.Reexec(t.Test, 0)
 	run.Path = s.program
 	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
@@ -189,33 +237,34 @@ func (s *seedSearch) logProgress() {
 // shrink repeats failedRun with fewer and fewer faults, and returns the smallest run with the same finding. That run
 // has happened twice with exactly the faults that it lists, or else it is failedRun, marked as unrepeatable.
 func (s *seedSearch) shrink(failedRun *trace.Run) *trace.Run {
-	best := s.repeat(failedRun)
-	if best != nil {
-		fails := func(list []faults.Fault) bool {
-			if s.undecidedReruns >= maxUndecided {
-				return false
-			}
-			run := s.rerun(failedRun, list)
-			same := run != nil && sameFinding(best, run)
-			if same {
-				best = run
-			}
-			return same
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+
+	best := newFailure(failedRun)
+	rerun := func(only seedtest.Selection) *result {
+		run := s.rerun(failedRun, only)
+		if s.undecidedReruns >= maxUndecided {
+			cancel()
 		}
-		for list := []faults.Fault(nil); !slices.Equal(list, s.injectedFaults(best)); {
-			list = s.injectedFaults(best) // removing one fault can make an earlier one removable
-			minimize.List(slices.Clone(list), fails)
+
+		// With the same faults, the run must be the same too. One that has crashed its process has no events yet.
+		isRepetition := slices.Equal(only, best.Selection()) && len(best.run.Events) > 0
+		if run == nil || !sameFinding(best.run, run) || isRepetition && run.Length != best.run.Length {
+			return newResult(failedRun.Seed, seedtest.Passed, "")
 		}
-		best = s.repeat(best)
+		best = newFailure(run)
+		return best
 	}
-	if best == nil {
+
+	shrinker := seedtest.Shrinker[*result]{Rerun: rerun}
+	if rerun(best.Selection()).Verdict != seedtest.Failed || shrinker.Shrink(ctx, best).IsFlaky() {
 		failedRun.Unrepeatable = true
 		return failedRun
 	}
-	if s.undecidedReruns < maxUndecided { // otherwise it may not need its faults
-		check.ExplainByFaults(best, s.injectedFaults(best))
+	if ctx.Err() == nil { // otherwise it may not need its faults
+		check.ExplainByFaults(best.run, s.settings.plan(failedRun.Seed, best.Selection()).Faults)
 	}
-	return best
+	return best.run
 }
 
 // sameFinding reports whether b violates the same property as a, and keeps the evidence for a's mistake, if it has one.
@@ -224,27 +273,18 @@ func sameFinding(a, b *trace.Run) bool {
 	return f.Property == g.Property && (f.Mistake == "" || f.Mistake == g.Mistake)
 }
 
-// injectedFaults returns the planned faults that happened in run. These are what its replay command selects.
-func (s *seedSearch) injectedFaults(run *trace.Run) []faults.Fault {
-	return slices.DeleteFunc(faults.Generate(run.Seed, s.settings.members).Faults, func(f faults.Fault) bool {
-		return !slices.ContainsFunc(run.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
-	})
-}
-
-// repeat does what the replay command of run does. It returns the new trace, or nil if something else happens.
-func (s *seedSearch) repeat(run *trace.Run) *trace.Run {
-	again := s.rerun(run, s.injectedFaults(run))
-	if again == nil || !sameFinding(run, again) || len(run.Events) > 0 && run.Length != again.Length {
-		return nil
-	}
-	return again
+// plan returns the selected faults of a seed.
+func (s *settings) plan(seed uint64, only seedtest.Selection) faults.Plan {
+	p := faults.Generate(seed, s.members)
+	p.Faults = slices.DeleteFunc(p.Faults, func(f faults.Fault) bool { return !only.Includes(fmt.Sprint(f.Number)) })
+	return p
 }
 
 // rerun runs the seed of run with the given faults in a child process, and returns the trace, or nil if it has no
 // finding. It records the first violation, so that one which appears while a warning is shrunk fails the test.
-func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
+func (s *seedSearch) rerun(run *trace.Run, only seedtest.Selection) *trace.Run {
 	r := s.spawnWorker(workerTask{
-		From: run.Seed, To: run.Seed + 1, Plan: &faults.Plan{Members: run.Members, Faults: list},
+		From: run.Seed, To: run.Seed + 1, Plan: new(s.settings.plan(run.Seed, only)),
 		Stream: run.Hash == "", Pauses: true,
 	})
 	if r.stall != "" || r.undecided != "" {
@@ -253,23 +293,24 @@ func (s *seedSearch) rerun(run *trace.Run, list []faults.Fault) *trace.Run {
 	if len(r.failures) == 0 {
 		return nil
 	}
-	if s.firstViolation == nil && !r.failures[0].Finding.DeviationOnly {
-		s.firstViolation = r.failures[0]
+
+	if !r.failures[0].Finding.DeviationOnly && !s.hasViolation() {
+		s.suite.Add(newFailure(r.failures[0]))
 	}
 	return r.failures[0]
 }
 
 var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
 
-// writeJSON appends the test's result to the file that -castaway.json names, if any. failedRun is nil if all seeds
-// passed.
-func (s *seedSearch) writeJSON(failedRun *trace.Run) {
+// writeJSON appends the test's result to the file that -castaway.json names, if any. failedRun is nil if no seed
+// has failed. untestable says why that is no pass, or is "".
+func (s *seedSearch) writeJSON(failedRun *trace.Run, untestable string) {
 	if *jsonFlag == "" {
 		return
 	}
 	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Coverage: s.coverage, SetupError: s.setupError}
 	if failedRun == nil {
-		r.Untestable = s.untestable
+		r.Untestable = untestable
 	} else {
 		run := *failedRun
 		run.Events = nil

@@ -145,6 +145,8 @@ func readRecords(name string) (list []workerRecord, err error) {
 type workerResults struct {
 	// runs counts the test runs that ended or crashed.
 	runs int
+	// passed lists the seeds whose own runs have ended with a verdict and without a violation.
+	passed []uint64
 	// failures holds the traces of the runs that failed.
 	failures []*trace.Run
 	// nextSeed is the first seed that was not run.
@@ -190,6 +192,9 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 			r.coverage.Add(l.Coverage)
 			if l.Undecided != "" {
 				r.undecided = fmt.Sprintf("With seed %d, %s", l.Seed, l.Undecided)
+			}
+			if l.Undecided == "" && l.Seed < t.To && (l.Run == nil || l.Run.Finding.DeviationOnly) {
+				r.passed = append(r.passed, l.Seed)
 			}
 			if l.Run != nil {
 				r.failures = append(r.failures, l.Run)

@@ -19,11 +19,12 @@ import (
 const undecided = "undecided"
 
 // checkRun checks the finished run w: first Raft's invariants, then the client history, then the user's checks. It
-// returns the first violated property, or "". A run with a fault outside the fault model always passes.
+// returns the first violated property, or "". A run with a fault outside the fault model is not checked.
 func checkRun(w *raftsim.World, checks []func(*raftsim.World) error) (property, detail string) {
 	if w.Excuse() != "" {
 		return "", ""
 	}
+
 	v := check.Run(w)
 	switch guarantee := linearize.FirstViolated(v.Guarantees); {
 	case v.Violation != nil:
@@ -35,6 +36,7 @@ func checkRun(w *raftsim.World, checks []func(*raftsim.World) error) (property, 
 	case v.Result == linearize.Violation:
 		return fuzz.Linearizability, v.Reason()
 	}
+
 	for _, check := range checks {
 		if err := check(w); err != nil {
 			return funcName(check), err.Error()
@@ -81,6 +83,7 @@ func (r *runner) describeDivergence(seed uint64) string {
 		if err != nil {
 			return err.Error()
 		}
+
 		d, differ, err := timeline.FirstDifference(left, right, nil, c.Length, math.MaxInt64)
 		if err == nil && differ {
 			return fmt.Sprintf("two runs are identical for %d events, and then differ:\n    first:  %v\n    second: %v",

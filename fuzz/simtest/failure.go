@@ -25,6 +25,7 @@ type shrunkFailure struct {
 func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	s := shrinkCase(c, o)
 	f := &shrunkFailure{outcome: s.Outcome, steps: strings.TrimPrefix(s.Best.Annotated(), "castaway 1\n")}
+
 	w, err := raftsim.New(s.Best.Config)
 	if err != nil {
 		panic(err) // the shrinker has already run this configuration
@@ -41,6 +42,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	}
 	const maxTailLines = 12
 	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
+
 	var page bytes.Buffer
 	err = recorder.WorldHTML(&page, report.Page{
 		Title: o.Property, Steps: f.steps, Violation: &report.Violation{Property: o.Property, Detail: f.outcome.Detail},

@@ -7,12 +7,14 @@
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
 //			config := raftsim.DefaultConfig(3)
 //			config.Seed = seed
-//			config.Clients = []raftsim.Client{{Workload: &workload.CASCounter{Key: "n"}}}
+//			config.Clients = []raftsim.Client{{Name: "ann", Workload: &workload.CASCounter{Key: "n"}}}
 //			return config
 //		})
 //	}
 //
-// docs/test/state-machines.md continues with state machines and workloads of your own.
+// [The guide] continues with state machines and workloads of your own.
+//
+// [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/state-machines.md
 package simtest
 
 import (
@@ -26,8 +28,10 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -47,7 +51,8 @@ func Check(check func(*raftsim.World) error) Option {
 
 // Run simulates the cluster that config returns for each seed, in parallel subtests, and waits for them. A subtest
 // fails if the cluster violates a safety property, if the history is not linearizable, if a check returns an error, or
-// if two runs of the same seed differ.
+// if two runs of the same seed differ. The test also fails if nothing was tested: if each seed has a fault that Raft is
+// not designed to survive, or has neither a request nor a check.
 //
 // A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
 // and the run ends with the checks. A schedule can end its faults with a Settle action; without one, they end a second
@@ -58,20 +63,22 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	t.Helper()
 	_, file, line, _ := runtime.Caller(1)
 	r := &runner{
-		testName:   t.Name(),
-		callSite:   fmt.Sprintf("%s:%d", filepath.Base(file), line),
-		seeds:      seedtest.DefaultSeeds(100),
-		config:     config,
-		violations: map[string]int{},
+		testName: t.Name(),
+		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
+		seeds:    gotest.DefaultSeeds(100),
+		config:   config,
 	}
 	for _, option := range options {
 		option(r)
 	}
-	seedtest.NewQueue(t, r.seeds).RunSubtests(t, r.testSeed)
+
+	r.suite = gotest.NewSuite[*seedtest.Outcome](t, r.seeds)
+	r.suite.KeepGoing = true // another seed may violate another property
+	gotest.RunSubtests(t, r.suite, r.testSeed)
 	r.summarize(t)
 }
 
-// runner holds the settings of one simulation test, and counts how many of its random seeds have run and failed.
+// runner holds the settings of one simulation test, and its results.
 type runner struct {
 	testName string
 	// callSite is the file and line at which the user's test called Run. It is saved because failures are reported
@@ -81,11 +88,10 @@ type runner struct {
 	config   func(uint64) raftsim.Config
 	checks   []func(*raftsim.World) error
 
-	mu sync.Mutex
-	// tested counts the seeds whose simulation has finished.
-	tested int
-	// violations counts the failing seeds by the name of the violated property.
-	violations map[string]int
+	// The signature of a failure in suite is the violated property.
+	suite *seedtest.Suite[*seedtest.Outcome]
+	// reported is the set of properties whose violation has been printed.
+	reported sync.Map
 }
 
 // testSeed simulates and checks seed, and reruns it to verify determinism. Only the first seed that violates each
@@ -100,41 +106,59 @@ func (r *runner) testSeed(t *testing.T, seed uint64) {
 	if hashAfter(r.newCase(seed).Config, o.Events) != o.Hash {
 		o.Property, o.Detail = nondeterministic, r.describeDivergence(seed)
 	}
-	switch first := r.countResult(o.Property); {
+	r.suite.Add(r.assess(seed, &o))
+
+	switch _, isReported := r.reported.LoadOrStore(o.Property, nil); {
 	case o.Property == "":
-	case !first:
+	case isReported:
 		t.Skipf("seed %d: %s (%s): already reported for another seed", seed, o.Detail, o.Property)
 	case o.Property == nondeterministic, o.Property == undecided:
 		r.fail(t, seed, o.Property+": "+o.Detail)
 	default:
 		f := explainFailure(&c, o)
-		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, seedtest.SaveReport(t, ".html", f.html)))
+		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, gotest.SaveReport(t, ".html", f.html)))
 	}
 }
 
 // fail fails t with message, and prints the command that reruns the test with only this seed.
 func (r *runner) fail(t *testing.T, seed uint64, message string) {
-	message += "\nTo repeat it: " + seedtest.Command(r.testName, seedtest.SeedFlag(seed))
+	message += "\nTo repeat it: " + gotest.Command(r.testName, gotest.SeedFlag(seed))
 	_, _ = fmt.Fprintf(t.Output(), "%s: seed %d: %s\n", r.callSite, seed, strings.TrimSpace(indent(message)))
 	t.Fail()
 }
 
-// countResult counts a finished seed that violated property ("" if it passed), and reports whether it is the first
-// seed with that result.
-func (r *runner) countResult(property string) (first bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tested++
-	r.violations[property]++
-	return r.violations[property] == 1
+// assess returns the verdict of a run.
+func (r *runner) assess(seed uint64, o *fuzz.Outcome) *seedtest.Outcome {
+	result := &seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
+	switch {
+	case o.Property == undecided:
+		result.Raise(seedtest.Undecided, o.Detail)
+	case o.Property != "":
+		result.Raise(seedtest.Failed, o.Detail, o.Property)
+	case o.Excuse != "":
+		result.Raise(seedtest.Untested, "no check applies after a fault beyond the model: "+o.Excuse)
+	case o.Operations == 0 && len(r.checks) == 0:
+		result.Raise(seedtest.Untested, "no client has sent a request")
+	}
+	return result
 }
 
-// summarize logs how many seeds violated each property.
+// summarize logs how many seeds have passed, or have violated each property.
 func (r *runner) summarize(t *testing.T) {
 	t.Helper()
-	delete(r.violations, "")
-	for _, property := range slices.Sorted(maps.Keys(r.violations)) {
-		t.Logf("%d of %d seeds fail: %s", r.violations[property], r.tested, property)
+	if c := gotest.Conclude(t, "simtest", r.suite); c.Verdict == seedtest.Passed {
+		t.Logf("simtest: %s passed.", english.Count(len(c.Tested), "seed"))
+	}
+
+	results := r.suite.Results()
+	violations := map[string]int{}
+	for _, o := range results {
+		if o.Verdict == seedtest.Failed {
+			violations[o.Signature[0]]++
+		}
+	}
+	for _, property := range slices.Sorted(maps.Keys(violations)) {
+		t.Logf("%d of %d seeds fail: %s", violations[property], len(results), property)
 	}
 }
 
@@ -154,7 +178,8 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 	if len(config.Schedule) == 0 {
 		config.Schedule = generate.Faults(&config, faultPhaseLength, generate.NewSource(seed))
 	}
-	last, length := unit.Time(0), unit.Time(0)
+
+	var last, length unit.Time
 	for _, s := range config.Schedule {
 		last = max(last, s.At)
 		if a, ok := s.Action.(action.Settle); ok {
@@ -166,6 +191,7 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 		length = end.At + settleWithin
 	}
+
 	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }
 	return fuzz.Case{Config: config, Length: length, Check: check}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -104,6 +105,30 @@ func TestRun(t *testing.T) { Run(t, election(""), Seeds(30), Check(countedOnce))
 func TestInjected(t *testing.T) {
 	if bug, ok := os.LookupEnv("BUG"); ok {
 		Run(t, election(bug), Seeds(30), Check(countedOnce))
+	}
+}
+
+// TestIdle fails, for TestNothingTested, if BUG says why its seeds test nothing.
+func TestIdle(t *testing.T) {
+	text, ok := map[string]string{
+		"no client":        "run 1s",
+		"beyond the model": "beyond-model\nclient a manual\nat 1s client a put x 1\nat 2s disk S1 corrupt-value x\nrun 3s",
+	}[os.Getenv("BUG")]
+	if !ok {
+		return
+	}
+	s, err := scenario.Parse("castaway 1\n" + text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	Run(t, func(uint64) raftsim.Config { return s.Config() }, Seeds(1))
+}
+
+func TestNothingTested(t *testing.T) {
+	for _, reason := range []string{"no client", "beyond the model"} {
+		if out, _ := runInjected(t, reason, "^TestIdle$"); !regexp.MustCompile("nothing was tested: .*" + reason).MatchString(out) {
+			t.Errorf("%s:\n%s", reason, out)
+		}
 	}
 }
 

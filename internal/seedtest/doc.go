@@ -1,29 +1,15 @@
-// Package seedtest is the seed runner behind simtest.Run, etcdtest.Run and rafttest.Run.
+// Package seedtest runs seeds, shrinks a failure, and concludes whether a test has passed, failed or tested nothing.
+// etcdtest, rafttest, simtest, castaway cluster and castaway/test all use it, and differ only in how they run one seed:
+// in a child process, against a command, or in JavaScript.
 //
-// All three test a subject with many seeds, each of which determines one run, and must make a failure easy to repeat.
-// A test binary may import more than one of them, and a flag can be defined only once, so the flags live here:
+// A harness describes each run with an [Outcome], which it embeds in a type of its own:
 //
-//	-castaway.seeds=N      test the seeds 0 to N-1
-//	-castaway.seed=N       test only seed N
-//	-castaway.faults=2,5   with -castaway.seed: inject only these faults (etcdtest and rafttest)
-//	-castaway.members=N    use clusters of N members (etcdtest and rafttest)
-//	-castaway.report=FILE  write the report of the first failure to FILE
+//	suite := seedtest.NewSuite[*result](0, 100)
+//	suite.Run(workers, func(seed uint64) { suite.Add(run(seed, nil)) })
+//	if c := suite.Conclude(); c.Verdict == seedtest.Failed {
+//		rerun := func(only seedtest.Selection) *result { return run(c.Cause.Seed, only) }
+//		fmt.Print(seedtest.Shrinker[*result]{Rerun: rerun}.Shrink(ctx, c.Cause))
+//	}
 //
-// Flags take precedence over the options in the test's code.
-//
-// A [Queue] hands out seeds in ascending order to parallel workers. After a failure, the caller can cancel all higher
-// seeds. The lower ones still finish, so the lowest failing seed does not depend on the number of workers:
-//
-//	queue := seedtest.NewQueue(t, 100)
-//	queue.RunSubtests(t, func(sub *testing.T, seed uint64) {
-//		if err := simulate(seed); err != nil {
-//			queue.StopAt(seed)
-//			sub.Errorf("%v\nTo repeat it: %s", err, seedtest.Command(t.Name(), seedtest.SeedFlag(seed)))
-//		}
-//	})
-//
-// [Reexec] runs one test in a child process. That isolates code that may crash or hang, and lets a shrinker try a
-// failing test many times without reporting each failure.
-//
-// The package imports only the standard library.
+// [Suite.Conclude] has the rules for a pass. Package gotest connects a suite to the flags and subtests of go test.
 package seedtest

@@ -1,112 +1,209 @@
 package seedtest
 
 import (
-	"flag"
+	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	"pgregory.net/rapid"
 )
 
 func TestBatchesCoverEachSeedOnce(t *testing.T) {
 	var mu sync.Mutex
 	var batches []string
-	(&Queue{end: 8}).RunBatches(3, func(from, to uint64) {
+	NewSuite[*Outcome](1, 8).RunBatches(4, 3, func(from, to uint64) {
 		mu.Lock()
 		defer mu.Unlock()
 		batches = append(batches, fmt.Sprint(from, "-", to))
 	})
+
 	slices.Sort(batches)
-	if want := []string{"0-3", "3-6", "6-8"}; !slices.Equal(batches, want) {
+	if want := []string{"1-4", "4-7", "7-9"}; !slices.Equal(batches, want) {
 		t.Errorf("batches = %v, want %v", batches, want)
 	}
 }
 
-func TestStopAt(t *testing.T) {
-	q := &Queue{end: 100}
-	q.take(10)
-	q.StopAt(15)
-	q.StopAt(50) // a later failure must not extend the queue
-	if from, to := q.take(10); from != 10 || to != 15 {
-		t.Errorf("take = [%d, %d), want [10, 15)", from, to)
-	}
-	q.StopAt(3)
-	if from, to := q.take(10); from < to || q.End() != 3 {
-		t.Errorf("take = [%d, %d) and End = %d, want no seeds and 3", from, to, q.End())
+func TestLowestFailureDoesNotDependOnWorkers(t *testing.T) {
+	for _, keepGoing := range []bool{false, true} {
+		for workers := 1; workers <= 8; workers++ {
+			s := NewSuite[*Outcome](0, 100)
+			s.KeepGoing = keepGoing
+			s.Run(workers, func(seed uint64) {
+				o := &Outcome{Seed: seed, Verdict: Passed}
+				if seed >= 15 {
+					o.Raise(Failed, "wrong")
+				}
+				s.Add(o)
+			})
+
+			c, ranAll := s.Conclude(), len(s.Results()) == 100
+			if c.Verdict != Failed || c.Cause.Seed != 15 || ranAll != keepGoing {
+				t.Errorf("%d workers: %v in seed %d, after %d runs", workers, c.Verdict, c.Cause.Seed, len(s.Results()))
+			}
+		}
 	}
 }
 
-func TestRunPattern(t *testing.T) {
-	if got, want := runPattern("TestA/it's_1+1"), `^TestA$/^it.s_1\+1$`; got != want {
-		t.Errorf("runPattern = %s, want %s", got, want)
+func TestConclude(t *testing.T) {
+	outcomes := map[string]Outcome{
+		"zero":      {},
+		"passed":    {Verdict: Passed},
+		"warned":    {Verdict: Passed, Warning: "it is weak"},
+		"short":     {Verdict: Passed, EndedBeforeFaults: true},
+		"a":         {Verdict: Passed, Happened: []string{"a"}, Missed: []MissedFault{{"b", "no b"}}},
+		"b":         {Verdict: Passed, Happened: []string{"b"}, Missed: []MissedFault{{"a", "no a"}}},
+		"idle":      {Verdict: Untested, Reason: "no request", Happened: []string{"b"}},
+		"undecided": {Verdict: Undecided, Reason: "too long"},
+		"failed":    {Verdict: Failed, EndedBeforeFaults: true},
+		"bug":       {Verdict: Bug},
 	}
-}
-
-var child = flag.Bool("child", false, "print the effect of the flags; set by runChild")
-
-// TestChild is the child process of runChild.
-func TestChild(t *testing.T) {
-	if !*child {
-		return
-	}
-	var subtests []string
-	NewQueue(t, DefaultSeeds(20)).RunSubtests(t, func(t *testing.T, seed uint64) {
-		subtests = append(subtests, t.Name())
-	})
-	faults := slices.DeleteFunc([]int{1, 2, 3}, func(n int) bool { return !FaultEnabled(7, n) })
-	fmt.Println(subtests, "members", Members(3), "faults", faults)
-	fmt.Println(Command(t.Name()))
-	fmt.Println(Command(t.Name(), SeedFlag(1), FaultsFlag([]int{2, 5})))
-	fmt.Println(SaveReport(t, ".txt", []byte("first")), SaveReport(t, ".txt", []byte("second")))
-}
-
-func runChild(t *testing.T, flags ...string) (string, error) {
-	cmd := Reexec("TestChild", time.Minute, append(flags, "-child", "-test.parallel=1")...)
-	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir())
-	out, err := cmd.CombinedOutput()
-	return string(out), err
-}
-
-func TestFlags(t *testing.T) {
-	const command = "go test -run '^TestChild$' github.com/castaway-kv/castaway/internal/seedtest "
 	for _, test := range []struct {
-		flags, want string
-		fails       bool
+		seeds   string
+		verdict Verdict
+		text    string
 	}{
-		{flags: "", want: "seed=19] members 3 faults [1 2 3]"},
-		{flags: "-test.short", want: "[TestChild/seed=0 TestChild/seed=1]"},
-		{flags: "-castaway.seeds=1 -castaway.members=5", want: "[TestChild/seed=0] members 5"},
-		{flags: "-castaway.seed=0", want: "[TestChild/seed=0]"},
-		{flags: "-castaway.seeds=2 -castaway.seed=900", want: "[TestChild/seed=900]"},
-		{flags: "-castaway.seed=7 -castaway.faults=1,3", want: "faults [1 3]"},
-		{flags: "-castaway.seed=7 " + FaultsFlag(nil), want: "faults []"},
-		{flags: "-castaway.seed=8 -castaway.faults=1", want: "faults [1 2 3]"},
-		{flags: "-castaway.seeds=2", want: command + "-castaway.seeds=2 -child=true\n"},
-		{flags: "-castaway.seeds=2 -castaway.faults=1", want: command + "-child=true -castaway.seed=1 -castaway.faults=2,5\n"},
-		{flags: "-castaway.report=no/such/directory", want: "(not saved: "},
-		{flags: "-castaway.faults=x", want: "expected numbers", fails: true},
-		{flags: "-castaway.seeds=-1", want: "no seed to test", fails: true},
+		{"", Untested, "no seed has run"},
+		{"passed passed", Passed, "2 tested []"},
+		{"warned warned", Passed, "warning: 2 seeds. In seed 0, it is weak"},
+		{"short short", Untested, "nothing was tested: in seed 0, the program ended before the first fault"},
+		{"short idle", Untested, "nothing was tested"},
+		{"short passed short", Passed, "1 tested [Not tested: 2 seeds. In seed 0"},
+		{"a a", Untested, "no b"},
+		{"a idle", Untested, "no b"},
+		{"a b", Passed, "2 tested []"},
+		{"passed zero", Undecided, "in seed 1, the run has not finished"},
+		{"passed undecided", Undecided, "too long"},
+		{"undecided failed passed", Failed, ""},
+		{"failed bug", Bug, ""},
 	} {
-		out, err := runChild(t, strings.Fields(test.flags)...)
-		if (err != nil) != test.fails || !strings.Contains(out, test.want) {
-			t.Errorf("%s: error %v, want %q in:\n%s", test.flags, err, test.want, out)
+		s := NewSuite[*Outcome](0, 0)
+		for seed, name := range strings.Fields(test.seeds) {
+			o := outcomes[name]
+			o.Seed = uint64(seed)
+			s.Add(&o)
+		}
+
+		c := s.Conclude()
+		text := fmt.Sprint(c.Reason, len(c.Tested), " tested ", c.Warnings)
+		if c.Verdict != test.verdict || !strings.Contains(text, test.text) {
+			t.Errorf("%s: %v: %s; want %v and %q", test.seeds, c.Verdict, text, test.verdict, test.text)
 		}
 	}
 }
 
-func TestReportFlagAndAlias(t *testing.T) {
-	for _, name := range []string{"-castaway.report=", "-castaway.page="} {
-		file := filepath.Join(t.TempDir(), "report")
-		out, err := runChild(t, name+file)
-		if err != nil || strings.Contains(out, name) || !strings.Contains(out, "castaway-TestChild-") {
-			t.Errorf("error %v, want commands without %s and a temporary file for the second report:\n%s", err, name, out)
-		}
-		if got, err := os.ReadFile(file); string(got) != "first" {
-			t.Errorf("%s: the file contains %q (%v), want the first report", name, got, err)
+func TestWarningsAreBounded(t *testing.T) {
+	s := NewSuite[*Outcome](0, 100)
+	s.Run(1, func(seed uint64) { s.Add(&Outcome{Seed: seed, Verdict: Untested, Reason: fmt.Sprint(seed)}) })
+	if warnings := s.Conclude().Warnings; len(warnings) != maxWarnings || !strings.Contains(warnings[0], "97 seeds") {
+		t.Errorf("got %q", warnings)
+	}
+}
+
+var allFaults = Selection{"1", "2", "3", "4", "5", "6", "7", "8"}
+
+func outcomeWith(only Selection, v Verdict, signature string) *Outcome {
+	o := &Outcome{Verdict: v, Signature: []string{signature}}
+	for _, id := range only {
+		o.Faults = append(o.Faults, Fault{id, "fault " + id})
+	}
+	return o
+}
+
+func failIf(condition bool, only Selection) *Outcome {
+	if condition {
+		return outcomeWith(only, Failed, "here")
+	}
+	return outcomeWith(only, Passed, "")
+}
+
+func TestShrink(t *testing.T) {
+	// A program returns the outcome of its nth rerun.
+	type program func(only Selection, n int) *Outcome
+	needs := func(ids ...string) program {
+		return func(only Selection, _ int) *Outcome {
+			return failIf(!slices.ContainsFunc(ids, func(id string) bool { return !only.Includes(id) }), only)
 		}
 	}
+	endsAt := func(last int, v Verdict) program {
+		return func(only Selection, n int) *Outcome {
+			if n >= last {
+				return outcomeWith(only, v, "")
+			}
+			return needs("3")(only, n)
+		}
+	}
+	all := allFaults.String()
+
+	for _, test := range []struct {
+		name         string
+		program      program
+		want, ending string
+	}{
+		{"one fault", needs("3"), "3", "Of 8 faults, these suffice:\n    fault 3"},
+		{"two faults", needs("2", "7"), "2,7", "fault 7"},
+		{"all faults", needs(allFaults...), all, "fault 8"},
+		{"no fault", needs(), "none", "without any random fault."},
+		{"another failure with fewer faults", func(only Selection, n int) *Outcome {
+			o := needs("2", "7")(only, n)
+			o.Raise(Failed, "", "elsewhere")
+			return o
+		}, "2,7", "fault 7"},
+		{"never again", needs("9"), all, "in 0 of 1 rerun with the same faults."},
+		{"at random", func(only Selection, n int) *Outcome { return failIf(n == 2, only) }, "8", "1 of 2 reruns with the same faults."},
+		{"little time", endsAt(5, NotRun), "1,2,3,4", "fewer faults may suffice."},
+		{"no time", endsAt(1, NotRun), all, "fewer faults may suffice."},
+		{"a bug of Castaway", endsAt(3, Bug), "7", "fewer faults may suffice."},
+	} {
+		var tried []Selection
+		s := Shrinker[*Outcome]{Suspects: Selection{"8", "7"}, Rerun: func(only Selection) *Outcome {
+			tried = append(tried, only)
+			return test.program(only, len(tried))
+		}}.Shrink(t.Context(), failIf(true, allFaults))
+
+		got := s.Smallest.Selection().String()
+		if got != test.want || !tried[0].IsNone() || !strings.HasSuffix(s.String(), test.ending+"\n") {
+			t.Errorf("%s: got %s after %v: %v", test.name, got, tried, s)
+		}
+	}
+}
+
+func TestShrinkConfirmsAfterItsTime(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	rerun := func(only Selection) *Outcome { return failIf(true, only) }
+	s := Shrinker[*Outcome]{Rerun: rerun}.Shrink(ctx, rerun(allFaults))
+	if !s.StoppedEarly || s.Repeats != 1 || len(s.Smallest.Faults) != len(allFaults) {
+		t.Errorf("%d repeats: %v", s.Repeats, s)
+	}
+}
+
+// Whichever sets of faults fail, the result does, no fault can be removed from it, and workers don't change it.
+func TestShrinkIsMinimal(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		failing := rapid.SliceOfN(rapid.IntRange(0, 5), 256, 256).Draw(t, "failing")
+		rerun := func(only Selection) *Outcome {
+			set := 0
+			for _, id := range only {
+				set |= 1 << slices.Index(allFaults, id)
+			}
+			return failIf(set == 255 || failing[set] == 5, only)
+		}
+		shrink := func(workers int) Selection {
+			s := Shrinker[*Outcome]{Rerun: rerun, Suspects: allFaults, Workers: workers}
+			return s.Shrink(t.Context(), rerun(allFaults)).Smallest.Selection()
+		}
+
+		got := shrink(1)
+		if parallel := shrink(4); rerun(got).Verdict != Failed || !slices.Equal(got, parallel) {
+			t.Fatalf("got %v, and in parallel %v", got, parallel)
+		}
+		for i := range got {
+			if rerun(slices.Concat(got[:i], got[i+1:])).Verdict == Failed {
+				t.Fatalf("%v also fails without %s", got, got[i])
+			}
+		}
+	})
 }

@@ -25,6 +25,7 @@ var impure = []string{
 	"internal/cputime",
 	"internal/goruntime",
 	"internal/seedtest",
+	"internal/seedtest/gotest",
 	"linearize/internal/kvtest",
 	"internal/raftsim/simtestutil",
 }

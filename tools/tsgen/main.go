@@ -36,7 +36,7 @@ var outputs = []output{
 	{"internal/terminal/shell", "shell", []string{"Event"}},
 	{"wasm/internal/board", "board", []string{"Figures"}},
 	{"wasm/internal/terminal", "terminal-types", []string{"Command", "Message"}},
-	{"wasm/internal/etcdhost", "../../../wasm/npm/src/test/protocol", []string{"Command", "Result"}},
+	{"wasm/internal/etcdhost", "../../../wasm/npm/src/test/protocol", []string{"Command", "Result", "Attempt"}},
 }
 
 func main() {

@@ -17,7 +17,7 @@ var (
 	// ErrUndecided means that the check could not be completed. That is not a pass.
 	ErrUndecided = errors.New("the check is undecided")
 	// ErrNoRequests means that no real client has sent a request or opened a watch. Those of faults don't count.
-	ErrNoRequests = errors.New("nothing was tested")
+	ErrNoRequests = errors.New("no client has sent a request, other than a health check")
 )
 
 // Checked says what Cluster.Check has examined. Raft's safety properties are checked as well, after every step.
@@ -88,7 +88,7 @@ func (c *Cluster) Check() error {
 	case err != nil && c.excuse() == "", c.failure != nil:
 		return fmt.Errorf("%w: %w", ErrUndecided, err)
 	case c.activity.summary == Summary{}:
-		return fmt.Errorf("%w: no client has sent a request", ErrNoRequests)
+		return ErrNoRequests
 	}
 	return nil
 }

@@ -13,7 +13,9 @@ import (
 	"sync"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -24,14 +26,9 @@ import (
 
 // cluster is a simulated cluster with its random faults.
 type cluster struct {
-	sim *simserver.Cluster
-	// injecting is done once the random faults have ended. stopInjecting ends them.
-	injecting     sync.WaitGroup
-	stopInjecting context.CancelFunc
-	chosen        *faults.Chosen
+	sim *inject.Session
 
-	mu     sync.Mutex
-	faults []Fault
+	mu sync.Mutex
 	// served is the set of members that have a server.
 	served map[raft.ID]bool
 }
@@ -40,7 +37,11 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 	if config.Members < 1 || config.Members > action.MaxMembers {
 		return fmt.Errorf("members: expected 1 to %d, found %d", action.MaxMembers, config.Members)
 	}
-	injection := faults.Config{Seed: config.Seed, Length: faults.PhaseLength}
+
+	injection := inject.Config{Seed: config.Seed, Length: inject.PhaseLength}
+	if err := injection.Only.Set(config.Only); err != nil && config.Only != "" {
+		return fmt.Errorf("CASTAWAY_FAULTS: %w", err)
+	}
 	for _, name := range config.Without {
 		kind, err := faults.ParseKind(name)
 		if err != nil {
@@ -48,6 +49,7 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		}
 		injection.Skip = append(injection.Skip, kind)
 	}
+
 	worldConfig := simserver.DefaultConfig(config.Members)
 	worldConfig.Seed = config.Seed
 	world, err := raftsim.New(worldConfig)
@@ -57,10 +59,8 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 	if !simserver.Elect(world) {
 		return errors.New("the cluster has no leader after ten election timeouts")
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	c := &cluster{stopInjecting: cancel, faults: []Fault{}, served: map[raft.ID]bool{}}
-	c.chosen = faults.NewChosen(world)
-	c.sim = simserver.Start(world, c.chosen.Observe)
+
+	c := &cluster{sim: inject.NewSession(world, injection), served: map[raft.ID]bool{}}
 	c.sim.Advertise(func(id raft.ID) string {
 		if int(id) <= len(urls) {
 			return urls[id-1]
@@ -68,16 +68,7 @@ func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
 		return fmt.Sprintf("http://s%d.castaway.invalid:2379", id) // a member that is added later has no port
 	})
 	if config.Faults {
-		injection.Before = func(f faults.Fault) bool {
-			enabled := config.Only == nil || slices.Contains(config.Only, f.Number)
-			if enabled {
-				c.mu.Lock()
-				defer c.mu.Unlock()
-				c.faults = append(c.faults, Fault{f.Number, string(f.Kind), f.String()})
-			}
-			return enabled
-		}
-		c.injecting.Go(func() { faults.Inject(ctx, c.sim, injection) })
+		c.sim.StartFaults(0)
 	}
 	h.cluster, h.dial = c, c.dial
 	return nil
@@ -123,25 +114,20 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 				return err
 			}
 		}
-		return c.chosen.Exec(c.sim, command.Text)
+		return c.sim.Choose(command.Text)
 	case ExpireLease:
 		id, err := strconv.ParseInt(command.Text, 10, 64)
 		if err != nil {
 			return fmt.Errorf("expected the ID of a lease as a decimal number, found %q", command.Text)
 		}
-		err = c.chosen.ExpireLease(c.sim, kv.LeaseID(id))
+		err = c.sim.ExpireLease(kv.LeaseID(id))
 		if err != nil && !errors.Is(err, kv.ErrLeaseNotFound) {
 			return fmt.Errorf("expireLease: lease %d may still exist: %w", id, err)
 		}
 	case WaitForFaults:
-		ctx, cancel := context.WithTimeout(ctx, faults.PhaseLength)
-		defer cancel()
-		if c.sim.AwaitActivity(ctx) == nil {
-			c.injecting.Wait()
-		}
+		c.sim.WaitForFaults(ctx)
 	case EndFaults:
-		c.stopInjecting()
-		c.injecting.Wait()
+		c.sim.StopFaults()
 		return c.sim.Exec("end-faults")
 	default:
 		return fmt.Errorf("unexpected command %q", command.Op)
@@ -149,39 +135,22 @@ func (c *cluster) control(ctx context.Context, command *Command) error {
 	return nil
 }
 
-// report checks the run so far. earlier is the Tally of another report, or "".
-func (c *cluster) report(earlier string) (*Report, error) {
-	c.mu.Lock()
-	r := &Report{Verdict: Correct, Faults: slices.Clone(c.faults)}
-	c.mu.Unlock()
-	chosen := c.chosen.Outcome(c.sim, len(r.Faults) > 0)
-	r.HasFaults, r.Skipped = len(r.Faults) > 0 || chosen.HasFaults, append([]string{}, chosen.Skipped...)
-	if err := c.sim.Check(); err != nil {
-		r.Verdict, r.Reason = Undecided, err.Error()
-		if errors.Is(err, simserver.ErrBug) {
-			r.Verdict = Bug
-		} else if errors.Is(err, simserver.ErrNoRequests) {
-			r.Verdict = Untested
-		}
-	} else if missed := cmp.Or(chosen.Missed(), chosen.AlwaysSkipped); missed != "" {
-		r.Verdict, r.Reason = Untested, "not all was tested: "+missed
+// report checks the run so far.
+func (c *cluster) report() (*Report, error) {
+	result := c.sim.Result()
+	encoded, _ := json.Marshal(result) // it is plain data
+	r := &Report{Warning: result.Warning, Narrative: result.Narrative, Faults: []string{}, Result: string(encoded)}
+	for _, f := range result.Faults {
+		r.Faults = append(r.Faults, f.Text)
 	}
+
+	result.EndedBeforeFaults = false // a test can ask for a report before its end
+	r.Problem = cmp.Or(seedtest.ConcludeAlone(&result).Reason, result.Reason)
+
 	// The hash fits the scenario, because goroutines in WebAssembly run until they block.
 	var text strings.Builder
-	if err := c.sim.WriteScenario(&text); err != nil {
-		return nil, err
-	}
+	err := c.sim.WriteScenario(&text)
+	r.Scenario = text.String()
 	c.sim.Observe(func(w *raftsim.World) { r.Hash = fmt.Sprintf("%016x", w.Hash()) })
-	r.Scenario, r.Narrative = text.String(), c.sim.Narrative()
-
-	var tally faults.Tally
-	if earlier != "" {
-		if err := json.Unmarshal([]byte(earlier), &tally); err != nil {
-			return nil, err
-		}
-	}
-	tally.Add(c.sim.Summary(), len(r.Faults))
-	encoded, err := json.Marshal(tally)
-	r.Summary, r.Tally = tally.String(), string(encoded)
 	return r, err
 }

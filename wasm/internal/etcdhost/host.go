@@ -49,14 +49,18 @@ func (h *Host) Begin(id int, command []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.operations[id] = o
+
 	go func() {
 		defer cancel()
-		report, err := h.execute(ctx, o, command)
+		var r Result
+		s := status.Convert(h.execute(ctx, o, command, &r))
+		r.Code, r.Error = int(s.Code()), s.Message()
+
 		h.mu.Lock()
 		delete(h.operations, id)
 		h.mu.Unlock()
-		s := status.Convert(err)
-		result, _ := json.Marshal(Result{Code: int(s.Code()), Error: s.Message(), Report: report}) // it is plain data
+
+		result, _ := json.Marshal(r) // it is plain data
 		h.onEnd(id, result)
 	}()
 }
@@ -81,27 +85,32 @@ func (h *Host) find(id int) *operation {
 	return h.operations[id]
 }
 
-// execute runs an operation to its end. Only Check has a report.
-func (h *Host) execute(ctx context.Context, o *operation, command []byte) (*Report, error) {
+// execute runs an operation to its end, and adds its report or its conclusion to r.
+func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Result) (err error) {
 	var c Command
 	if err := json.Unmarshal(command, &c); err != nil {
-		return nil, err
+		return err
 	}
+
 	switch started := h.dial != nil; {
 	case !started && c.Op == StartNode:
-		return nil, h.startNode(c.URLs)
+		return h.startNode(c.URLs)
 	case !started && c.Op == StartCluster && c.Cluster != nil:
-		return nil, h.startCluster(c.Cluster, c.URLs)
+		return h.startCluster(c.Cluster, c.URLs)
+	case c.Op == RunSeeds && c.First != nil:
+		r.Conclusion, err = runSeeds(ctx, o, *c.First, c.Seeds)
+		return err
 	case started && c.Op == Call && c.Call != nil:
-		return nil, h.call(ctx, o, link{c.Client, c.Member}, c.Call)
+		return h.call(ctx, o, link{c.Client, c.Member}, c.Call)
 	case started && c.Op == Socket:
-		return nil, h.socket(ctx, o, link{c.Client, c.Member})
+		return h.socket(ctx, o, link{c.Client, c.Member})
 	case h.cluster != nil && c.Op == Check:
-		return h.cluster.report(c.Text)
+		r.Report, err = h.cluster.report()
+		return err
 	case h.cluster != nil:
-		return nil, h.cluster.control(ctx, &c)
+		return h.cluster.control(ctx, &c)
 	}
-	return nil, fmt.Errorf("unexpected command %q", c.Op)
+	return fmt.Errorf("unexpected command %q", c.Op)
 }
 
 // errNoMember is the error of dialing a member that does not exist.
@@ -129,7 +138,7 @@ func (h *Host) startNode(urls []string) error {
 type operation struct {
 	cancel context.CancelFunc
 	output func([]byte)
-	// arrived has a value if input has grown since next looked at it.
+	// arrived has a value if input has grown since forward looked at it.
 	arrived chan struct{}
 
 	mu sync.Mutex

@@ -3,12 +3,15 @@ package etcdhost
 // Op is the kind of a Command.
 type Op string
 
-// The first command is StartNode or StartCluster.
+// The first command is StartNode, StartCluster or RunSeeds.
 const (
 	// StartNode starts a single node in memory.
 	StartNode Op = "startNode"
 	// StartCluster starts a simulated cluster, and ends when that has a leader.
 	StartCluster Op = "startCluster"
+	// RunSeeds conducts a test whose seeds JavaScript runs, each with a host of its own. It outputs a Trial for each
+	// run, and then waits for an Attempt. Both are JSON.
+	RunSeeds Op = "runSeeds"
 	// Call is a gRPC call. Its data are encoded messages.
 	Call Op = "call"
 	// Socket is a connection to a member. Its data are those of TCP.
@@ -30,6 +33,9 @@ type Command struct {
 	Op Op `json:"op"`
 	// Cluster is for StartCluster.
 	Cluster *ClusterConfig `json:"cluster,omitempty"`
+	// First and Seeds are the first run and the number of seeds, for RunSeeds.
+	First *Trial `json:"first,omitempty"`
+	Seeds int    `json:"seeds,omitempty"`
 	// Client and Member are the ends of a Call or Socket. Members are numbered from 1.
 	Client string `json:"client,omitempty"`
 	Member int    `json:"member,omitempty"`
@@ -37,7 +43,7 @@ type Command struct {
 	Call *CallOptions `json:"call,omitempty"`
 	// URLs has the client URL of each member, for StartNode and StartCluster.
 	URLs []string `json:"urls,omitempty"`
-	// Text is the fault of Exec, the decimal ID for ExpireLease, or for Check, the Tally of the previous Report.
+	// Text is the fault of Exec, or the decimal ID for ExpireLease.
 	Text string `json:"text,omitempty"`
 	// Clients names the clients that Exec can refer to, even if they have sent nothing yet.
 	Clients []string `json:"clients,omitempty"`
@@ -50,8 +56,8 @@ type ClusterConfig struct {
 	// Faults enables the seed's random faults, except for the kinds in Without.
 	Faults  bool     `json:"faults"`
 	Without []string `json:"without,omitempty"`
-	// Only, unless it is absent, has the numbers of the faults that are injected.
-	Only []int `json:"only,omitempty"`
+	// Only is as in Trial.
+	Only string `json:"only,omitempty"`
 }
 
 // CallOptions describes a gRPC call.
@@ -72,49 +78,60 @@ type Result struct {
 	Error string `json:"error"`
 	// Report is the result of Check.
 	Report *Report `json:"report,omitempty"`
+	// Conclusion is the result of RunSeeds.
+	Conclusion *Conclusion `json:"conclusion,omitempty"`
 }
-
-// Verdict is what the check of a run says about the cluster.
-type Verdict string
-
-const (
-	// Correct means that the cluster has kept all of etcd's guarantees.
-	Correct Verdict = "correct"
-	// Untested means that no client has sent a request, or that a fault that the test has chosen never happened.
-	Untested Verdict = "untested"
-	// Bug means that the cluster has violated a guarantee, which is a bug of Castaway.
-	Bug Verdict = "bug"
-	// Undecided means that the check could not be completed.
-	Undecided Verdict = "undecided"
-)
 
 // Report describes a run of a cluster.
 type Report struct {
-	Verdict Verdict `json:"verdict"`
-	// Reason explains any verdict but "correct".
-	Reason string `json:"reason"`
+	// Problem says why the run is no pass, or is "". Warning describes a weakness that does not prevent one.
+	Problem string `json:"problem"`
+	Warning string `json:"warning"`
 	// Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits.
 	Hash string `json:"hash"`
 	// Narrative has a line for each of the first faults and their consequences, and for the last events.
 	Narrative string `json:"narrative"`
 	// Scenario repeats the run in castaway run, to the same hash.
 	Scenario string `json:"scenario"`
-	// Faults are the random faults so far.
-	Faults []Fault `json:"faults"`
-	// HasFaults is set if a fault has happened, random or chosen.
-	HasFaults bool `json:"hasFaults"`
-	// Skipped describes each fault of the test's choice that was impossible when it was due.
-	Skipped []string `json:"skipped"`
-	// Summary says what the clients have experienced in the seeds so far. Tally encodes that for the next Check.
-	Summary string `json:"summary"`
-	Tally   string `json:"tally"`
+	// Faults describes each random fault so far.
+	Faults []string `json:"faults"`
+	// Result is for Attempt. Its format is private.
+	Result string `json:"result"`
 }
 
-// Fault is a random fault that was injected.
-type Fault struct {
-	// Number is the fault's position in its seed's sequence, from 1.
-	Number int    `json:"number"`
-	Kind   string `json:"kind"`
-	// Text has the fault's commands.
+// Trial selects a run of a test.
+type Trial struct {
+	Seed uint64 `json:"seed"`
+	// Only has the numbers of the faults that are injected, such as "2,5" or "none". It is "" for all.
+	Only string `json:"only"`
+}
+
+// Attempt is what has become of a Trial.
+type Attempt struct {
+	// Result is that of the Report at the end of the run, or "" if the run was interrupted.
+	Result string `json:"result"`
+	// Failure explains how the program has failed. Signature tells that failure from others, or is "" if there is none.
+	Failure   string `json:"failure"`
+	Signature string `json:"signature"`
+}
+
+// Conclusion is the result of a test that has passed or failed. One that has done neither ends with an error.
+type Conclusion struct {
+	// Text describes the pass or the failure.
 	Text string `json:"text"`
+	// Passed lists the seeds that count as tested, and Warnings describes the weaknesses of a pass.
+	Passed   []uint64 `json:"passed,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	// Failure is absent after a pass.
+	Failure *Failure `json:"failure,omitempty"`
+}
+
+// Failure identifies the smallest run that has failed.
+type Failure struct {
+	// Attempt is the index of that run among all attempts.
+	Attempt int `json:"attempt"`
+	// Trial repeats it.
+	Trial Trial `json:"trial"`
+	// IsBug is set if Castaway is to blame.
+	IsBug bool `json:"isBug"`
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"os/exec"
@@ -19,7 +20,9 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -41,7 +44,7 @@ type options struct {
 	// random is set if random faults start without the command start-faults.
 	random    bool
 	skip      faultKinds
-	only      faultIDs
+	only      seedtest.Selection
 	faultsFor time.Duration
 
 	duration, timeout, shrinkFor time.Duration
@@ -56,6 +59,33 @@ type options struct {
 	command []string
 	// sharedArgs are FILE and the flags that a command line needs in order to repeat a run.
 	sharedArgs []string
+}
+
+// faultKinds is the value of --skip.
+type faultKinds []faults.Kind
+
+func (k faultKinds) String() string { return k.join(",") }
+
+func (k faultKinds) join(separator string) string {
+	var names []string
+	for _, kind := range k {
+		names = append(names, string(kind))
+	}
+	return strings.Join(names, separator)
+}
+
+func (faultKinds) Type() string { return "kinds" }
+
+// Set implements pflag.Value.
+func (k *faultKinds) Set(text string) error {
+	for name := range strings.SplitSeq(text, ",") {
+		kind, err := faults.ParseKind(name)
+		if err != nil {
+			return err
+		}
+		*k = append(*k, kind)
+	}
+	return nil
 }
 
 const (
@@ -83,8 +113,8 @@ Exit status:
   0    success
   1    COMMAND failed or timed out, or an expectation in FILE does not hold
   2    invalid input: a flag, FILE, or a command to the console or the API
-  3    nothing was tested: no request arrived, the run ended before its faults,
-       or the check of the cluster's history is undecided
+  3    nothing was tested: no seed had both requests and its faults. Also if
+       the check of the cluster's history is undecided
   4    Castaway has a bug: it panicked, or its cluster violated a guarantee of
        etcd. A crash in the background ends it with SIGABRT (134) instead
   5    the cluster or COMMAND can't start, or a file can't be written
@@ -117,7 +147,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.seeds, "seeds", 0, "run COMMAND with this `number` of seeds, from --seed or 1 on")
 	f.Uint64Var(&o.seed, "seed", 0, "inject the random faults of this `seed`")
 	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
-	f.Var(&o.skip, "skip", "inject no random faults of these `kinds`: "+join(faults.Kinds(), ", "))
+	f.Var(&o.skip, "skip", "inject no random faults of these `kinds`: "+faultKinds(faults.Kinds()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
 		"end the random faults after this `time` (default with COMMAND: half of --timeout)")
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run of COMMAND after this `time`")
@@ -157,6 +187,7 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 	if len(args) > 1 {
 		return fmt.Errorf("expected at most one FILE, found %d arguments: put -- before a command", len(args))
 	}
+
 	isSet := cmd.Flags().Changed
 	if err := o.validate(isSet, len(args) > 0); err != nil {
 		return err
@@ -169,6 +200,7 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 			return err
 		}
 	}
+
 	o.random = isSet("seed") || isSet("seeds")
 	switch {
 	case isSet("seed"):
@@ -177,12 +209,14 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 	default:
 		o.seed = 1
 	}
+
 	if len(o.command) == 0 {
 		if !isSet("port") {
 			o.port = 2379
 		}
 		return nil
 	}
+
 	if _, err := exec.LookPath(o.command[0]); err != nil {
 		return fmt.Errorf("COMMAND can't be run: %w", err)
 	}
@@ -200,6 +234,9 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 // validate rejects values that are out of range, and flags that would have no effect.
 func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 	hasCommand := len(o.command) > 0
+	skipsAll := inject.SkipsAll(o.skip)
+	selectsFirstRound := len(o.only) > 0 && !strings.Contains(o.only[0], ".")
+
 	for _, rule := range []struct {
 		flags   string
 		invalid bool
@@ -208,6 +245,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"seeds timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
 		{"for", hasCommand, "does not apply to a command: use --timeout or --faults-for"},
 		{"seeds", o.seeds < 1 || o.seeds > maxSeeds, fmt.Sprint("must be from 1 to ", maxSeeds)},
+		{"seed", o.seed > math.MaxUint64-maxSeeds, "is too large"},
 		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
 		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
 		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
@@ -216,9 +254,9 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"for", o.duration <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},
 		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
-		{"skip", o.skip.isAll(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
+		{"skip", skipsAll, "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
 		{"faults", o.seeds > 1, "selects faults of one seed: use --seed instead of --seeds"},
-		{"faults", len(o.only) > 0 && o.only[0].round == 0 && !isSet("seed") && !isSet("seeds"), "needs --seed"},
+		{"faults", selectsFirstRound && !isSet("seed") && !isSet("seeds"), "needs --seed"},
 		{"save record page", o.seeds > 1, "applies to one run: use --seed instead of --seeds"},
 		{"port", o.port != 0 && o.jobs > 1, "can't be shared by several --jobs"},
 		{"verbose", o.jobs > 1, "would mix the output of several --jobs"},
@@ -263,6 +301,7 @@ func (o *options) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer o.tls.removeFiles()
+
 	var status cli.ExitStatus
 	var err error
 	if len(o.command) == 0 {

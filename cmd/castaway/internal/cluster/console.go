@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // serve runs one session until ctx is canceled, the user quits or --for expires, and then prints its verdict.
@@ -24,10 +26,12 @@ func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (
 	if err := s.listen(ctx); err != nil {
 		return 0, err
 	}
+
 	s.printEnvironment(out)
 	if o.playground {
 		s.openPlayground(out)
 	}
+
 	flush := log.start(out)
 	var expired <-chan time.Time
 	if o.duration > 0 {
@@ -41,9 +45,11 @@ func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (
 	}
 	s.end()
 	flush()
+
 	r := s.check("")
-	printf(out, "%v\n%s\n", r.summary, r.text())
-	return r.status, s.saveFiles()
+	c := seedtest.ConcludeAlone(r)
+	printf(out, "%v\n%s\n", r.Summary, r.text(cmp.Or(c.Reason, r.Reason)))
+	return exitStatus[c.Verdict], s.saveFiles()
 }
 
 // printEnvironment prints the session's variables as shell commands, in one write.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -108,8 +109,8 @@ func TestControlRefuses(t *testing.T) {
 			putFor(t.Context(), s, 1)
 			status, body := send(s, test.request, test.body, authorized)
 			s.end()
-			if r := s.check(""); status < 400 || !strings.Contains(body, test.want) || r.status != statusInvalid {
-				t.Errorf("%s %.20q: status %d: %s; exit status %d", test.request, test.body, status, body, r.status)
+			if r := s.check(""); status < 400 || !strings.Contains(body, test.want) || statusOf(r) != cli.StatusBadInput {
+				t.Errorf("%s %.20q: status %d: %s; exit status %d", test.request, test.body, status, body, statusOf(r))
 			}
 		})
 	}

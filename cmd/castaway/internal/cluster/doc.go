@@ -5,8 +5,8 @@
 // session, then shrinks the faults of the shortest failed run by running it again, and writes the reports.
 //
 //	console ────┐                     ┌── etcd's API ◄── COMMAND
-//	control API ┼─► session ─► simserver.Cluster
-//	injector ───┘      └─► result ─► output, exit status, HTML, JUnit XML
+//	control API ┴─► session ─► inject.Session
+//	                   └─► result ─► output, exit status, HTML, JUnit XML
 //
 // A seed fixes the faults and their times, but not when the program's requests arrive. So a rerun may pass where the
 // first run failed, and shrinking reports only what it has observed.

@@ -1,10 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // junitSuite is the JUnit XML format that CI systems read, with a test case for each seed.
@@ -39,37 +42,38 @@ func formatJUnitTime(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seco
 
 func (s *suite) writeJUnit(w io.Writer) error {
 	suite := junitSuite{
-		Name: shellJoin(s.command), Tests: len(s.results), Time: formatJUnitTime(time.Since(s.started)),
+		Name: shellJoin(s.command), Tests: s.seeds, Time: formatJUnitTime(time.Since(s.started)),
 		Timestamp: s.started.UTC().Format("2006-01-02T15:04:05"),
 	}
-	status, _ := s.conclude()
-	for i, r := range s.results {
-		c := junitCase{Name: fmt.Sprint("seed ", s.seed+uint64(i)), ClassName: "castaway", Time: formatJUnitTime(0)}
-		if r != nil {
-			c.Time, c.Output = formatJUnitTime(r.elapsed), r.output
+
+	c := s.Conclude()
+	for _, r := range s.Results() {
+		test := junitCase{
+			Name: fmt.Sprint("seed ", r.Seed), ClassName: "castaway",
+			Time: formatJUnitTime(r.elapsed), Output: r.output,
 		}
+		verdict, reason := s.Assess(r)
+		message := &junitMessage{Message: cmp.Or(reason, verdict.String())}
+		if r.name != "" {
+			message.Text = r.text(reason) + "\n" + s.formatRepetition(r)
+		}
+
+		isSkipped := verdict == seedtest.NotRun || verdict == seedtest.Untested
 		switch {
-		case r == nil && i == 0 && status == statusUntested:
-			c.Error = &junitMessage{Message: labelNotRun}
-			suite.Errors++
-		case r == nil:
-			c.Skipped = &junitMessage{Message: labelNotRun}
-			suite.Skipped++
-		case s.missedFaults(r) && status != statusUntested:
-			c.Skipped = &junitMessage{Message: noFaultsReason}
-			suite.Skipped++
-		case s.missedFaults(r): // a suite of skipped cases would look like a success
-			c.Error = &junitMessage{Message: noFaultsReason}
-			suite.Errors++
-		case r.status == statusFailed:
-			c.Failure = s.junitMessage(r)
+		case verdict == seedtest.Passed:
+		case verdict == seedtest.Failed:
+			test.Failure = message
 			suite.Failures++
-		case r.status != statusPassed:
-			c.Error = s.junitMessage(r)
+		case isSkipped && (len(c.Tested) > 0 || c.Verdict.IsFailure()): // only skipped cases would look like a success
+			test.Skipped = message
+			suite.Skipped++
+		default:
+			test.Error = message
 			suite.Errors++
 		}
-		suite.Cases = append(suite.Cases, c)
+		suite.Cases = append(suite.Cases, test)
 	}
+
 	text, err := xml.MarshalIndent(struct {
 		XMLName xml.Name   `xml:"testsuites"`
 		Suite   junitSuite `xml:"testsuite"`
@@ -78,8 +82,4 @@ func (s *suite) writeJUnit(w io.Writer) error {
 		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
 	}
 	return err
-}
-
-func (s *suite) junitMessage(r *result) *junitMessage {
-	return &junitMessage{r.reason, r.text() + "\n" + s.formatRepetition(r)}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // How many of the last lines of a failed command's output are printed, and included in reports.
@@ -46,6 +47,7 @@ func (p *printer) showStatus(status func() string) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.statuses = append(p.statuses, &status)
+
 	stopped := make(chan struct{})
 	done := inBackground(func() {
 		for ticks := time.Tick(250 * time.Millisecond); ; {
@@ -61,6 +63,7 @@ func (p *printer) showStatus(status func() string) (stop func()) {
 			p.mu.Unlock()
 		}
 	})
+
 	return func() {
 		close(stopped)
 		<-done
@@ -74,17 +77,19 @@ func (p *printer) showStatus(status func() string) (stop func()) {
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
 // formatProgress returns the line for a run that has just finished, as the given number in the suite.
-func (s *suite) formatProgress(r *result, finished int) string {
-	text := fmt.Sprintf("%s in %s; ", s.label(r), formatSeconds(r.elapsed))
-	if len(r.faults) > 0 {
-		text += fmt.Sprintf("faults: %d, ", len(r.faults))
+func (s *suite) formatProgress(r *result, finished int64) string {
+	verdict, _ := s.Assess(r)
+	text := fmt.Sprintf("%s in %s; ", verdict, formatSeconds(r.elapsed))
+	if len(r.Faults) > 0 {
+		text += fmt.Sprintf("faults: %d, ", len(r.Faults))
 	}
-	text += r.summary.String()
+	text += r.Summary.String()
+
 	switch {
 	case s.seeds > 1:
-		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.seeds, r.seed, text)
+		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.seeds, r.Seed, text)
 	case s.random:
-		return fmt.Sprintf("castaway: seed %d %s", r.seed, text)
+		return fmt.Sprintf("castaway: seed %d %s", r.Seed, text)
 	}
 	return "castaway: " + text
 }
@@ -92,10 +97,10 @@ func (s *suite) formatProgress(r *result, finished int) string {
 // formatFailure describes a run that has not passed.
 func (s *suite) formatFailure(r *result) string {
 	var text strings.Builder
-	if !s.streamsOutput(r.trial) && r.output != "" {
-		printf(&text, "\nThe output of seed %d:\n%s\n", r.seed, indent(lastLines(r.output, maxPrintedLines)))
+	if !s.streamsOutput() && r.output != "" {
+		printf(&text, "\nThe output of seed %d:\n%s\n", r.Seed, indent(lastLines(r.output, maxPrintedLines)))
 	}
-	printf(&text, "\n%s\n", r.text())
+	printf(&text, "\n%s\n", r.text(r.Reason))
 	return text.String()
 }
 
@@ -103,31 +108,25 @@ func (s *suite) formatFailure(r *result) string {
 // repeats its faults.
 func (s *suite) formatRepetition(r *result) string {
 	var text strings.Builder
-	if s.shrunk != nil && s.shrunk.original == r {
-		printf(&text, "%s", s.shrunk.conclusion())
+	failure := s.shrunk(r)
+	if len(r.Faults) > 0 {
+		printf(&text, "\n%v", failure)
 	}
-	r, t := s.smallest(r)
-	if text.Len() > 0 || len(r.faults) > 0 {
-		text.WriteString("\n")
+	if smallest := failure.Smallest; smallest.HasFaults && !s.verbose {
+		printf(&text, "\nWhat happened in the cluster:\n%s\n", omitMiddle(smallest.Narrative))
 	}
-	for _, f := range r.faults {
-		printf(&text, "  fault %v at %s: %s\n", f.id, formatSeconds(f.at), f.Fault)
-	}
-	if r.narrative != "" && (len(r.faults) > 0 || r.chosen.HasFaults) && !s.verbose {
-		printf(&text, "\nWhat happened in the cluster:\n%s\n", omitMiddle(r.narrative))
-	}
-	if s.random || len(r.faults) > 0 {
-		printf(&text, "\nTo run it again:\n  %s\n%s\n", s.repeatCommand(t), realTimeNotice)
+	if s.random || len(r.Faults) > 0 {
+		printf(&text, "\nTo run it again:\n  %s\n%s\n", s.repeatCommand(failure), realTimeNotice)
 	}
 	return text.String()
 }
 
-// smallest returns the run with the fewest faults that failed like r, and the trial that repeats it.
-func (s *suite) smallest(r *result) (*result, trial) {
-	if s.shrunk == nil || s.shrunk.original != r || s.shrunk.smallest == r {
-		return r, r.trial
+// shrunk returns what is known about the faults that the failure r needs.
+func (s *suite) shrunk(r *result) *seedtest.Shrunk[*result] {
+	if s.main != nil && s.main.Original == r {
+		return s.main
 	}
-	return s.shrunk.smallest, trial{r.seed, idsOf(s.shrunk.smallest.faults)}
+	return seedtest.Unshrunk(r)
 }
 
 func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }

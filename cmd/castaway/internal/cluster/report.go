@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/internal/raftsim/report"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -62,88 +64,72 @@ func (s *suite) writeReports() error {
 func (s *suite) writeHTML(out io.Writer) error {
 	w := markup.NewPage(shellJoin(s.command)+": castaway cluster", reportStyle)
 	w.Printf("<h1><code>%s</code></h1>\n", shellJoin(s.command))
-	status, conclusion := s.conclude()
-	w.Verdict(verdictClass(status), conclusion, "")
+	verdict, conclusion := s.conclude()
+	headline, warnings, _ := strings.Cut(conclusion, "\n")
+	w.Verdict(verdictClass(verdict), headline, warnings)
 	w.Printf("<p class=\"soft\">%s Castaway %s, %s.</p>\n",
 		realTimeNotice, cli.Version(), s.started.Format("2006-01-02 15:04:05 MST"))
+
 	var err error
 	detailed := map[*result]bool{}
-	if main := s.mainFailure(); main != nil {
-		smallest, _ := s.smallest(main)
+	if s.main != nil {
 		var drawn bool
-		drawn, err = s.writeDiagrams(smallest)
-		s.writeFailure(w, main, drawn)
-		detailed[main] = true
+		drawn, err = s.writeDiagrams(s.main.Smallest)
+		s.writeFailure(w, s.main, drawn)
+		detailed[s.main.Original] = true
 	}
+
 	var others markup.Writer
-	for _, r := range s.results {
-		if r != nil && r.status != statusPassed && !detailed[r] && len(detailed) < maxDetailedSeeds {
-			s.writeFailure(&others, r, false)
+	for _, r := range s.Results() {
+		if r.name != "" && !detailed[r] && len(detailed) < maxDetailedSeeds {
+			s.writeFailure(&others, seedtest.Unshrunk(r), false)
 			detailed[r] = true
 		}
 	}
 	s.writeSeedTable(w, detailed)
 	w.Append(&others)
+
 	_, writeErr := w.WriteTo(out)
 	return errors.Join(err, writeErr)
 }
 
-// verdictClass returns the shared style sheet's name for the color of a status.
-func verdictClass(status cli.ExitStatus) string {
-	switch status {
-	case statusPassed:
+// verdictClass returns the shared style sheet's name for the color of a verdict.
+func verdictClass(v seedtest.Verdict) string {
+	switch {
+	case v == seedtest.Passed:
 		return "linearizable"
-	case statusUntested:
-		return "undecided"
-	default:
+	case v.IsFailure():
 		return "violation"
 	}
+	return "undecided"
 }
 
 func (s *suite) writeSeedTable(w *markup.Writer, detailed map[*result]bool) {
-	w.Printf(`<h2>All seeds</h2>
-<table class="seeds"><tr><th>seed<th>result<th>time<th>faults<th>what the program experienced</tr>` + "\n")
-	for i, r := range s.results {
-		seed := s.seed + uint64(i)
+	w.Printf("<h2>All seeds</h2>\n")
+	w.Table("runs", "seed", "result", "time", "faults", "what the program experienced")
+	for _, r := range s.Results() {
+		var seed any = r.Seed
 		if detailed[r] {
-			w.Printf(`<tr><td><a href="#seed-%d">%d</a>`, seed, seed)
-		} else {
-			w.Printf(`<tr><td>%d`, seed)
+			seed = markup.Sprintf(`<a href="#seed-%d">%[1]d</a>`, r.Seed)
 		}
-		if r == nil {
-			w.Printf("<td class=\"soft\">%s<td><td><td></tr>\n", s.label(r))
-			continue
-		}
-		class := verdictClass(r.status)
-		if s.missedFaults(r) {
-			class = verdictClass(statusUntested)
-		}
-		w.Printf("<td class=\"%s\">%s<td>%s<td>%d<td>%s</tr>\n",
-			class, s.label(r), formatSeconds(r.elapsed), len(r.faults), r.summary)
+		verdict, _ := s.Assess(r)
+		label := markup.Sprintf(`<span class="%s">%s</span>`, verdictClass(verdict), verdict)
+		w.Row("", seed, label, formatSeconds(r.elapsed), len(r.Faults), r.Summary)
 	}
-	w.Printf("</table>\n")
+	w.EndTable()
 }
 
-// writeFailure describes a run that has not passed, or the smallest rerun that failed like it. drawn says whether that
-// run has a page with diagrams.
-func (s *suite) writeFailure(w *markup.Writer, original *result, drawn bool) {
-	r, t := s.smallest(original)
-	w.Printf("<h2 id=\"seed-%d\">Seed %d: %s</h2>\n", r.seed, r.seed, markup.Clip(r.reason, 200))
-	if s.shrunk != nil && s.shrunk.original == original {
-		w.Printf("<p>%s</p>\n", s.shrunk.conclusion())
+// writeFailure describes the smallest run of a failure. drawn says whether that run has a page with diagrams.
+func (s *suite) writeFailure(w *markup.Writer, failure *seedtest.Shrunk[*result], drawn bool) {
+	r := failure.Smallest
+	w.Printf("<h2 id=\"seed-%d\">Seed %[1]d: %s</h2>\n", r.Seed, markup.Clip(r.Reason, 200))
+	if len(failure.Original.Faults) > 0 {
+		w.Printf("<pre>%s</pre>\n", failure)
 	}
-	if len(r.faults) > 0 {
-		w.Printf("<table class=\"faults\"><tr><th>fault<th>at<th>what</tr>\n")
-		for _, f := range r.faults {
-			w.Printf("<tr><td>%s<td>%s<td><code>%s</code></tr>\n", f.id, formatSeconds(f.at), f.Fault)
-		}
-		w.Printf("</table>\n")
-	}
-	w.Printf("<h3>Run it again</h3>\n<pre>%s</pre>\n<ul>", s.repeatCommand(t))
-	for _, line := range r.findings {
-		if line != r.reason {
-			w.Printf("<li>%s</li>", line)
-		}
+
+	w.Printf("<h3>Run it again</h3>\n<pre>%s</pre>\n<ul>", s.repeatCommand(failure))
+	for _, line := range r.otherFindings() {
+		w.Printf("<li>%s</li>", line)
 	}
 	w.Printf(`<li><a href="%s.log">the command's output</a>, <a href="%s.scenario">the cluster's run as a scenario</a>`,
 		r.name, r.name)
@@ -151,14 +137,15 @@ func (s *suite) writeFailure(w *markup.Writer, original *result, drawn bool) {
 		w.Printf(` and <a href="%s.html">as diagrams</a>`, r.name)
 	}
 	w.Printf("</li></ul>\n")
+
 	for _, section := range []struct{ title, text string }{
-		{"The end of the command's output", r.output}, {"What happened in the cluster", r.narrative},
+		{"The end of the command's output", r.output}, {"What happened in the cluster", r.Narrative},
 	} {
 		if section.text == "" {
 			continue
 		}
 		open := ""
-		if original == s.mainFailure() {
+		if failure == s.main {
 			open = " open"
 		}
 		w.Printf(`<details%s><summary>%s</summary><pre tabindex="0">%s</pre></details>`+"\n",
@@ -173,6 +160,7 @@ func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
 	if info, err := os.Stat(base + ".scenario"); err != nil || info.Size() > maxDrawnBytes {
 		return false, err
 	}
+
 	run, err := cli.ReadLongScenario(base+".scenario", nil)
 	if err != nil {
 		return false, err
@@ -182,8 +170,9 @@ func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	page := report.Page{
-		Title: fmt.Sprintf("The cluster during seed %d", r.seed), Engine: cli.Version(),
+		Title: fmt.Sprintf("The cluster during seed %d", r.Seed), Engine: cli.Version(),
 		RerunCommands: []string{shellJoin([]string{"castaway", "run", base + ".scenario"})},
 	}
 	return true, writeFile(base+".html", func(w io.Writer) error { return recorder.HTML(w, page, run, replay) })

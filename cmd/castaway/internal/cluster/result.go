@@ -11,118 +11,107 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// The exit statuses of castaway cluster. The help text describes them.
-const (
-	statusPassed      cli.ExitStatus = cli.StatusOK
-	statusFailed      cli.ExitStatus = cli.StatusFailed
-	statusInvalid     cli.ExitStatus = cli.StatusBadInput
-	statusUntested    cli.ExitStatus = cli.StatusUndecided
-	statusBug         cli.ExitStatus = cli.StatusBug
-	statusEnvironment cli.ExitStatus = 5
-)
-
-// outranks reports whether status a is reported if b applies too. A cause outranks its possible consequences: a program
-// may fail because the cluster misbehaved, or because its command was refused.
-func outranks(a, b cli.ExitStatus) bool {
-	ranks := []cli.ExitStatus{statusPassed, statusUntested, statusFailed, statusInvalid, statusBug}
-	return slices.Index(ranks, a) > slices.Index(ranks, b)
+// exitStatus has the exit status for the verdict of a suite. The help text describes them.
+var exitStatus = map[seedtest.Verdict]cli.ExitStatus{
+	seedtest.Passed:    cli.StatusOK,
+	seedtest.Untested:  cli.StatusUndecided,
+	seedtest.Undecided: cli.StatusUndecided,
+	seedtest.Failed:    cli.StatusFailed,
+	seedtest.Invalid:   cli.StatusBadInput,
+	seedtest.Bug:       cli.StatusBug,
 }
+
+// statusEnvironment is the exit status if the cluster or COMMAND can't start, or a file can't be written.
+const statusEnvironment cli.ExitStatus = 5
 
 // result is the outcome of a session.
 type result struct {
-	trial
-	status cli.ExitStatus
-	// reason explains a status other than statusPassed. Two failures count as the same if their reasons are equal.
-	reason string
-	// findings are the lines that describe the check of the session. They include reason.
+	inject.Result
+	// findings are the lines that describe the check of the session. They may include Reason.
 	findings []string
-
-	faults []injectedFault
-	// chosen describes the faults of FILE, the console and the control API.
-	chosen  faults.Outcome
-	summary simserver.Summary
 
 	// The remaining fields are set only for a run of COMMAND.
 	elapsed time.Duration
-	// output is the end of the command's output, and narrative the run as text. Both are "" if it passed.
-	output, narrative string
+	// output is the end of the command's output, or "" if it passed.
+	output string
 	// name is the name of the run's files in --out, without an extension, or "" if there are none.
 	name string
 }
 
 // hasClients reports whether a real client has used the cluster. Those of FILE and of the console do not count.
-func (r *result) hasClients() bool { return r.summary != simserver.Summary{} }
+func (r *result) hasClients() bool { return r.Summary != simserver.Summary{} }
 
-// note adds a finding that does not affect the status.
+// note adds a finding that does not affect the verdict.
 func (r *result) note(format string, args ...any) {
 	r.findings = append(r.findings, fmt.Sprintf(format, args...))
 }
 
-// report adds a finding, which becomes the reason if its status outranks the current one.
-func (r *result) report(status cli.ExitStatus, format string, args ...any) {
-	r.note(format, args...)
-	if outranks(status, r.status) {
-		r.status, r.reason = status, r.findings[len(r.findings)-1]
-	}
+// report adds a finding, and raises the verdict. Two failures count as the same if their findings are equal, but a
+// command that never reached the cluster has failed for another reason than one that did.
+func (r *result) report(v seedtest.Verdict, finding string) {
+	r.findings = append(r.findings, finding)
+	r.Raise(v, finding, finding, fmt.Sprint("has clients: ", r.hasClients()))
 }
 
-// text returns the findings, one per line, and ends with the reason.
-func (r *result) text() string {
-	lines := slices.DeleteFunc(slices.Clone(r.findings), func(line string) bool { return line == r.reason })
-	return strings.TrimSpace(strings.Join(append(lines, r.reason), "\n"))
+// otherFindings returns the findings except for r.Reason.
+func (r *result) otherFindings() []string {
+	return slices.DeleteFunc(slices.Clone(r.findings), func(line string) bool { return line == r.Reason })
+}
+
+// text returns the other findings, one per line, and then the given reason.
+func (r *result) text(reason string) string {
+	return strings.TrimSpace(strings.Join(append(r.otherFindings(), reason), "\n"))
 }
 
 // check returns the result of a session that has ended. failure says how COMMAND has failed, or is "".
 func (s *session) check(failure string) *result {
-	r := &result{
-		trial: s.trial, faults: s.injector.injected(), summary: s.cluster.Summary(),
-	}
-	r.chosen = s.chosen.Outcome(s.cluster, len(r.faults) > 0)
+	// FILE may ask for a violation, so the cluster's own verdict is not yet that of the run.
+	own := s.cluster.Result()
+	r := &result{Result: own}
+	r.Verdict, r.Reason = seedtest.Passed, ""
+
 	if failure != "" {
-		r.report(statusFailed, "%s", failure)
+		r.report(seedtest.Failed, failure)
 	}
-	r.checkSchedule()
 	verdictIsExpected := s.checkExpectations(r)
-	switch err := s.cluster.Check(); {
-	case errors.Is(err, simserver.ErrNoRequests), err == nil && !r.hasClients(): // reported below
-	case err == nil && s.cluster.Checked().Excuse != "":
-		r.note("verdict: excused (%v)", s.cluster.Checked())
-	case err == nil && len(s.command) > 0: // a verdict could be mistaken for one on COMMAND
-		r.note("the cluster itself kept its guarantees (%v)", s.cluster.Checked())
-	case err == nil:
-		r.note("verdict: linearizable (%v)", s.cluster.Checked())
+
+	switch {
+	case own.Verdict == seedtest.Untested: // reported below
+	case own.Verdict == seedtest.Passed:
+		r.note("%s", s.describeCheck())
 	case verdictIsExpected:
 		r.note("verdict: as expected")
-	case !errors.Is(err, simserver.ErrBug):
-		r.report(statusUntested, "verdict: %v", err)
-	case s.bug() != "":
-		r.report(statusFailed, "verdict: violation, with the injected bug %s: %v", s.bug(), err)
+	case own.Verdict == seedtest.Bug && s.bug() != "":
+		r.report(seedtest.Failed, "verdict: violation, with the injected bug "+s.bug()+": "+own.Reason)
 	default:
-		r.report(statusBug, "verdict: %v", err)
+		r.report(own.Verdict, own.Reason)
 	}
+
 	if !r.hasClients() {
-		r.report(statusUntested, "nothing was tested: no client has sent a request, other than a health check")
+		r.report(seedtest.Untested, simserver.ErrNoRequests.Error())
 	}
 	if s.invalid != nil {
-		r.report(statusInvalid, "%v", s.invalid)
+		r.report(seedtest.Invalid, s.invalid.Error())
 	}
 	return r
 }
 
-// checkSchedule reports an action that was requested, but never happened.
-func (r *result) checkSchedule() {
-	missed := r.chosen.Missed()
-	if len(r.faults) > 0 { // random faults can keep the event of a `when` from occurring
-		missed = r.chosen.Omitted
-	}
-	if missed != "" {
-		r.report(statusUntested, "not all was tested: %s", missed)
+// describeCheck says what a check of the cluster that has passed has examined.
+func (s *session) describeCheck() string {
+	switch checked := s.cluster.Checked(); {
+	case checked.Excuse != "":
+		return fmt.Sprintf("verdict: excused (%v)", checked)
+	case len(s.command) > 0: // a verdict could be mistaken for one on COMMAND
+		return fmt.Sprintf("the cluster itself kept its guarantees (%v)", checked)
+	default:
+		return fmt.Sprintf("verdict: linearizable (%v)", checked)
 	}
 }
 
@@ -132,15 +121,17 @@ func (s *session) checkExpectations(r *result) (verdictIsExpected bool) {
 	if len(s.fileLines("expect")) == 0 {
 		return false
 	}
+
 	replay, err := s.replay()
 	if err != nil {
-		r.report(statusUntested, "the expectations of FILE can't be checked: %v", err)
+		r.report(seedtest.Undecided, "the expectations of FILE can't be checked: "+err.Error())
 		return false
 	}
+
 	for _, e := range replay.Expectations {
 		r.note("%v", e)
 		if !e.Holds {
-			r.report(statusFailed, "an expectation does not hold: %s", e.Text)
+			r.report(seedtest.Failed, "an expectation does not hold: "+e.Text)
 		}
 	}
 	return replay.OK() && replay.OverallResult() != linearize.Linearizable

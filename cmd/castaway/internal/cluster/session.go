@@ -11,8 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -23,16 +24,14 @@ import (
 // trial selects the random faults of a run.
 type trial struct {
 	seed uint64
-	only faultIDs
+	only seedtest.Selection
 }
 
 // session is one run of a simulated cluster.
 type session struct {
 	*options
-	trial    trial
-	cluster  *simserver.Cluster
-	injector *injector
-	chosen   *faults.Chosen
+	trial   trial
+	cluster *inject.Session
 	// log receives the cluster's events. It is nil if they are not printed.
 	log *eventLog
 	// ports and control are nil until listen.
@@ -61,24 +60,22 @@ func newSession(ctx context.Context, o *options, t trial, log *eventLog) (*sessi
 	if o.file == nil { // the actions of a file must happen in real time
 		simserver.Elect(world)
 	}
-	s := &session{
-		options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1),
-		injector: &injector{config: faults.Config{Seed: t.seed, Length: o.faultsFor, Skip: o.skip}, only: t.only},
-		chosen:   faults.NewChosen(world),
-	}
-	s.cluster = simserver.Start(world, func(e *trace.Event) {
-		s.chosen.Observe(e)
-		s.printEvent(e)
+
+	s := &session{options: o, trial: t, log: log, quit: make(chan struct{}), commands: make(chan struct{}, 1)}
+	s.cluster = inject.NewSession(world, inject.Config{
+		Seed: t.seed, Skip: o.skip, Only: t.only, OnEvent: s.printEvent,
+		Length: o.faultsFor, EndOnTime: true, // a program might time out during a longer outage
 	})
-	s.injector.cluster = s.cluster
 	s.cluster.SetTokenTTL(time.Duration(o.tokenTTL) * time.Second)
+
 	// Until its time is past zero, a run can't be written as a scenario.
 	if err := s.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Now() > 0 }); err != nil {
 		s.close()
 		return nil, err
 	}
+
 	if o.random {
-		s.injector.start(0)
+		s.cluster.StartFaults(0)
 	}
 	if o.file != nil {
 		go s.followFile(o.file.Config().Schedule)
@@ -102,7 +99,7 @@ func (s *session) followFile(schedule []action.Scheduled) {
 		isDue := func(w *raftsim.World) bool { return w.Now() >= a.At }
 		if endsFaults(a.Action) && s.cluster.Await(context.Background(), isDue) == nil {
 			s.commands <- struct{}{}
-			s.injector.stop()
+			s.cluster.StopFaults()
 			<-s.commands
 		}
 	}
@@ -145,14 +142,12 @@ func (s *session) listen(ctx context.Context) (err error) {
 func (s *session) environment() []string {
 	urls := s.ports.URLs()
 	var hosts []string
-	var first url.URL
-	for i, text := range urls {
+	for _, text := range urls {
 		_, host, _ := strings.Cut(text, "://")
 		hosts = append(hosts, host)
-		if i == 0 {
-			first.Host = host
-		}
 	}
+	first := url.URL{Host: hosts[0]}
+
 	return append([]string{
 		"ETCDCTL_ENDPOINTS=" + strings.Join(urls, ","),
 		"ETCD_ENDPOINTS=" + strings.Join(urls, ","),
@@ -176,6 +171,7 @@ func (s *session) execute(command string) (output string, err error) {
 	if s.ended {
 		return "", errEnded
 	}
+
 	switch command = strings.TrimSpace(command); command {
 	case "help":
 		return commandHelp, nil
@@ -183,7 +179,7 @@ func (s *session) execute(command string) (output string, err error) {
 		return s.status().String(), nil
 	case "start-faults":
 		s.rounds++
-		s.injector.start(s.rounds)
+		s.cluster.StartFaults(s.rounds)
 		return fmt.Sprintf("random faults start, with seed %d", s.trial.seed), nil
 	case "quit", "exit":
 		if len(s.command) > 0 {
@@ -192,6 +188,7 @@ func (s *session) execute(command string) (output string, err error) {
 		s.quitOnce.Do(func() { close(s.quit) })
 		return "", nil
 	}
+
 	switch err := s.act(command); {
 	case errors.Is(err, server.ErrStopped):
 		return "", errEnded
@@ -207,10 +204,11 @@ func (s *session) act(command string) error {
 	if x, ok := action.Innermost(a).(action.Invoke); ok && x.Client != scenario.ConsoleClient {
 		return fmt.Errorf("%s is an external client: send the request as client %q", x.Client, scenario.ConsoleClient)
 	}
+
 	if endsFaults(a) {
-		s.injector.stop()
+		s.cluster.StopFaults()
 	}
-	return s.chosen.Exec(s.cluster, command)
+	return s.cluster.Choose(command)
 }
 
 // reject records that a command is invalid because of err, and returns err.
@@ -233,7 +231,7 @@ func (s *session) end() {
 	s.commands <- struct{}{}
 	defer func() { <-s.commands }()
 	s.ended = true
-	s.injector.stop()
+	s.cluster.StopFaults()
 }
 
 // close ends the session, and releases its ports.

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -78,6 +79,8 @@ func putFor(ctx context.Context, s *session, seconds int) {
 	}
 }
 
+func statusOf(r *result) cli.ExitStatus { return exitStatus[seedtest.ConcludeAlone(r).Verdict] }
+
 func mustExecute(t *testing.T, s *session, command string) {
 	t.Helper()
 	if _, err := s.execute(command); err != nil {
@@ -123,44 +126,44 @@ func TestSessionStatus(t *testing.T) {
 		want                      cli.ExitStatus
 		finding                   string
 	}{
-		{name: "healthy", puts: 3, want: statusPassed, finding: "verdict: linearizable"},
-		{name: "no client", want: statusUntested, finding: "nothing was tested"},
-		{name: "only the console's client", console: "client you put a 1", want: statusUntested},
-		{name: "only the file's clients", args: "FILE", file: "client a register r\nrun 1s", want: statusUntested},
-		{name: "comments and blank lines", console: "# a comment\n\n  status\nhelp", puts: 3, want: statusPassed},
-		{name: "a fault that is impossible now", console: "crash S1\ncrash S1\nrestart", puts: 5, want: statusPassed},
+		{name: "healthy", puts: 3, want: cli.StatusOK, finding: "verdict: linearizable"},
+		{name: "no client", want: cli.StatusUndecided, finding: "nothing was tested"},
+		{name: "only the console's client", console: "client you put a 1", want: cli.StatusUndecided},
+		{name: "only the file's clients", args: "FILE", file: "client a register r\nrun 1s", want: cli.StatusUndecided},
+		{name: "comments and blank lines", console: "# a comment\n\n  status\nhelp", puts: 3, want: cli.StatusOK},
+		{name: "a fault that is impossible now", console: "crash S1\ncrash S1\nrestart", puts: 5, want: cli.StatusOK},
 		{
 			name: "a fault outside the model", console: "disk S2 corrupt-value k", puts: 3,
-			want: statusUntested, finding: "does not say beyond-model",
+			want: cli.StatusUndecided, finding: "does not say beyond-model",
 		},
-		{name: "unknown action", console: "explode S1\nheal", puts: 3, want: statusInvalid, finding: "explode S1"},
-		{name: "unknown member", console: "crash S9", puts: 3, want: statusInvalid},
-		{name: "an expectation at the console", console: "expect leader none", puts: 3, want: statusInvalid},
-		{name: "a line that is too long", console: strings.Repeat("x", 2*maxCommandBytes), puts: 3, want: statusInvalid},
+		{name: "unknown action", console: "explode S1\nheal", puts: 3, want: cli.StatusBadInput, finding: "explode S1"},
+		{name: "unknown member", console: "crash S9", puts: 3, want: cli.StatusBadInput},
+		{name: "an expectation at the console", console: "expect leader none", puts: 3, want: cli.StatusBadInput},
+		{name: "a line that is too long", console: strings.Repeat("x", 2*maxCommandBytes), puts: 3, want: cli.StatusBadInput},
 		{
 			name: "a condition that is never met", console: "when op-arrived of txn drop response", puts: 3,
-			want: statusUntested, finding: "never happened",
+			want: cli.StatusUndecided, finding: "never happened",
 		},
 		{
-			name: "expectations hold", args: "FILE", puts: 5, want: statusPassed, finding: "expect value k v: holds",
+			name: "expectations hold", args: "FILE", puts: 5, want: cli.StatusOK, finding: "expect value k v: holds",
 			file: "at 2s crash S3\nrun 3s\nexpect count member-crashed 1\nexpect value k v",
 		},
 		{
 			name: "an expectation fails", args: "FILE", file: "run 3s\nexpect count member-crashed 5", puts: 3,
-			want: statusFailed, finding: "expect count member-crashed 5: FAILS: 0",
+			want: cli.StatusFailed, finding: "expect count member-crashed 5: FAILS: 0",
 		},
 		{
 			name: "an expectation sees the console", args: "FILE", file: "run 3s\nexpect count member-crashed 0",
-			console: "crash S3", puts: 3, want: statusFailed,
+			console: "crash S3", puts: 3, want: cli.StatusFailed,
 		},
 		{
 			name: "a goal is missed", args: "FILE", file: "run 3s\ngoal 'crash' member-crashed\nexpect goals",
-			puts: 3, want: statusFailed,
+			puts: 3, want: cli.StatusFailed,
 		},
-		{name: "another verdict", args: "FILE", file: "run 3s\nexpect verdict violation", puts: 3, want: statusFailed},
+		{name: "another verdict", args: "FILE", file: "run 3s\nexpect verdict violation", puts: 3, want: cli.StatusFailed},
 		{
 			name: "the file's faults come too late", args: "FILE", file: "at 50s crash S1\nrun 60s", puts: 3,
-			want: statusUntested, finding: "at 50s crash S1",
+			want: cli.StatusUndecided, finding: "at 50s crash S1",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -171,8 +174,8 @@ func TestSessionStatus(t *testing.T) {
 				time.Sleep(time.Second)
 				s.end()
 				r := s.check("")
-				if text := strings.Join(r.findings, "\n"); r.status != test.want || !strings.Contains(text, test.finding) {
-					t.Errorf("status %d, want %d and %q:\n%s", r.status, test.want, test.finding, text)
+				if text := strings.Join(r.findings, "\n") + seedtest.ConcludeAlone(r).Reason; statusOf(r) != test.want || !strings.Contains(text, test.finding) {
+					t.Errorf("status %d, want %d and %q:\n%s", statusOf(r), test.want, test.finding, text)
 				}
 			})
 		})
@@ -189,8 +192,8 @@ func TestHealthCheckIsNoClient(t *testing.T) {
 		_ = certtest.Get(s.ports.URLs()[0]+path, nil) // on a slow machine, a check may time out
 	}
 	s.end()
-	if r := s.check(""); r.status != statusUntested {
-		t.Errorf("status %d: %v", r.status, r.summary)
+	if r := s.check(""); statusOf(r) != cli.StatusUndecided {
+		t.Errorf("status %d: %v", statusOf(r), r.Summary)
 	}
 }
 
@@ -226,12 +229,12 @@ func TestViolation(t *testing.T) {
 		s := startSession(t, "FILE", source)
 		time.Sleep(time.Duration(run.Length()))
 		s.end()
-		if r := s.check(""); !strings.Contains(r.text(), "verdict: as expected") || r.status != statusUntested {
-			t.Errorf("expected, but without clients: status %d:\n%s", r.status, r.text())
+		if r := s.check(""); !strings.Contains(r.text(r.Reason), "verdict: as expected") || statusOf(r) != cli.StatusUndecided {
+			t.Errorf("expected, but without clients: status %d:\n%s", statusOf(r), r.text(r.Reason))
 		}
 		s.file = nil
-		if r := s.check("exit status 1"); r.status != statusBug || !strings.Contains(r.reason, "Castaway has a bug") {
-			t.Errorf("unexpected: status %d:\n%s", r.status, r.text())
+		if r := s.check("exit status 1"); statusOf(r) != cli.StatusBug || !strings.Contains(r.Reason, "Castaway has a bug") {
+			t.Errorf("unexpected: status %d:\n%s", statusOf(r), r.text(r.Reason))
 		}
 	})
 }
@@ -249,15 +252,15 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := startSession(t, "--seed 1 "+test.args, test.file)
 				time.Sleep(10 * time.Second)
-				if list := s.injector.injected(); len(list) > 0 {
+				if list := s.cluster.Faults(); len(list) > 0 {
 					t.Fatalf("faults before the first request: %v", list)
 				}
 				putFor(t.Context(), s, 30)
 				mustExecute(t, s, test.command)
-				before := len(s.injector.injected())
+				before := len(s.cluster.Faults())
 				putFor(t.Context(), s, 30)
 				status := s.status()
-				if after := len(s.injector.injected()); before == 0 || after != before || status.RandomFaults {
+				if after := len(s.cluster.Faults()); before == 0 || after != before || status.RandomFaults {
 					t.Errorf("%d faults before, %d after; status:\n%v", before, after, status)
 				}
 				for _, m := range status.Members {
@@ -267,8 +270,8 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 				}
 				mustExecute(t, s, "start-faults")
 				putFor(t.Context(), s, 20)
-				if list := s.injector.injected(); len(list) == before || list[before].id != (faultID{1, 1}) {
-					t.Errorf("after start-faults: %v", idsOf(list))
+				if list := s.cluster.Faults(); len(list) == before || list[before].ID != "1.1" {
+					t.Errorf("after start-faults: %v", list)
 				}
 			})
 		})

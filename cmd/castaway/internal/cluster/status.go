@@ -32,7 +32,7 @@ type memberStatus struct {
 
 func (s *session) status() clusterStatus {
 	status := clusterStatus{
-		Seed: s.trial.seed, RandomFaults: s.injector.running.Load(), Summary: s.cluster.Summary(),
+		Seed: s.trial.seed, RandomFaults: s.cluster.IsInjecting(), Summary: s.cluster.Summary(),
 	}
 	var ids []raft.ID
 	s.cluster.Observe(func(w *raftsim.World) {

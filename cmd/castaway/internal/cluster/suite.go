@@ -5,16 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -30,20 +31,25 @@ type program func(ctx context.Context, s *session, output io.Writer) (failure st
 // suite runs COMMAND once for each seed.
 type suite struct {
 	*options
+	*seedtest.Suite[*result]
 	printer *printer
 	// program is runCommand, except in tests.
 	program program
 	started time.Time
-	// results has an element for each seed. It is nil if the seed's run did not finish.
-	results []*result
-	// shrunk is the outcome of shrinking the main failure, or nil.
-	shrunk *shrinking
-	// failedReruns numbers the files of reruns.
-	failedReruns atomic.Int64
+	// abort ends all runs because of an error of the environment.
+	abort context.CancelCauseFunc
+	// finished counts the seeds for the progress lines, and failedReruns numbers the files of reruns.
+	finished, failedReruns atomic.Int64
+	// main is the failure that is described in detail, or nil.
+	main *seedtest.Shrunk[*result]
 }
 
 func newSuite(o *options, stdout, stderr io.Writer) *suite {
-	s := &suite{options: o, printer: newPrinter(stdout, stderr), started: time.Now(), results: make([]*result, o.seeds)}
+	s := &suite{
+		options: o, Suite: seedtest.NewSuite[*result](o.seed, o.seeds),
+		printer: newPrinter(stdout, stderr), started: time.Now(),
+	}
+	s.KeepGoing = true
 	s.program = s.runCommand
 	return s
 }
@@ -54,108 +60,113 @@ func (s *suite) run(ctx context.Context) (cli.ExitStatus, error) {
 	if err := s.prepareDirectory(); err != nil {
 		return 0, err
 	}
-	err := s.runSeeds(ctx)
-	if r := s.mainFailure(); r != nil && err == nil {
+
+	ctx, s.abort = context.WithCancelCause(ctx)
+	defer s.abort(nil)
+	s.Run(s.jobs, func(seed uint64) { s.runSeed(ctx, seed) })
+
+	if r := s.mainFailure(); r != nil {
 		s.printer.printf("%s", s.formatFailure(r))
-		err = s.shrink(ctx, r)
+		s.main = seedtest.Unshrunk(r)
+		s.shrink(ctx, r)
 		s.printer.printf("%s", s.formatRepetition(r))
 	}
-	status, conclusion := s.conclude()
-	if s.seeds > 1 || conclusion != s.label(s.results[0]) { // otherwise it has just been printed
+
+	verdict, conclusion := s.conclude()
+	if conclusion != verdict.String() { // that of a single seed has just been printed
 		s.printer.printf("\n%s\n", conclusion)
+	}
+
+	status, err := exitStatus[verdict], context.Cause(ctx)
+	if interrupted, ok := errors.AsType[cli.ExitStatus](err); ok {
+		status, err = interrupted, nil
 	}
 	if s.out != "" {
 		if err = errors.Join(err, s.writeReports()); err == nil {
 			s.printer.printf("report: %s\n", filepath.Join(s.out, indexFile))
 		}
 	}
-	if interrupted, ok := errors.AsType[cli.ExitStatus](context.Cause(ctx)); ok {
-		status = interrupted
-	}
 	return status, err
 }
 
-// shrink sets s.shrunk, if the failure r may depend on random faults that the user has not chosen.
-func (s *suite) shrink(ctx context.Context, r *result) (err error) {
-	if r.status != statusFailed || len(r.faults) == 0 || s.only != nil || s.shrinkFor == 0 || ctx.Err() != nil {
-		return nil
+// runSeed runs COMMAND with the faults of a seed, and records the result.
+func (s *suite) runSeed(ctx context.Context, seed uint64) {
+	r := s.runTrial(ctx, trial{seed, s.only}, fmt.Sprint("seed ", seed), func(*result) string {
+		return fmt.Sprint("seed-", seed)
+	})
+	r.Seed = seed
+	s.Add(r)
+
+	if r.Verdict != seedtest.NotRun {
+		s.printer.printf("%s\n", s.formatProgress(r, s.finished.Add(1)))
 	}
-	if s.out != "" { // now too, in case a CI system does not wait
-		if err := s.writeReports(); err != nil {
-			return err
-		}
-	}
-	s.printer.printf("\nShrinking the %s of seed %d, for at most %v:\n",
-		english.Count(len(r.faults), "fault"), r.seed, s.shrinkFor)
-	s.shrunk, err = shrink(ctx, r, s.shrinkFor, s.jobs, s.rerun)
-	return err
 }
 
-// runSeeds fills s.results, with s.jobs runs at a time. It stops at the first error of the environment.
-func (s *suite) runSeeds(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
+// shrink updates s.main, if the failure r may depend on random faults that the user has not chosen.
+func (s *suite) shrink(ctx context.Context, r *result) {
+	isWanted := s.only == nil && s.shrinkFor > 0 && ctx.Err() == nil
+	if !isWanted || r.Verdict != seedtest.Failed || len(r.Faults) == 0 {
+		return
+	}
+	if s.out != "" {
+		_ = s.writeReports() // now too, in case a CI system does not wait; the last call reports errors
+	}
+
+	// Reruns are slow, and most failures follow from one fault shortly before the end. So try only those alone.
+	suspects := r.Selection()
+	slices.Reverse(suspects)
+	suspects = suspects[:min(len(suspects), max(2, s.jobs-1))]
+
+	s.printer.printf("\nShrinking the %s of seed %d, for at most %v (--shrink-for):\n",
+		english.Count(len(r.Faults), "fault"), r.Seed, s.shrinkFor)
+	ctx, cancel := context.WithTimeout(ctx, s.shrinkFor)
 	defer cancel()
-	indexes := make(chan int, s.seeds)
-	for i := range s.seeds {
-		indexes <- i
+	s.main = seedtest.Shrinker[*result]{
+		Rerun:    func(only seedtest.Selection) *result { return s.rerun(ctx, r, only) },
+		Suspects: suspects, Workers: s.jobs,
+	}.Shrink(ctx, r)
+
+	if s.main.Smallest.Verdict == seedtest.Bug {
+		r.report(seedtest.Bug, s.main.Smallest.Reason)
 	}
-	close(indexes)
-	var jobs sync.WaitGroup
-	var mu sync.Mutex
-	var firstErr error
-	finished := 0
-	for range s.jobs {
-		jobs.Go(func() {
-			for i := range indexes {
-				seed := s.seed + uint64(i)
-				r, err := s.runTrial(ctx, trial{seed, s.only}, fmt.Sprint("seed ", seed), func(*result) string {
-					return fmt.Sprint("seed-", seed)
-				})
-				mu.Lock()
-				s.results[i] = r
-				if r != nil {
-					finished++
-					s.printer.printf("%s\n", s.formatProgress(r, finished))
-				}
-				if err != nil && firstErr == nil {
-					firstErr = err
-					cancel()
-				}
-				mu.Unlock()
-			}
-		})
-	}
-	jobs.Wait()
-	return firstErr
 }
 
-// rerun runs COMMAND with some of the faults of a failed run. It keeps the files of a rerun that fails in the same way.
-func (s *suite) rerun(ctx context.Context, failed *result, only faultIDs) (*result, error) {
+// rerun runs COMMAND with some of the faults of a failed run. It keeps the files of a rerun that may be reported.
+func (s *suite) rerun(ctx context.Context, failed *result, only seedtest.Selection) *result {
 	label := fmt.Sprintf("--faults %v", only)
-	r, err := s.runTrial(ctx, trial{failed.seed, only}, label, func(r *result) string {
-		if !isSameFailure(r, failed) {
+	r := s.runTrial(ctx, trial{failed.Seed, only}, label, func(r *result) string {
+		if !r.FailsLike(&failed.Outcome) && r.Verdict != seedtest.Bug {
 			return ""
 		}
-		return fmt.Sprintf("seed-%d-rerun-%d", r.seed, s.failedReruns.Add(1))
+		return fmt.Sprintf("seed-%d-rerun-%d", r.Seed, s.failedReruns.Add(1))
 	})
+
 	switch {
-	case r == nil:
-	case isSameFailure(r, failed):
+	case r.Verdict == seedtest.NotRun:
+	case r.FailsLike(&failed.Outcome):
 		s.printer.printf("  %s: fails\n", label)
-	case r.status == statusPassed:
+	case r.Verdict == seedtest.Passed:
 		s.printer.printf("  %s: passes\n", label)
 	default:
-		s.printer.printf("  %s: another result: %s\n", label, r.reason)
+		s.printer.printf("  %s: another result: %s\n", label, r.Reason)
 	}
-	return r, err
+	return r
 }
 
 // runTrial runs COMMAND against a new cluster, and shows its progress under label. If the run does not pass, its files
-// get the name that fileName returns, unless that is "". The result is nil if ctx ends first.
-func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName func(*result) string) (*result, error) {
+// get the name that fileName returns, unless that is "". The verdict is NotRun if ctx ends first.
+func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName func(*result) string) *result {
 	if ctx.Err() != nil {
-		return nil, nil
+		return &result{}
 	}
+
+	var err error
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			s.abort(err)
+		}
+	}()
+
 	var log *eventLog
 	if s.verbose {
 		log = newEventLog()
@@ -163,21 +174,23 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 	}
 	session, err := newSession(ctx, s.options, t, log)
 	if err != nil {
-		return nil, unlessCanceled(ctx, err)
+		return &result{}
 	}
 	defer session.close()
+
 	r, output, err := s.runProgram(ctx, session, label)
 	if r == nil {
-		return nil, unlessCanceled(ctx, err)
+		return &result{}
 	}
-	if t.only.String() == s.only.String() { // not a rerun
+	if !s.isShrinking() {
 		err = session.saveFiles()
 	}
-	if r.status == statusPassed {
-		return r, err
+	if r.Verdict == seedtest.Passed {
+		r.Narrative = "" // a suite can have many seeds
+		return r
 	}
+
 	r.output = colorCodes.ReplaceAllString(lastLines(output, maxReportedLines), "")
-	r.narrative = session.cluster.Narrative()
 	if s.out != "" {
 		r.name = fileName(r)
 	}
@@ -186,31 +199,28 @@ func (s *suite) runTrial(ctx context.Context, t trial, label string, fileName fu
 		err = errors.Join(err, writeFile(base+".scenario", session.writeScenario),
 			cli.WriteFile(base+".log", []byte(output), 0o666))
 	}
-	return r, err
+	return r
 }
+
+// isShrinking reports whether all seeds have ended, so that further runs are reruns.
+func (s *suite) isShrinking() bool { return s.main != nil }
 
 // colorCodes matches the escape sequences that color text in a terminal.
 var colorCodes = regexp.MustCompile(`\x1b\[[\d;]*m`)
-
-func unlessCanceled(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return nil
-	}
-	return err
-}
 
 // runProgram runs s.program, ends the session, and returns the result of both, or nil if ctx ends first.
 func (s *suite) runProgram(ctx context.Context, session *session, label string) (r *result, output string, err error) {
 	kept := &tail.Buffer{Limit: maxOutputBytes}
 	var out io.Writer = kept
-	if s.streamsOutput(session.trial) {
+	if s.streamsOutput() {
 		out = io.MultiWriter(kept, s.printer)
 	} else {
 		defer s.printer.showStatus(func() string {
 			return fmt.Sprintf("%s: %s, %s", label, english.Count(session.cluster.Summary().Requests, "request"),
-				english.Count(len(session.injector.injected()), "fault"))
+				english.Count(len(session.cluster.Faults()), "fault"))
 		})()
 	}
+
 	session.awaitLeader(ctx)
 	started := time.Now()
 	limited, cancel := context.WithTimeout(ctx, s.timeout)
@@ -222,6 +232,7 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	if ctx.Err() != nil || err != nil && !timedOut {
 		return nil, "", err
 	}
+
 	if timedOut {
 		failure = fmt.Sprint("COMMAND timed out after ", s.timeout)
 	} else if failure != "" {
@@ -250,90 +261,62 @@ func (s *suite) runCommand(ctx context.Context, session *session, output io.Writ
 	return runProcess(ctx, s.command, session.environment(), output)
 }
 
-// streamsOutput reports whether the output of COMMAND in t is printed at once, rather than after a failure.
-func (s *suite) streamsOutput(t trial) bool {
-	return s.verbose || s.seeds == 1 && t.only.String() == s.only.String()
-}
+// streamsOutput reports whether the output of COMMAND is printed at once, rather than after a failure.
+func (s *suite) streamsOutput() bool { return s.verbose || s.seeds == 1 && !s.isShrinking() }
 
-// mainFailure returns the result that decides the exit status, or nil if all have passed. Among equals it is the
+// mainFailure returns the run that decides the exit status, or nil if there is nothing to show. Among equals it is the
 // shortest run, which is the easiest to read and to shrink.
 func (s *suite) mainFailure() (main *result) {
-	for _, r := range s.results {
-		switch {
-		case r == nil || r.status == statusPassed:
-		case main == nil, outranks(r.status, main.status), r.status == main.status && r.elapsed < main.elapsed:
+	verdict := s.Conclude().Verdict
+	if verdict == seedtest.Passed {
+		return nil
+	}
+
+	for _, r := range s.Results() {
+		if r.Verdict == verdict && (main == nil || r.elapsed < main.elapsed) {
 			main = r
 		}
 	}
 	return main
 }
 
-// missedFaults reports whether r was meant to have random faults, but passed without any fault.
-func (s *suite) missedFaults(r *result) bool {
-	wanted := s.random && s.only.String() != noFaults
-	return wanted && r.status == statusPassed && len(r.faults) == 0 && !r.chosen.HasFaults
-}
-
-// noFaultsReason explains a run for which missedFaults is true.
-const noFaultsReason = "COMMAND ended before the first fault"
-
-// conclude returns the exit status, and a sentence about all seeds.
-func (s *suite) conclude() (cli.ExitStatus, string) {
-	var labels []string
-	counts := map[string]int{}
-	for _, r := range s.results {
-		label := s.label(r)
-		if counts[label]++; counts[label] == 1 {
-			labels = append(labels, label)
-		}
+// conclude returns the verdict, and a few lines about all seeds.
+func (s *suite) conclude() (seedtest.Verdict, string) {
+	c := s.Conclude()
+	if c.Verdict == seedtest.Untested {
+		return c.Verdict, c.Reason
 	}
-	slices.Sort(labels)
+
+	counts := map[string]int{}
+	for _, r := range s.Results() {
+		verdict, _ := s.Assess(r)
+		counts[verdict.String()]++
+	}
 	var parts []string
-	for _, label := range labels {
+	for _, label := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprint(counts[label], " ", label))
 	}
-	tally := labels[0]
+
+	tally := c.Verdict.String()
 	if s.seeds > 1 {
 		tally = fmt.Sprintf("%d seeds: %s", s.seeds, strings.Join(parts, ", "))
 	}
-	switch r := s.mainFailure(); {
-	case r != nil:
-		return r.status, tally
-	case counts[labelNotRun] > 0:
-		return statusUntested, tally
-	case counts[labelNoFaults] == s.seeds:
-		return statusUntested, "nothing was tested: " + noFaultsReason + "; keep it sending requests for 10 s or more"
-	}
-	return statusPassed, tally
+	return c.Verdict, strings.Join(append([]string{tally}, c.Warnings...), "\n")
 }
 
-const (
-	labelNotRun   = "not run"
-	labelNoFaults = "passed without faults"
-)
-
-// label names the outcome of a seed in a few words. r may be nil.
-func (s *suite) label(r *result) string {
-	switch {
-	case r == nil:
-		return labelNotRun
-	case s.missedFaults(r):
-		return labelNoFaults
+// repeatCommand returns the shell command that runs the smallest failure again.
+func (s *suite) repeatCommand(failure *seedtest.Shrunk[*result]) string {
+	only := s.only
+	if failure.Smallest != failure.Original {
+		only = failure.Smallest.Selection()
 	}
-	return map[cli.ExitStatus]string{
-		statusPassed: "passed", statusFailed: "failed", statusInvalid: "invalid", statusUntested: "not tested",
-		statusBug: "hit a bug in Castaway",
-	}[r.status]
-}
 
-// repeatCommand returns the shell command that runs t again.
-func (s *suite) repeatCommand(t trial) string {
 	args := slices.Concat([]string{"castaway", "cluster"}, s.sharedArgs)
 	if s.random {
-		args = append(args, "--seed", fmt.Sprint(t.seed))
+		args = append(args, "--seed", fmt.Sprint(failure.Original.Seed))
 	}
-	if t.only != nil {
-		args = append(args, "--faults", t.only.String())
+	if only != nil {
+		args = append(args, "--faults", only.String())
 	}
 	return shellJoin(slices.Concat(args, []string{"--"}, s.command))
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
 )
 
@@ -59,9 +60,8 @@ func runSuite(ctx context.Context, t *testing.T, flags string, p program) (o sui
 	return o
 }
 
-func hasFault(s *session, numbers ...int) bool {
-	ids := idsOf(s.injector.injected())
-	return !slices.ContainsFunc(numbers, func(n int) bool { return !ids.enables(faultID{0, n}) })
+func hasFault(s *session, id string) bool {
+	return slices.ContainsFunc(s.cluster.Faults(), func(f seedtest.Fault) bool { return f.ID == id })
 }
 
 // putThen returns a program that sends puts for some seconds, and then fails as failure says.
@@ -91,44 +91,44 @@ func TestSuite(t *testing.T) {
 		// junit counts failures, errors and skipped cases.
 		junit [3]int
 	}{
-		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), statusPassed, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
-		{"no seeds", "", putThen(1, pass), statusPassed, `the output of seed 1\n`, [3]int{}},
+		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), cli.StatusOK, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
+		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{
 			"one seed fails", "--seeds 3 --seed 5 --skip crash",
-			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, 1)) }), statusFailed,
+			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "1")) }), cli.StatusFailed,
 			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 1 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
 			[3]int{1, 0, 0},
 		},
 		{
 			"the shortest failure is shrunk, in parallel", "--seeds 3 --jobs 3",
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
-				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, 2)) })(ctx, s, out)
+				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "2")) })(ctx, s, out)
 			},
-			statusFailed, `failed in 2 of 2 reruns.\n  fault 2 at .*--seed 3 --faults 2 --`,
+			cli.StatusFailed, `--faults 2: fails\n.*--faults 2: fails\n.*these suffice:\n.*--seed 3 --faults 2 --`,
 			[3]int{3, 0, 0},
 		},
 		{
-			"fails without faults", "--seeds 2", putThen(10, func(*session) string { return failIf(true) }), statusFailed,
-			`--faults none: fails\nIt also fails without any random fault`,
+			"fails without faults", "--seeds 2", putThen(10, func(*session) string { return failIf(true) }), cli.StatusFailed,
+			`--faults none: fails\n\nIt fails without any random fault`,
 			[3]int{2, 0, 0},
 		},
 		{
-			"hangs", "--seeds 1 --timeout 20s --shrink-for 0", putThen(100, pass), statusFailed,
+			"hangs", "--seeds 1 --timeout 20s --shrink-for 0", putThen(100, pass), cli.StatusFailed,
 			`COMMAND timed out after 20s`,
 			[3]int{1, 0, 0},
 		},
-		{"no request", "--seeds 2", putThen(0, pass), statusUntested, `2 not tested`, [3]int{0, 2, 0}},
+		{"no request", "--seeds 2", putThen(0, pass), cli.StatusUndecided, `nothing was tested: .*no client`, [3]int{0, 2, 0}},
 		{
 			"no request for one seed", "--seeds 2",
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
 				return putThen(10*int(s.trial.seed-1), pass)(ctx, s, out)
 			},
-			statusUntested, `1 not tested, 1 passed`,
-			[3]int{0, 1, 0},
+			cli.StatusOK, `1 not tested, 1 passed\nNot tested: 1 seed. In seed 1, no client`,
+			[3]int{0, 0, 1},
 		},
 		{
-			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), statusUntested,
-			`nothing was tested: COMMAND ended before the first fault`,
+			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), cli.StatusUndecided,
+			`nothing was tested: in seed 1, the program ended before the first fault`,
 			[3]int{0, 1, 0},
 		},
 		{
@@ -137,17 +137,31 @@ func TestSuite(t *testing.T) {
 				_, _ = s.execute("end-faults")
 				return putThen(10, pass)(ctx, s, out)
 			},
-			statusUntested, `nothing was tested`,
+			cli.StatusUndecided, `nothing was tested`,
 			[3]int{0, 1, 0},
 		},
-		{"no faults wanted", "--seed 1 --faults none", putThen(2, pass), statusPassed, `seed 1 passed in`, [3]int{}},
+		{
+			"a chosen fault never happens among random ones", "--seeds 2",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				_, _ = s.execute("when op-arrived of txn drop response")
+				return putThen(10, pass)(ctx, s, out)
+			},
+			cli.StatusUndecided, `nothing was tested: .*never happened`,
+			[3]int{0, 2, 0},
+		},
+		{
+			"no time to shrink", "--seeds 1 --shrink-for 1s", putThen(10, func(*session) string { return failIf(true) }),
+			cli.StatusFailed, `The faults:.*stopped early.*--seed 1 -- `,
+			[3]int{1, 0, 0},
+		},
+		{"no faults wanted", "--seed 1 --faults none", putThen(2, pass), cli.StatusOK, `seed 1 passed in`, [3]int{}},
 		{
 			"fails after an invalid command", "--seeds 1",
 			putThen(1, func(s *session) string {
 				_, err := s.execute("crash S7")
 				return failIf(err != nil)
 			}),
-			statusInvalid, `"crash S7" is invalid`,
+			cli.StatusBadInput, `"crash S7" is invalid`,
 			[3]int{0, 1, 0},
 		},
 	} {
@@ -174,70 +188,6 @@ func TestInterruptedSuite(t *testing.T) {
 			t.Errorf("status %d, %d skipped:\n%s", o.status, o.junit.Skipped, o.output)
 		}
 	})
-}
-
-func TestShrink(t *testing.T) {
-	needs := func(numbers ...int) func(faultIDs, int) string {
-		return func(only faultIDs, _ int) string {
-			return failIf(!slices.ContainsFunc(numbers, func(n int) bool { return !only.enables(faultID{0, n}) }))
-		}
-	}
-	for _, test := range []struct {
-		name string
-		// failure returns how the nth rerun fails. Each takes a minute.
-		failure          func(only faultIDs, n int) string
-		budget           time.Duration
-		want, conclusion string
-	}{
-		{"one fault", needs(3), time.Hour, "3", "Shrunk from 8 faults to 1, with which it failed in 2 of 2 reruns."},
-		{"two faults", needs(2, 7), time.Hour, "2,7", "from 8 faults to 2"},
-		{"all faults", needs(1, 2, 3, 4, 5, 6, 7, 8), time.Hour, "1,2,3,4,5,6,7,8", "failed in 1 of 1 rerun."},
-		{"no fault", needs(), time.Hour, "none", "without any random fault"},
-		{"another failure with fewer faults", func(only faultIDs, _ int) string {
-			if len(only) > 0 && needs(2, 7)(only, 0) != "" {
-				return "exit status 1"
-			}
-			return "exit status 2"
-		}, time.Hour, "2,7", "from 8 faults to 2"},
-		{"never again", func(faultIDs, int) string { return "" }, time.Hour, "1,2,3,4,5,6,7,8", "did not repeat"},
-		{"at random", func(_ faultIDs, n int) string { return failIf(n == 2) }, time.Hour, "8", "in 1 of 2 reruns"},
-		{"little time", needs(3), 270 * time.Second, "1,2,3,4", "in 1 of 1 rerun. Shrinking stopped early"},
-		{"no time", needs(3), time.Second, "1,2,3,4,5,6,7,8", "before the first rerun"},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				var tried []string
-				s, err := shrink(t.Context(), resultWith("1,2,3,4,5,6,7,8", "exit status 1"), test.budget, 1,
-					func(ctx context.Context, _ *result, only faultIDs) (*result, error) {
-						tried = append(tried, only.String())
-						select {
-						case <-ctx.Done():
-							return nil, nil
-						case <-time.After(time.Minute):
-							return resultWith(only.String(), test.failure(only, len(tried))), nil
-						}
-					})
-				if got := idsOf(s.smallest.faults).String(); err != nil || got != test.want || tried[0] != noFaults ||
-					!strings.Contains(s.conclusion(), test.conclusion) {
-					t.Errorf("got %s (%v) after %v: %s", got, err, tried, s.conclusion())
-				}
-			})
-		})
-	}
-}
-
-func resultWith(faults, failure string) *result {
-	var r result
-	if err := r.only.Set(faults); err != nil {
-		panic(err)
-	}
-	for _, id := range r.only {
-		r.faults = append(r.faults, injectedFault{id: id})
-	}
-	if failure != "" {
-		r.report(statusFailed, "%s", failure)
-	}
-	return &r
 }
 
 func TestOutputIsBounded(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -93,7 +93,7 @@ func run(t *testing.T, start rafttest.Start, seeds int) []trace.Run {
 		t.Fatal(err)
 	}
 	rafttest.Run(t, start, rafttest.Seeds(seeds))
-	if _, single := seedtest.SingleSeed(); single {
+	if _, single := gotest.SingleSeed(); single {
 		t.SkipNow() // it only prints its result
 	}
 	var r trace.Result

@@ -13,6 +13,14 @@ export interface Clock {
 /** Fake timers replace these in the module node:timers too. */
 export const { setImmediate: realSetImmediate, setTimeout: realSetTimeout } = timers;
 
+/** Real time, also while a seed has replaced the globals. */
+export const realClock: Clock = {
+  now: performance.now.bind(performance),
+  setTimeout: realSetTimeout,
+  clearTimeout: timers.clearTimeout,
+  nextTurn: realSetImmediate,
+};
+
 /** Returns the clock of the global timers as they are now, real or fake. */
 export function globalClock(): Clock {
   const { setTimeout, clearTimeout, performance } = globalThis;

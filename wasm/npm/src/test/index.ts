@@ -5,7 +5,7 @@ import { Engine } from "./engine.ts";
 import { checkInteger, checkKeys, clusterConfig, type FaultOptions } from "./options.ts";
 import { Cluster, Server } from "./server.ts";
 
-export type { Fault, Report } from "./protocol.ts";
+export type { Report } from "./protocol.ts";
 export { type Outcome, type RunOptions, type RunResult, run, SeedError } from "./run.ts";
 export type { ClientOptions, Cluster, Server } from "./server.ts";
 

@@ -6,6 +6,9 @@ export interface Command {
   op: Op;
   /** Cluster is for StartCluster. */
   cluster?: ClusterConfig;
+  /** First and Seeds are the first run and the number of seeds, for RunSeeds. */
+  first?: Trial;
+  seeds?: number;
   /** Client and Member are the ends of a Call or Socket. Members are numbered from 1. */
   client?: string;
   member?: number;
@@ -13,7 +16,7 @@ export interface Command {
   call?: CallOptions;
   /** URLs has the client URL of each member, for StartNode and StartCluster. */
   urls?: string[];
-  /** Text is the fault of Exec, the decimal ID for ExpireLease, or for Check, the Tally of the previous Report. */
+  /** Text is the fault of Exec, or the decimal ID for ExpireLease. */
   text?: string;
   /** Clients names the clients that Exec can refer to, even if they have sent nothing yet. */
   clients?: string[];
@@ -26,6 +29,17 @@ export interface Result {
   error: string;
   /** Report is the result of Check. */
   report?: Report;
+  /** Conclusion is the result of RunSeeds. */
+  conclusion?: Conclusion;
+}
+
+/** Attempt is what has become of a Trial. */
+export interface Attempt {
+  /** Result is that of the Report at the end of the run, or "" if the run was interrupted. */
+  result: string;
+  /** Failure explains how the program has failed. Signature tells that failure from others, or is "" if there is none. */
+  failure: string;
+  signature: string;
 }
 
 /** Op is the kind of a Command. */
@@ -34,6 +48,11 @@ export type Op =
   | "startNode"
   /** StartCluster starts a simulated cluster, and ends when that has a leader. */
   | "startCluster"
+  /**
+   * RunSeeds conducts a test whose seeds JavaScript runs, each with a host of its own. It outputs a Trial for each
+   * run, and then waits for an Attempt. Both are JSON.
+   */
+  | "runSeeds"
   /** Call is a gRPC call. Its data are encoded messages. */
   | "call"
   /** Socket is a connection to a member. Its data are those of TCP. */
@@ -56,8 +75,15 @@ export interface ClusterConfig {
   /** Faults enables the seed's random faults, except for the kinds in Without. */
   faults: boolean;
   without?: string[];
-  /** Only, unless it is absent, has the numbers of the faults that are injected. */
-  only?: number[];
+  /** Only is as in Trial. */
+  only?: string;
+}
+
+/** Trial selects a run of a test. */
+export interface Trial {
+  seed: number;
+  /** Only has the numbers of the faults that are injected, such as "2,5" or "none". It is "" for all. */
+  only: string;
 }
 
 /** CallOptions describes a gRPC call. */
@@ -73,42 +99,38 @@ export interface CallOptions {
 
 /** Report describes a run of a cluster. */
 export interface Report {
-  verdict: Verdict;
-  /** Reason explains any verdict but "correct". */
-  reason: string;
+  /** Problem says why the run is no pass, or is "". Warning describes a weakness that does not prevent one. */
+  problem: string;
+  warning: string;
   /** Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits. */
   hash: string;
   /** Narrative has a line for each of the first faults and their consequences, and for the last events. */
   narrative: string;
   /** Scenario repeats the run in castaway run, to the same hash. */
   scenario: string;
-  /** Faults are the random faults so far. */
-  faults: Fault[];
-  /** HasFaults is set if a fault has happened, random or chosen. */
-  hasFaults: boolean;
-  /** Skipped describes each fault of the test's choice that was impossible when it was due. */
-  skipped: string[];
-  /** Summary says what the clients have experienced in the seeds so far. Tally encodes that for the next Check. */
-  summary: string;
-  tally: string;
+  /** Faults describes each random fault so far. */
+  faults: string[];
+  /** Result is for Attempt. Its format is private. */
+  result: string;
 }
 
-/** Verdict is what the check of a run says about the cluster. */
-export type Verdict =
-  /** Correct means that the cluster has kept all of etcd's guarantees. */
-  | "correct"
-  /** Untested means that no client has sent a request, or that a fault that the test has chosen never happened. */
-  | "untested"
-  /** Bug means that the cluster has violated a guarantee, which is a bug of Castaway. */
-  | "bug"
-  /** Undecided means that the check could not be completed. */
-  | "undecided";
-
-/** Fault is a random fault that was injected. */
-export interface Fault {
-  /** Number is the fault's position in its seed's sequence, from 1. */
-  number: number;
-  kind: string;
-  /** Text has the fault's commands. */
+/** Conclusion is the result of a test that has passed or failed. One that has done neither ends with an error. */
+export interface Conclusion {
+  /** Text describes the pass or the failure. */
   text: string;
+  /** Passed lists the seeds that count as tested, and Warnings describes the weaknesses of a pass. */
+  passed?: number[];
+  warnings?: string[];
+  /** Failure is absent after a pass. */
+  failure?: Failure;
+}
+
+/** Failure identifies the smallest run that has failed. */
+export interface Failure {
+  /** Attempt is the index of that run among all attempts. */
+  attempt: number;
+  /** Trial repeats it. */
+  trial: Trial;
+  /** IsBug is set if Castaway is to blame. */
+  isBug: boolean;
 }

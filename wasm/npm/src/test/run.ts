@@ -3,10 +3,11 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
+import { realClock } from "./clock.ts";
 import { Engine } from "./engine.ts";
 import { Escapes } from "./escapes.ts";
 import { checkInteger, checkKeys, clusterConfig, type FaultOptions } from "./options.ts";
-import type { Fault, Report } from "./protocol.ts";
+import type { Attempt, Conclusion, Failure, Report, Result, Trial } from "./protocol.ts";
 import { Cluster } from "./server.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
@@ -56,16 +57,11 @@ export class SeedError extends Error {
 type Test = (cluster: Cluster) => unknown;
 
 /** One run of a seed. */
-interface Attempt {
-  outcome: Outcome | "passed" | "untested";
-  error?: unknown;
-  /** Explains a failure. */
-  text: string;
+interface SeedRun {
   report: Report;
+  /** How the program has failed, if it has. */
+  failure?: { outcome: "failed" | "hung"; text: string; error?: unknown };
 }
-
-/** Limits the real time for shrinking a failure, in milliseconds. */
-const MAX_SHRINK_TIME = 60_000;
 
 /** Runs take turns, because they replace globals. */
 let previousRun: Promise<unknown> = Promise.resolve();
@@ -75,8 +71,8 @@ const withinSeed = new AsyncLocalStorage<VirtualTime>();
 /**
  * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
  * checks the cluster. It rejects with a SeedError for the first seed that fails, with as few faults as cause the same
- * failure. It also rejects if each seed lacks requests or a fault that the test has chosen. It warns if no seed has had
- * a fault although `faults` is not false.
+ * failure. It also rejects if nothing was tested: if each seed sends no request, ends before its first fault, or lacks
+ * a fault of the test's choice. For a test without faults, pass `{ faults: false }`.
  *
  * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
  * behind never fire, so it need not close its clients.
@@ -92,73 +88,77 @@ async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   if (typeof test !== "function")
     throw new TypeError("castaway/test: run: expected a function, and then the options");
   checkKeys(options, ["seeds", "seed", "members", "faults", "without", "timeout", "signal"]);
-  const seed = integersInEnvironment("CASTAWAY_SEED")?.[0] ?? options.seed;
-  const first = checkInteger("seed", seed ?? 0, 0);
-  const count = checkInteger("seeds", integersInEnvironment("CASTAWAY_SEEDS")?.[0] ?? options.seeds ?? 20, 1);
-  const only = integersInEnvironment("CASTAWAY_FAULTS");
-  const hashes = new Map<number, string>();
-  let passed: Report | undefined;
-  const untested: string[] = [];
-  const skipped: string[] = [];
-  let hasFaults = false;
-  for (let i = 0; i < (seed === undefined ? count : 1); i++) {
-    const attempt = (only?: number[]) => runSeed(test, options, first + i, only, passed?.tally ?? "");
-    const x = await attempt(only);
-    if (x.outcome === "untested") {
-      untested.push(`Seed ${first + i}: ${x.report.reason}`);
-    } else if (x.outcome === "passed") {
-      passed = x.report;
-      hashes.set(first + i, passed.hash);
-      hasFaults ||= passed.hasFaults;
-      if (passed.skipped.length > 0) skipped.push(`Seed ${first + i}: ${passed.skipped[0]}`);
-    } else {
-      throw describeFailure(first + i, x, ...(await shrink(x, attempt, options.signal)));
-    }
-  }
-  if (!passed) throw new Error(`castaway/test: no seed was tested in full. ${untested[0]}`);
-  let { summary } = passed;
-  if (!hasFaults && options.faults !== false && only?.length !== 0) {
-    console.warn(
-      "castaway/test: no faults were tested: each seed ended before the first. Let the test send requests for " +
-        "10 s or more, or call waitForFaults. To test without faults, pass { faults: false }",
-    );
-  }
-  const warnings = { "Not tested in full": untested, "Some faults of your choice were impossible": skipped };
-  for (const [title, seeds] of Object.entries(warnings)) {
-    if (seeds.length === 0) continue;
-    const warning = `${title}: ${seeds.length} of ${seed === undefined ? count : 1} seeds. ${seeds[0]}`;
-    summary += `\n${warning}`;
-    console.warn(`castaway/test: ${warning}`);
-  }
-  return { summary, hashes };
+  const seed = integerInEnvironment("CASTAWAY_SEED") ?? options.seed;
+  const first = { seed: checkInteger("seed", seed ?? 0, 0), only: process.env.CASTAWAY_FAULTS ?? "" };
+  const count = checkInteger("seeds", integerInEnvironment("CASTAWAY_SEEDS") ?? options.seeds ?? 20, 1);
+
+  const runs: SeedRun[] = [];
+  const conclusion = await conduct(first, seed === undefined ? count : 1, async (trial) => {
+    const { report, failure } = await runSeed(test, options, trial);
+    const mayBeReported = failure !== undefined || report.problem !== "";
+    runs.push({ report: mayBeReported ? report : { ...report, scenario: "" }, ...(failure && { failure }) });
+    return {
+      result: report.result,
+      failure: failure?.text ?? "",
+      signature: failure ? identify(failure) : "",
+    };
+  });
+
+  const { text, failure, passed = [], warnings = [] } = conclusion;
+  if (failure) throw describeFailure(text, failure, runs[failure.attempt] as SeedRun);
+  for (const warning of warnings) console.warn(`castaway/test: ${warning}`);
+  return {
+    summary: [text, ...warnings].join("\n"),
+    hashes: new Map(passed.map((seed) => [seed, (runs[seed - first.seed] as SeedRun).report.hash])),
+  };
 }
 
-/** Parses a variable such as 1,5. "none" is the empty list. */
-function integersInEnvironment(name: string): number[] | undefined {
+/**
+ * Lets an engine of its own choose the runs and conclude, with the code that etcdtest and castaway cluster use. If
+ * `attempt` rejects, so does this function, unless a seed has already failed.
+ */
+async function conduct(
+  first: Trial,
+  seeds: number,
+  attempt: (trial: Trial) => Promise<Attempt>,
+): Promise<Conclusion> {
+  const engine = await Engine.start(realClock, 0);
+  let interruption: { error: unknown } | undefined;
+  const interrupt = (error: unknown): Attempt => {
+    interruption = { error };
+    return { result: "", failure: "", signature: "" };
+  };
+
+  const { conclusion, error } = await new Promise<Result>((onEnd) => {
+    const onData = async (trial: Uint8Array) => {
+      const response = await attempt(JSON.parse(Buffer.from(trial).toString())).catch(interrupt);
+      operation.write(Uint8Array.from(Buffer.from(JSON.stringify(response))));
+    };
+    const operation = engine.begin({ op: "runSeeds", first, seeds }, { onData, onEnd });
+  });
+  engine.close();
+
+  // A crash of a seed's engine is reported in any case.
+  if (interruption && (!conclusion || interruption.error instanceof SeedError)) throw interruption.error;
+  if (!conclusion) throw new Error(`castaway/test: ${error}`);
+  return conclusion;
+}
+
+function integerInEnvironment(name: string): number | undefined {
   const text = process.env[name];
   if (!text) return undefined;
-  const isList = name === "CASTAWAY_FAULTS";
-  if (isList && text === "none") return [];
-  if ((isList ? /^\d{1,9}(,\d{1,9})*$/ : /^\d+$/).test(text)) return text.split(",").map(Number);
-  throw new RangeError(
-    `castaway/test: ${name}: expected ${isList ? "1,5 or none" : "a number"}, found "${text}"`,
-  );
+  if (/^\d+$/.test(text)) return Number(text);
+  throw new RangeError(`castaway/test: ${name}: expected a number, found "${text}"`);
 }
 
-/** Runs a seed once. Unless `only` is undefined, it injects only the faults with these numbers. */
+/** Runs a seed once. */
 async function runSeed(
   test: Test,
   { signal, timeout, ...options }: RunOptions,
-  seed: number,
-  only: number[] | undefined,
-  tally: string,
-): Promise<Attempt> {
+  { seed, only }: Trial,
+): Promise<SeedRun> {
   if (timeout !== undefined) checkInteger("timeout", timeout, 1);
-  const config = {
-    ...clusterConfig({ ...options, faults: options.faults ?? true }, seed),
-    ...(only && { only }),
-  };
-  await Engine.load();
+  const config = { ...clusterConfig({ ...options, faults: options.faults ?? true }, seed), only };
   signal?.throwIfAborted();
   const time = new VirtualTime(seed);
   const escapes = new Escapes(() => withinSeed.getStore() === time);
@@ -192,24 +192,21 @@ async function runSeed(
       );
     }
     const calls = engine.describeCalls();
-    const report = await time.finish(cluster.report(tally));
-    if (report.verdict === "bug" || report.verdict === "undecided") {
-      return { outcome: "bug", text: report.reason, report };
-    }
+    const report = await time.finish(cluster.report());
     if (!hasEnded) {
       const seconds = timeout ? timeout / 1000 : Math.round(time.now() / 1000);
       const text = `the test has not ended after ${seconds} s of virtual time (the option timeout).`;
-      return {
-        outcome: "hung",
-        text: `${text}\nCalls in flight: ${calls || "none"}${escapes.realTimer}`,
-        report,
-      };
+      const details = `Calls in flight: ${calls || "none"}${escapes.realTimer}`;
+      return { report, failure: { outcome: "hung", text: `${text}\n${details}` } };
     }
     if (time.failure) {
       const { error } = time.failure;
-      return { outcome: "failed", error, text: describeError(error) + escapes.realTimer, report };
+      return {
+        report,
+        failure: { outcome: "failed", error, text: describeError(error) + escapes.realTimer },
+      };
     }
-    return { outcome: report.verdict === "untested" ? "untested" : "passed", text: "", report };
+    return { report };
   } finally {
     signal?.removeEventListener("abort", stop);
     stop();
@@ -250,7 +247,7 @@ function describeError(error: unknown): string {
  * Identifies a failure by its outcome, the type and code of its error, and the lines of the program in its stack.
  * Without such lines, it uses the message, except for its numbers.
  */
-function identify({ outcome, error }: Attempt): string {
+function identify({ outcome, error }: NonNullable<SeedRun["failure"]>): string {
   if (!isError(error)) return outcome;
   // The callers of VirtualTime differ between the first run and the later ones.
   const stack = error.stack?.replace(/^ +at .*virtual-time(rs)?\.[jt]s:.*(\n +at .*)*/gm, "");
@@ -259,52 +256,8 @@ function identify({ outcome, error }: Attempt): string {
   return `${outcome} ${nameOf(error)} ${(error as { code?: unknown }).code} ${place}`;
 }
 
-/** Repeats a failed seed with fewer faults. Returns the smallest run that fails in the same way, and a note on it. */
-async function shrink(
-  original: Attempt,
-  attempt: (only: number[]) => Promise<Attempt>,
-  signal?: AbortSignal,
-): Promise<[Attempt, string]> {
-  const all = original.report.faults;
-  const end = performance.now() + MAX_SHRINK_TIME;
-  let best = original;
-  const rerun = (faults: Fault[]) => attempt(faults.map((f) => f.number));
-  const tryOnly = async (faults: Fault[]) => {
-    if (performance.now() > end || best.outcome !== original.outcome) return false;
-    const x = await rerun(faults);
-    if (x.outcome === "bug" || identify(x) === identify(original)) best = x;
-    return best === x;
-  };
-  const repeats = async () => identify(await rerun(best.report.faults)) === identify(best);
-  const unrepeatable: [Attempt, string] = [
-    original,
-    "The failure does not repeat, so the program is not deterministic.\n" +
-      "Does it use real I/O, node:crypto, or state from an earlier seed?\n",
-  ];
-  try {
-    // Usually no fault or one suffices. The last ones are closest to the failure.
-    let found = all.length > 0 && (await tryOnly([]));
-    for (const fault of all.length > 1 ? [...all].reverse() : []) found ||= await tryOnly([fault]);
-    if (!found && !(await repeats())) return unrepeatable;
-    for (const { number } of found ? [] : [...all].reverse()) {
-      const rest = best.report.faults.filter((f) => f.number !== number);
-      if (rest.length > 1 && rest.length < best.report.faults.length) await tryOnly(rest);
-    }
-    // A smaller run may have failed by chance. A bug of Castaway is reported in any case.
-    if (best !== original && best.outcome !== "bug" && !(await repeats())) return unrepeatable;
-  } catch (error) {
-    if (!signal?.aborted) throw error;
-  }
-  const { faults } = best.report;
-  if (faults.length === 0) return [best, "It fails without any fault.\n"];
-  const title = faults.length === all.length ? "The faults:" : `Of ${all.length} faults, these suffice:`;
-  return [best, `${title}\n${faults.map((f) => `    ${f.kind}: ${f.text}\n`).join("")}`];
-}
-
-function describeFailure(seed: number, original: Attempt, best: Attempt, note: string): SeedError {
-  const { outcome, report } = best;
-  const only =
-    best === original ? process.env.CASTAWAY_FAULTS : report.faults.map((f) => f.number).join() || "none";
+function describeFailure(text: string, { trial, isBug }: Failure, { report, failure }: SeedRun): SeedError {
+  const { seed, only } = trial;
   let file: string | undefined;
   let replay: string;
   try {
@@ -315,12 +268,7 @@ function describeFailure(seed: number, original: Attempt, best: Attempt, note: s
     file = undefined;
     replay = `The run can't be saved: ${describeError(error)}`;
   }
-  const message =
-    (outcome === "bug"
-      ? `Seed ${seed} says nothing about the program:\n`
-      : `The program fails with seed ${seed}:\n`) +
-    `${best.text.trimEnd().replace(/^/gm, "    ")}\n${note}` +
-    (report.narrative && `What happened:\n${report.narrative}`) +
-    `${replay}\nTo repeat it: run the test with CASTAWAY_SEED=${seed}${only ? ` CASTAWAY_FAULTS=${only}` : ""}`;
-  return new SeedError(message, best.error, seed, outcome as Outcome, file);
+
+  const message = `${text}${replay}\nTo repeat it: run the test with CASTAWAY_SEED=${seed} CASTAWAY_FAULTS=${only}`;
+  return new SeedError(message, failure?.error, seed, isBug || !failure ? "bug" : failure.outcome, file);
 }

@@ -158,14 +158,14 @@ export class Cluster extends Server {
    * Castaway, if no client has sent a request, or if a fault of `do` has not happened. It needs no time to pass.
    */
   async check(): Promise<Report> {
-    const report = await this.report("");
-    if (report.verdict !== "correct") throw new Error(`castaway/test: ${report.reason}`);
-    if (report.skipped.length > 0) console.warn(`castaway/test: ${report.skipped[0]}`);
+    const report = await this.report();
+    if (report.problem) throw new Error(`castaway/test: ${report.problem}`);
+    if (report.warning) console.warn(`castaway/test: ${report.warning}`);
     return report;
   }
 
   /** @internal */
-  async report(tally: string): Promise<Report> {
-    return (await this.engine.execute({ op: "check", text: tally })).report as Report;
+  async report(): Promise<Report> {
+    return (await this.engine.execute({ op: "check" })).report as Report;
   }
 }

@@ -123,7 +123,7 @@ test("a hang is reported with the calls in flight", async () => {
   );
   expect(error.outcome).toBe("hung");
   expect(error.message).toContain("after 5 s of virtual time");
-  expect(error.message).toContain("Calls in flight: Range from c1 to S1\nIt fails without any fault.");
+  expect(error.message).toContain("Calls in flight: Range from c1 to S1\nIt fails without any random fault.");
 });
 
 test("by default, a seed hangs ten minutes after its faults", async () => {
@@ -139,7 +139,7 @@ test.for<[string, (error: Error) => unknown]>([
   const error = new Error("lost");
   const { cause, message } = await failure(() => raise(error));
   expect(cause).toBe(error);
-  expect(message).toContain("It fails without any fault.");
+  expect(message).toContain("It fails without any random fault.");
 });
 
 test("an error in a listener fails the seed, although the test has returned before its event", async () => {
@@ -153,7 +153,7 @@ test("an error in a listener fails the seed, although the test has returned befo
       void etcd.put("a").value("").exec();
     });
   });
-  expect(message).toContain("Error: late\nIt fails without any fault.");
+  expect(message).toContain("Error: late\nIt fails without any random fault.");
 });
 
 function fail(error: Error, before?: (value: unknown) => void): never {
@@ -168,7 +168,7 @@ test("a failure that does not repeat is not shrunk", async () => {
     await sleep(3100); // the first fault has begun
     expect(++runs).not.toBe(1);
   };
-  expect((await failure(program, { seeds: 1 })).message).toContain("the program is not deterministic");
+  expect((await failure(program, { seeds: 1 })).message).toContain("is not deterministic");
 });
 
 test("a failure without faults is repeated too", async () => {
@@ -184,7 +184,7 @@ test("shrinking does not take another error of etcd3 for the same", async () => 
     throw new (++runs === 1 ? EtcdLeaseInvalidError : EtcdLockFailedError)("1");
   };
   expect((await failure(program, { seeds: 1 })).message).toMatch(
-    /EtcdLeaseInvalidError: .*\n.*does not repeat/,
+    /EtcdLeaseInvalidError: .*is not deterministic/s,
   );
 });
 
@@ -204,7 +204,7 @@ test("it fails if no seed was tested in full, and warns if some were not", async
     await new Etcd3(cluster.options()).get("a");
     await sleep(3100);
   };
-  const missed = /Seed 0: .*`when op-arrived of txn drop response` never happened/;
+  const missed = /seed 0, `when op-arrived of txn drop response` never happened/;
   await expect(run(program, { seeds: 1 })).rejects.toThrow(missed);
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   await run(program, { ...once, seeds: 2 });
@@ -212,16 +212,17 @@ test("it fails if no seed was tested in full, and warns if some were not", async
   warn.mockRestore();
 });
 
-test("it warns if no seed has had a fault, unless none is wanted", async () => {
+test("it fails if no seed has had a fault, unless none is wanted", async () => {
   const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-  await run((cluster) => cluster.do("heal").then(() => get(cluster)), { seeds: 1 });
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining("no faults were tested"));
+  await expect(run((cluster) => cluster.do("heal").then(() => get(cluster)), { seeds: 1 })).rejects.toThrow(
+    /nothing was tested: .*before the first fault/,
+  );
   await run(get, once);
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });
   vi.stubEnv("CASTAWAY_FAULTS", "none");
   await run(get, { seeds: 1 });
-  expect(warn).toHaveBeenCalledOnce();
+  expect(warn).not.toHaveBeenCalled();
   warn.mockRestore();
 });
 
@@ -244,7 +245,7 @@ test("a chosen fault that is skipped causes a warning, and the seed is untested 
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   await choose("disconnect c1", "pause client c1 1s", "crash S1", "crash S1");
   expect(warn).toHaveBeenCalledExactlyOnceWith(
-    expect.stringContaining("Seed 0: skipped: crash S1: S1 is down"),
+    expect.stringContaining("In seed 0, a fault was impossible: skipped: crash S1: S1 is down"),
   );
   warn.mockRestore();
 });
@@ -348,7 +349,7 @@ test("it rejects mistakes", async () => {
   await expect(run(() => {})).rejects.toThrow("call useRealTimers first");
   vi.useRealTimers();
   vi.stubEnv("CASTAWAY_FAULTS", "1;2");
-  await expect(run(() => {})).rejects.toThrow("CASTAWAY_FAULTS: expected 1,5 or none");
+  await expect(run(() => {})).rejects.toThrow("CASTAWAY_FAULTS: expected the numbers of faults");
 });
 
 test("instances are collected, and the process exits although a server was not closed", async () => {
@@ -374,5 +375,5 @@ test("instances are collected, and the process exits although a server was not c
     console.log(instances.map((x) => (x.deref() ? "alive" : "collected")).join());`;
   const args = ["--expose-gc", "--input-type=module", "--eval", script];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname });
-  expect(stdout).toBe("collected,collected,collected,alive\n");
+  expect(stdout).toBe("collected,collected,collected,collected,alive\n");
 });

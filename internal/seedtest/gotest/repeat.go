@@ -1,4 +1,4 @@
-package seedtest
+package gotest
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package faults
+package inject
 
 import (
 	"context"
@@ -7,16 +7,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Fault is one of the faults of a seed.
-type Fault struct {
+// fault is one of the faults of a seed.
+type fault struct {
 	// Number is the fault's position in the seed's sequence, from 1.
 	Number int
-	Kind   Kind
+	Kind   faults.Kind
 	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
 	// none is needed.
 	Begin, End string
@@ -25,7 +26,7 @@ type Fault struct {
 }
 
 // String describes f on one line.
-func (f Fault) String() string {
+func (f fault) String() string {
 	if f.End == "" {
 		return f.Begin
 	}
@@ -35,29 +36,35 @@ func (f Fault) String() string {
 // PhaseLength is how long the faults of one seed of a test last.
 const PhaseLength = time.Minute
 
-// Config configures Inject.
-type Config struct {
-	// Seed determines the faults and their times.
-	Seed uint64
-	// Length is how long faults are injected, counted from the first request; 0 means no limit. A LeaseOutage that
-	// begins in the first half can last longer.
-	Length time.Duration
-	// Skip lists the kinds of faults that are never chosen.
-	Skip []Kind
-	// Before, if not nil, is called before each fault. If it returns false, the fault is skipped.
-	Before func(Fault) bool
+// injector injects the random faults of one round.
+type injector struct {
+	cluster *simserver.Cluster
+	config  Config
+	// admit is called before each fault. If it returns false, the fault is skipped.
+	admit func(fault) bool
+	began time.Time
+	// leaseOutageFrom, unless it is 0, is the number from which the first fault that finds a lease is a LeaseOutage.
+	// Such an outage can take most of a test, so it must come early, and in enough seeds.
+	leaseOutageFrom int
 }
 
-// Inject waits until a real client has sent a request, and then injects faults until config.Length has passed, ctx
+// inject waits until a real client has sent a request, and then injects faults until config.Length has passed, ctx
 // ends or the cluster stops. If it has injected any, it ends all faults before it returns.
-func Inject(ctx context.Context, cluster *simserver.Cluster, config Config) {
-	if cluster.AwaitActivity(ctx) != nil {
+func (i *injector) inject(ctx context.Context) {
+	if i.cluster.AwaitActivity(ctx) != nil {
 		return
 	}
-	i := injector{cluster: cluster, config: config, began: time.Now()}
+
+	i.began = time.Now()
+	if i.config.EndOnTime && i.config.Length > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, i.config.Length)
+		defer cancel()
+	}
 	if rng := i.newRNG(0); rng.IntN(2) == 0 {
 		i.leaseOutageFrom = 1 + rng.IntN(3)
 	}
+
 	injected := false
 	for number := 1; ; number++ {
 		rng := i.newRNG(number)
@@ -68,29 +75,21 @@ func Inject(ctx context.Context, cluster *simserver.Cluster, config Config) {
 		if !sleep(ctx, min(pause, i.remaining())) || i.remaining() <= 0 {
 			break
 		}
+
 		f, ok := i.choose(rng, number)
 		if !ok {
 			continue
 		}
-		enabled := config.Before == nil || config.Before(f)
+		enabled := i.admit(f)
 		injected = injected || enabled
 		if !i.run(ctx, f, enabled) {
 			break
 		}
 	}
-	if injected {
-		_ = cluster.Exec("end-faults") // fails only if the cluster has stopped
-	}
-}
 
-// injector is the state of one call of Inject.
-type injector struct {
-	cluster *simserver.Cluster
-	config  Config
-	began   time.Time
-	// leaseOutageFrom, unless it is 0, is the number from which the first fault that finds a lease is a LeaseOutage.
-	// Such an outage can take most of a test, so it must come early, and in enough seeds.
-	leaseOutageFrom int
+	if injected {
+		_ = i.cluster.Exec("end-faults") // fails only if the cluster has stopped
+	}
 }
 
 func (i *injector) newRNG(number int) *rand.Rand {
@@ -106,7 +105,7 @@ func (i *injector) remaining() time.Duration {
 }
 
 // choose generates the fault with the given number. It returns false if no kind that is allowed has a target.
-func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
+func (i *injector) choose(rng *rand.Rand, number int) (fault, bool) {
 	g := generator{Rand: rng, Activity: i.cluster.Activity(), maxTTL: min(maxRegularTTL, i.remaining()-leaseMargin)}
 	i.cluster.Observe(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
@@ -115,8 +114,10 @@ func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
 			}
 		}
 	})
-	if i.leaseOutageFrom != 0 && number >= i.leaseOutageFrom && i.remaining() > i.config.Length/2 &&
-		!slices.Contains(i.config.Skip, LeaseOutage) {
+
+	isOutageDue := i.leaseOutageFrom != 0 && number >= i.leaseOutageFrom
+	isFirstHalf := i.remaining() > i.config.Length/2
+	if isOutageDue && isFirstHalf && !slices.Contains(i.config.Skip, faults.LeaseOutage) {
 		long := g
 		long.maxTTL = maxTTL
 		if len(long.leases()) > 0 {
@@ -124,30 +125,35 @@ func (i *injector) choose(rng *rand.Rand, number int) (Fault, bool) {
 			if rng.IntN(3) == 0 { // outlasts a limited number of retries too
 				f.Length = max(f.Length, min(i.remaining(), time.Minute))
 			}
-			f.Number, f.Kind, i.leaseOutageFrom = number, LeaseOutage, 0
+			f.Number, f.Kind = number, faults.LeaseOutage
+			i.leaseOutageFrom = 0
 			return f, true
 		}
 	}
+
 	for _, k := range g.shuffledKinds() {
 		if slices.Contains(i.config.Skip, k.kind) {
 			continue
 		}
 		if f := k.generate(&g); f.Begin != "" {
-			f.Number, f.Kind, f.Length = number, k.kind, min(f.Length, i.remaining())
+			f.Number, f.Kind = number, k.kind
+			f.Length = min(f.Length, i.remaining())
 			return f, true
 		}
 	}
-	return Fault{}, false
+	return fault{}, false
 }
 
 // run injects f and waits for its end. If enabled is false, it only waits. It returns false if ctx has ended.
-func (i *injector) run(ctx context.Context, f Fault, enabled bool) bool {
+func (i *injector) run(ctx context.Context, f fault, enabled bool) bool {
 	if !enabled {
 		return sleep(ctx, f.Length)
 	}
+
 	// The last command comes exactly on time, so that later faults don't depend on how long the others take.
 	const leadTime = 200 * time.Millisecond
-	end, commands := time.Now().Add(f.Length), strings.Split(f.End, "; ")
+	end := time.Now().Add(f.Length)
+	commands := strings.Split(f.End, "; ")
 	last := len(commands) - 1
 	return i.execAt(ctx, time.Now(), strings.Split(f.Begin, "; ")) &&
 		i.execAt(ctx, end.Add(-leadTime), commands[:last]) && i.execAt(ctx, end, commands[last:])

@@ -1,4 +1,4 @@
-// Package faults injects a seed's random faults into a simulated cluster that serves real clients.
+// Package inject injects a seed's random faults into a simulated cluster that serves real clients.
 //
 // Faults at random times and places rarely reach the code that handles them: a session of 60 seconds outlasts all of
 // them, and a watcher is never away just when the store is compacted. So each fault is aimed at what the clients are
@@ -9,5 +9,6 @@
 // derived from the seed and n, and a fault that is skipped still takes its time. So skipping some faults leaves the
 // others as they were, as far as the clients still do the same. Shrinking relies on that.
 //
-// [Chosen] follows the faults that a test chooses itself, so that a run without them is not reported as tested.
-package faults
+// A [Session] is one run of such a cluster, for etcdtest, castaway cluster and castaway/test alike. It also follows the
+// faults that a test chooses itself, so that a run without them is not reported as tested.
+package inject

@@ -1,4 +1,4 @@
-package faults
+package inject
 
 import (
 	"cmp"
@@ -8,85 +8,35 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Kind is a kind of fault. Its value is its name on the command line.
-type Kind string
-
-// The kinds of faults.
-const (
-	// Partition separates the leader or a minority from the other members, in one direction or both.
-	Partition Kind = "partition"
-	// Crash cuts the power of one member.
-	Crash Kind = "crash"
-	// Pause suspends the process of one member. Its connections stay open.
-	Pause Kind = "pause"
-	// SlowDisk makes the syncs of one member take up to a second.
-	SlowDisk Kind = "slow-disk"
-	// Transfer moves the leadership to another member.
-	Transfer Kind = "transfer"
-	// QuorumLoss crashes or isolates a majority of the members, or all of them.
-	QuorumLoss Kind = "quorum-loss"
-	// LostResponse lets one of the next writes take effect, but its client gets an error.
-	LostResponse Kind = "lost-response"
-	// LostRequest drops one of the next writes. Its client gets the same error as after LostResponse.
-	LostRequest Kind = "lost-request"
-	// SlowResponse delays the response to one of the next writes.
-	SlowResponse Kind = "slow-response"
-	// Disconnect closes the connections of an active client.
-	Disconnect Kind = "disconnect"
-	// ClientPartition separates an active client from one member or from all. Its connections stay open.
-	ClientPartition Kind = "client-partition"
-	// LeaseOutage keeps a client from renewing a lease for longer than its TTL, which may be up to ten minutes.
-	LeaseOutage Kind = "lease-outage"
-	// Compaction lets some revisions pass and compacts the store while a client that watches is disconnected.
-	Compaction Kind = "compaction"
-	// TokenExpiry makes one member or all refuse the tokens that have been issued so far. It needs a login.
-	TokenExpiry Kind = "token-expiry"
-)
-
 // weightedKind says how often a kind is chosen, and generates such a fault. The result is zero if there is no target.
 type weightedKind struct {
-	kind     Kind
+	kind     faults.Kind
 	weight   int
-	generate func(*generator) Fault
+	generate func(*generator) fault
 }
 
 var kinds = []weightedKind{
-	{Partition, 3, (*generator).partition},
-	{Crash, 3, func(g *generator) Fault { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
-	{Pause, 2, func(g *generator) Fault { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
-	{SlowDisk, 1, (*generator).slowDisk},
-	{Transfer, 1, func(g *generator) Fault { return Fault{Begin: "transfer " + pick(g, g.members)} }},
-	{QuorumLoss, 3, (*generator).quorumLoss},
-	{LostResponse, 4, (*generator).lostResponse},
-	{LostRequest, 1, func(g *generator) Fault { return g.atWrite("op-invoked", "drop request") }},
-	{SlowResponse, 1, func(g *generator) Fault {
+	{faults.Partition, 3, (*generator).partition},
+	{faults.Crash, 3, func(g *generator) fault { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
+	{faults.Pause, 2, func(g *generator) fault { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
+	{faults.SlowDisk, 1, (*generator).slowDisk},
+	{faults.Transfer, 1, func(g *generator) fault { return fault{Begin: "transfer " + pick(g, g.members)} }},
+	{faults.QuorumLoss, 3, (*generator).quorumLoss},
+	{faults.LostResponse, 4, (*generator).lostResponse},
+	{faults.LostRequest, 1, func(g *generator) fault { return g.atWrite("op-invoked", "drop request") }},
+	{faults.SlowResponse, 1, func(g *generator) fault {
 		return g.atWrite("op-invoked", "delay response by "+unit.Time(g.length()/2).String())
 	}},
-	{Disconnect, 1, (*generator).disconnect},
-	{ClientPartition, 3, (*generator).clientPartition},
-	{LeaseOutage, 2, (*generator).leaseOutage},
-	{Compaction, 4, (*generator).compaction},
-	{TokenExpiry, 5, (*generator).tokenExpiry},
-}
-
-// Kinds returns all kinds of faults.
-func Kinds() (all []Kind) {
-	for _, k := range kinds {
-		all = append(all, k.kind)
-	}
-	return all
-}
-
-// ParseKind returns the kind with the given name, or an error that lists the names.
-func ParseKind(name string) (Kind, error) {
-	if !slices.Contains(Kinds(), Kind(name)) {
-		return "", fmt.Errorf("there is no kind of fault %q: expected one of %v", name, Kinds())
-	}
-	return Kind(name), nil
+	{faults.Disconnect, 1, (*generator).disconnect},
+	{faults.ClientPartition, 3, (*generator).clientPartition},
+	{faults.LeaseOutage, 2, (*generator).leaseOutage},
+	{faults.Compaction, 4, (*generator).compaction},
+	{faults.TokenExpiry, 5, (*generator).tokenExpiry},
 }
 
 const (
@@ -109,7 +59,7 @@ type generator struct {
 func (g *generator) shuffledKinds() []weightedKind {
 	var list []weightedKind
 	for _, k := range kinds {
-		if k.kind != TokenExpiry || g.HasTokens { // a longer list would change the faults of every other seed
+		if k.kind != faults.TokenExpiry || g.HasTokens { // a longer list would change the faults of every other seed
 			list = append(list, slices.Repeat([]weightedKind{k}, k.weight)...)
 		}
 	}
@@ -142,8 +92,8 @@ func (g *generator) length() time.Duration {
 	return logUniform(g.Rand, 500*time.Millisecond, 12*time.Second)
 }
 
-func (g *generator) lasting(begin, end string) Fault {
-	return Fault{Begin: begin, End: end, Length: g.length()}
+func (g *generator) lasting(begin, end string) fault {
+	return fault{Begin: begin, End: end, Length: g.length()}
 }
 
 func (g *generator) leaderOrAny() string { return pick(g, []string{"leader", pick(g, g.members)}) }
@@ -155,21 +105,21 @@ func (g *generator) some(n int) []string {
 	return names[:n]
 }
 
-func (g *generator) partition() Fault {
+func (g *generator) partition() fault {
 	if len(g.members) < 2 {
-		return Fault{}
+		return fault{}
 	}
 	minority := strings.Join(g.some(max(1, g.IntN((len(g.members)+1)/2))), " ")
 	oneWay := strings.Join(g.some(2), " > ")
 	return g.lasting(pick(g, []string{"isolate leader", "isolate " + minority, "partition " + oneWay}), "heal")
 }
 
-func (g *generator) slowDisk() Fault {
+func (g *generator) slowDisk() fault {
 	member := pick(g, g.members)
 	return g.lasting(fmt.Sprintf("disk %s slow %d", member, 20<<g.IntN(6)), "disk "+member+" slow 1")
 }
 
-func (g *generator) quorumLoss() Fault {
+func (g *generator) quorumLoss() fault {
 	all := g.some(len(g.members))
 	switch g.IntN(3) {
 	case 0:
@@ -184,25 +134,25 @@ func (g *generator) quorumLoss() Fault {
 
 // atWrite returns a fault that waits for an event of one of the next writes. Not always the first, because a program
 // that sleeps between its rounds would then always be hit at the beginning of one.
-func (g *generator) atWrite(event, action string) Fault {
-	return Fault{Begin: "when " + event + " of write " + pick(g, []string{"", "", "times 2 ", "times 3 "}) + action}
+func (g *generator) atWrite(event, action string) fault {
+	return fault{Begin: "when " + event + " of write " + pick(g, []string{"", "", "times 2 ", "times 3 "}) + action}
 }
 
-func (g *generator) lostResponse() Fault {
+func (g *generator) lostResponse() fault {
 	if g.IntN(4) == 0 { // end-faults also stops the waiting, so that no member stays down
 		return g.lasting(g.atWrite("entry-committed", "crash leader").Begin, "end-faults")
 	}
 	return g.atWrite("op-invoked", "drop response")
 }
 
-func (g *generator) disconnect() Fault {
+func (g *generator) disconnect() fault {
 	if client := pick(g, g.Clients); client != "" {
-		return Fault{Begin: "disconnect " + client}
+		return fault{Begin: "disconnect " + client}
 	}
-	return Fault{}
+	return fault{}
 }
 
-func (g *generator) clientPartition() Fault {
+func (g *generator) clientPartition() fault {
 	command := "partition client " + cmp.Or(pick(g, g.Clients), "all")
 	if g.IntN(3) > 0 {
 		command += " " + pick(g, g.members)
@@ -217,7 +167,7 @@ func (g *generator) leases() []simserver.Lease {
 
 // leaseOutage outlasts a lease, usually the longest. If its holder is partitioned, the lease expires. If the cluster is
 // down, only the holder gives it up, because the next leader extends all leases.
-func (g *generator) leaseOutage() (f Fault) {
+func (g *generator) leaseOutage() (f fault) {
 	leases := g.leases()
 	if len(leases) == 0 {
 		return f
@@ -230,18 +180,18 @@ func (g *generator) leaseOutage() (f Fault) {
 	case 0:
 		f = g.quorumLoss()
 	case 1:
-		f = Fault{Begin: "partition client all", End: "heal"}
+		f = fault{Begin: "partition client all", End: "heal"}
 	default:
-		f = Fault{Begin: "partition client " + cmp.Or(lease.Client, "all"), End: "heal"}
+		f = fault{Begin: "partition client " + cmp.Or(lease.Client, "all"), End: "heal"}
 	}
 	f.Length = lease.TTL + logUniform(g.Rand, leaseMargin/4, leaseMargin)
 	return f
 }
 
-func (g *generator) compaction() Fault {
+func (g *generator) compaction() fault {
 	client := pick(g, g.Watchers)
 	if client == "" {
-		return Fault{}
+		return fault{}
 	}
 	// A client in another process reconnects under a new name.
 	who, end := pick(g, []string{client, client, "all"}), "pass-revisions; compact; heal"
@@ -251,6 +201,6 @@ func (g *generator) compaction() Fault {
 	return g.lasting("partition client "+who+"; disconnect "+client, end)
 }
 
-func (g *generator) tokenExpiry() Fault {
-	return Fault{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
+func (g *generator) tokenExpiry() fault {
+	return fault{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
 }

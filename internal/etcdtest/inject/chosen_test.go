@@ -1,22 +1,24 @@
-package faults
+package inject
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
 func TestChosen(t *testing.T) {
 	const onPut = "when op-arrived of put disk S1 slow 2"
-	for commands, want := range map[string]struct{ hasFaults, isMissed, isAlwaysSkipped bool }{
+	for commands, want := range map[string]struct{ hasFaults, isMissed bool }{
 		"heal; restart; resume; end-faults; settle 1s": {},
 		"crash S1; crash S1":                           {hasFaults: true},
 		"compact":                                      {hasFaults: true},
-		"drop response":                                {isAlwaysSkipped: true},
+		"drop response":                                {isMissed: true},
 		onPut:                                          {isMissed: true},
 		onPut + "; end-faults; put":                    {isMissed: true},
 		onPut + "; put; " + onPut:                      {hasFaults: true},
@@ -28,21 +30,23 @@ func TestChosen(t *testing.T) {
 			if err != nil || !simserver.Elect(w) {
 				t.Fatal("no cluster:", err)
 			}
-			chosen := NewChosen(w)
-			c := simserver.Start(w, chosen.Observe)
+			c := NewSession(w, Config{})
 			defer c.Close()
 			for command := range strings.SplitSeq(commands, "; ") {
 				if command == "put" {
 					err = c.Operate(kv.PutRequest{Key: "k"})
 				} else {
-					err = chosen.Exec(c, command)
+					err = c.Choose(command)
 				}
 				if err != nil {
 					t.Fatalf("%s: %v", command, err)
 				}
 			}
-			if o := chosen.Outcome(c, false); o.HasFaults != want.hasFaults ||
-				(o.Missed() != "") != want.isMissed || (o.AlwaysSkipped != "") != want.isAlwaysSkipped {
+			o := c.Result()
+			isMissed := slices.ContainsFunc(o.Missed, func(m seedtest.MissedFault) bool {
+				return !slices.Contains(o.Happened, m.Fault)
+			})
+			if o.HasFaults != want.hasFaults || isMissed != want.isMissed {
 				t.Errorf("%s: got %+v, want %+v", commands, o, want)
 			}
 		})

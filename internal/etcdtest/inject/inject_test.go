@@ -1,4 +1,4 @@
-package faults
+package inject
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -27,18 +28,18 @@ func startCluster(t *testing.T, members int) *simserver.Cluster {
 }
 
 // inject sends one request, and returns the faults that follow, and when they begin and are over.
-func inject(t *testing.T, config Config, request kv.Request, enabled bool) (list []Fault, times []time.Duration) {
+func inject(t *testing.T, config Config, request kv.Request, enabled bool) (list []fault, times []time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 3)
 		if _, err := c.Member(1).Do(t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		config.Before = func(f Fault) bool {
+		admit := func(f fault) bool {
 			list, times = append(list, f), append(times, time.Since(began))
 			return enabled
 		}
-		Inject(t.Context(), c, config)
+		(&injector{cluster: c, config: config, admit: admit}).inject(t.Context())
 		times = append(times, time.Since(began))
 		time.Sleep(10 * time.Second)
 		if _, err := c.Member(1).Do(t.Context(), kv.PutRequest{Key: "k"}); err != nil {
@@ -55,7 +56,7 @@ func TestSkippingChangesNothingElse(t *testing.T) {
 	skipped, skippedTimes := inject(t, config, put, false)
 	near := func(a, b time.Duration) bool { return (a - b).Abs() < time.Microsecond } // each command takes 1 ns
 	if len(injected) < 5 || !slices.EqualFunc(times, skippedTimes, near) ||
-		!slices.EqualFunc(injected, skipped, func(a, b Fault) bool { return a.String() == b.String() }) {
+		!slices.EqualFunc(injected, skipped, func(a, b fault) bool { return a.String() == b.String() }) {
 		t.Errorf("injected: %v at %v\nskipped:  %v at %v", injected, times, skipped, skippedTimes)
 	}
 	config.Seed++
@@ -67,13 +68,13 @@ func TestSkippingChangesNothingElse(t *testing.T) {
 // Faults end in time, except for an outage that outlasts a lease. Kinds that are skipped don't occur.
 func TestLength(t *testing.T) {
 	const ttl, seeds = 100, 20
-	for _, skip := range [][]Kind{nil, {LeaseOutage}} {
+	for _, skip := range [][]faults.Kind{nil, {faults.LeaseOutage}} {
 		outages := 0
 		for seed := range uint64(seeds) {
 			config := Config{Seed: seed, Length: time.Minute, Skip: skip}
 			list, times := inject(t, config, kv.LeaseGrantRequest{TTL: ttl}, false)
 			limit := config.Length + time.Microsecond
-			if i := slices.IndexFunc(list, func(f Fault) bool { return f.Kind == LeaseOutage }); i >= 0 {
+			if i := slices.IndexFunc(list, func(f fault) bool { return f.Kind == faults.LeaseOutage }); i >= 0 {
 				outages, limit = outages+1, config.Length/2+ttl*time.Second+leaseMargin
 				if list[i].Length <= ttl*time.Second {
 					t.Errorf("seed %d: %v is too short", seed, list[i])
@@ -92,12 +93,12 @@ func TestLength(t *testing.T) {
 // Each of these faults is in at least a fifth of the seeds. etcdtest tests those that need a lease or a watch.
 func TestRates(t *testing.T) {
 	const seeds = 30
-	counts := map[Kind]int{QuorumLoss: 0, ClientPartition: 0, LostResponse: 0}
+	counts := map[faults.Kind]int{faults.QuorumLoss: 0, faults.ClientPartition: 0, faults.LostResponse: 0}
 	for seed := range uint64(seeds) {
 		list, _ := inject(t, Config{Seed: seed, Length: PhaseLength}, kv.PutRequest{Key: "k"}, false)
 		for kind := range counts {
-			if slices.ContainsFunc(list, func(f Fault) bool { // a client must lose only one member
-				return f.Kind == kind && (kind != ClientPartition || strings.Contains(f.Begin, " S"))
+			if slices.ContainsFunc(list, func(f fault) bool { // a client must lose only one member
+				return f.Kind == kind && (kind != faults.ClientPartition || strings.Contains(f.Begin, " S"))
 			}) {
 				counts[kind]++
 			}
@@ -112,10 +113,11 @@ func TestNoFaultsBeforeTheFirstRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		Inject(ctx, startCluster(t, 3), Config{Before: func(f Fault) bool {
+		i := injector{cluster: startCluster(t, 3), admit: func(f fault) bool {
 			t.Errorf("%v is injected", f)
 			return false
-		}})
+		}}
+		i.inject(ctx)
 	})
 }
 
@@ -135,7 +137,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 			}
 			for _, k := range slices.Repeat(kinds, 8) {
 				f := k.generate(&g)
-				if f.Begin == "" && (k.kind != Partition || members > 1) {
+				if f.Begin == "" && (k.kind != faults.Partition || members > 1) {
 					t.Errorf("%d members: no %s", members, k.kind)
 				}
 				for _, command := range strings.Split(f.Begin+"; "+f.End, "; ") {
@@ -145,5 +147,11 @@ func TestAllCommandsAreValid(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestEachKindHasAGenerator(t *testing.T) {
+	if !slices.EqualFunc(kinds, faults.Kinds(), func(a weightedKind, b faults.Kind) bool { return a.kind == b }) {
+		t.Errorf("the table kinds does not list %v", faults.Kinds())
 	}
 }

@@ -1,0 +1,85 @@
+package inject
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+// MaxShrinkTime limits the real time for shrinking a failure in virtual time.
+const MaxShrinkTime = time.Minute
+
+// Result describes a session.
+type Result struct {
+	seedtest.Outcome
+	// HasFaults is set if a fault has happened, random or chosen. Actions that end faults, such as heal, don't count.
+	HasFaults bool
+	Summary   simserver.Summary
+	// Narrative is that of simserver.Cluster.
+	Narrative string
+}
+
+func (r *Result) result() *Result { return r }
+
+// FormatFailure describes a failed run, given what the program has printed and what shrinking has found.
+func (r *Result) FormatFailure(output, shrinking string) string {
+	text := fmt.Sprintf("The program fails with seed %d:\n", r.Seed)
+	if r.Verdict != seedtest.Failed {
+		text = fmt.Sprintf("Seed %d says nothing about the program:\n", r.Seed)
+	}
+	for line := range strings.SplitSeq(strings.TrimRight(output+r.Reason, "\n"), "\n") {
+		text += "    " + line + "\n"
+	}
+	return text + shrinking + FormatNarrative(r.Narrative)
+}
+
+// FormatNarrative puts a heading above a narrative, unless that is "".
+func FormatNarrative(narrative string) string {
+	if narrative == "" {
+		return ""
+	}
+	return "What happened:\n" + narrative
+}
+
+// FormatPass says what a program has experienced in the seeds that it has passed: a sentence with the totals and, if
+// there were faults, a line for each of their consequences. R is a pointer to a struct that embeds Result.
+func FormatPass[R interface{ result() *Result }](passed []R) string {
+	var requests, denied, faults int
+	var seedsWith simserver.Summary
+	for _, r := range passed {
+		s := r.result().Summary
+		requests += s.Requests
+		denied += s.Denied
+		faults += len(r.result().Faults)
+
+		seedsWith.Watches += min(1, s.Watches)
+		seedsWith.Leases += min(1, s.Leases)
+		seedsWith.UnknownOutcomes += min(1, s.UnknownOutcomes)
+		seedsWith.SessionsLost += min(1, s.SessionsLost)
+		seedsWith.WatchesCompacted += min(1, s.WatchesCompacted)
+	}
+
+	text := fmt.Sprintf("%s passed, with %s and %s.",
+		english.Count(len(passed), "seed"), english.Count(requests, "request"), english.Count(faults, "fault"))
+	if denied > 0 {
+		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", denied)
+	}
+	if faults == 0 {
+		return text
+	}
+
+	text += fmt.Sprint("\nSeeds in which the outcome of a write was unknown: ", seedsWith.UnknownOutcomes)
+	if seedsWith.Leases > 0 {
+		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of %d with one",
+			seedsWith.SessionsLost, seedsWith.Leases)
+	}
+	if seedsWith.Watches > 0 {
+		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of %d with one",
+			seedsWith.WatchesCompacted, seedsWith.Watches)
+	}
+	return text
+}

@@ -1,0 +1,85 @@
+package gotest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+func TestRunPattern(t *testing.T) {
+	if got, want := runPattern("TestA/it's_1+1"), `^TestA$/^it.s_1\+1$`; got != want {
+		t.Errorf("runPattern = %s, want %s", got, want)
+	}
+}
+
+var child = flag.Bool("child", false, "print the effect of the flags; set by runChild")
+
+// TestChild is the child process of runChild.
+func TestChild(t *testing.T) {
+	if !*child {
+		return
+	}
+	var subtests []string
+	RunSubtests(t, NewSuite[*seedtest.Outcome](t, DefaultSeeds(20)), func(t *testing.T, seed uint64) {
+		subtests = append(subtests, t.Name())
+	})
+	faults := slices.DeleteFunc([]int{1, 2, 3}, func(n int) bool { return !Faults(7).Includes(fmt.Sprint(n)) })
+	fmt.Println(subtests, "members", Members(3), "faults", faults)
+	fmt.Println(Command(t.Name()))
+	fmt.Println(Command(t.Name(), SeedFlag(1), FaultsFlag(seedtest.Selection{"2", "5"})))
+	fmt.Println(SaveReport(t, ".txt", []byte("first")), SaveReport(t, ".txt", []byte("second")))
+}
+
+func runChild(t *testing.T, flags ...string) (string, error) {
+	cmd := Reexec("TestChild", time.Minute, append(flags, "-child", "-test.parallel=1")...)
+	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir())
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func TestFlags(t *testing.T) {
+	const command = "go test -run '^TestChild$' github.com/castaway-kv/castaway/internal/seedtest/gotest "
+	for _, test := range []struct {
+		flags, want string
+		fails       bool
+	}{
+		{flags: "", want: "seed=19] members 3 faults [1 2 3]"},
+		{flags: "-test.short", want: "[TestChild/seed=0 TestChild/seed=1]"},
+		{flags: "-castaway.seeds=1 -castaway.members=5", want: "[TestChild/seed=0] members 5"},
+		{flags: "-castaway.seed=0", want: "[TestChild/seed=0]"},
+		{flags: "-castaway.seeds=2 -castaway.seed=900", want: "[TestChild/seed=900]"},
+		{flags: "-castaway.seed=7 -castaway.faults=1,3", want: "faults [1 3]"},
+		{flags: "-castaway.seed=7 " + FaultsFlag(seedtest.Selection{}), want: "faults []"},
+		{flags: "-castaway.seed=8 -castaway.faults=1", want: "faults [1 2 3]"},
+		{flags: "-castaway.seeds=2", want: command + "-castaway.seeds=2 -child=true\n"},
+		{flags: "-castaway.seeds=2 -castaway.faults=1", want: command + "-child=true -castaway.seed=1 -castaway.faults=2,5\n"},
+		{flags: "-castaway.report=no/such/directory", want: "(not saved: "},
+		{flags: "-castaway.faults=x", want: "expected the numbers", fails: true},
+		{flags: "-castaway.seeds=-1", want: "no seed to test", fails: true},
+	} {
+		out, err := runChild(t, strings.Fields(test.flags)...)
+		if (err != nil) != test.fails || !strings.Contains(out, test.want) {
+			t.Errorf("%s: error %v, want %q in:\n%s", test.flags, err, test.want, out)
+		}
+	}
+}
+
+func TestReportFlagAndAlias(t *testing.T) {
+	for _, name := range []string{"-castaway.report=", "-castaway.page="} {
+		file := filepath.Join(t.TempDir(), "report")
+		out, err := runChild(t, name+file)
+		if err != nil || strings.Contains(out, name) || !strings.Contains(out, "castaway-TestChild-") {
+			t.Errorf("error %v, want commands without %s and a temporary file for the second report:\n%s", err, name, out)
+		}
+		if got, err := os.ReadFile(file); string(got) != "first" {
+			t.Errorf("%s: the file contains %q (%v), want the first report", name, got, err)
+		}
+	}
+}

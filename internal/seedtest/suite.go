@@ -1,0 +1,221 @@
+package seedtest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/castaway-kv/castaway/internal/english"
+)
+
+// Suite hands out seeds in ascending order to parallel workers, and collects their results. It is safe for concurrent
+// use.
+//
+// A failure cancels all higher seeds. The lower ones still finish, so the lowest failing seed does not depend on the
+// number of workers.
+type Suite[R Result] struct {
+	// KeepGoing runs all seeds, also after a failure. Set it before Run.
+	KeepGoing bool
+
+	mu sync.Mutex
+	// The seeds in [next, end) have not been handed out yet.
+	next, end uint64
+	results   map[uint64]R
+	// happened is the set of chosen faults that have taken place in a seed that has passed.
+	happened map[string]bool
+}
+
+// NewSuite returns a suite of count consecutive seeds.
+func NewSuite[R Result](first uint64, count int) *Suite[R] {
+	return &Suite[R]{next: first, end: first + uint64(count), results: map[uint64]R{}, happened: map[string]bool{}}
+}
+
+// Run calls run for each seed, from the given number of goroutines, and waits for all calls. run calls Add.
+func (s *Suite[R]) Run(workers int, run func(seed uint64)) {
+	s.RunBatches(workers, 1, func(seed, _ uint64) { run(seed) })
+}
+
+// RunBatches is like Run, for ranges [from, to) of at most size seeds.
+func (s *Suite[R]) RunBatches(workers int, size uint64, run func(from, to uint64)) {
+	var all sync.WaitGroup
+	for range workers {
+		all.Go(func() {
+			for from, to := s.take(size); from < to; from, to = s.take(size) {
+				run(from, to)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// take hands out up to size seeds. If none are left, from == to.
+func (s *Suite[R]) take(size uint64) (from, to uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	from = s.next
+	if from < s.end {
+		s.next += min(size, s.end-from)
+	}
+	return from, s.next
+}
+
+// Stop cancels the remaining seeds. It does not interrupt those that a worker has already taken.
+func (s *Suite[R]) Stop() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.end = 0
+}
+
+// End returns the lowest seed that is no longer needed. It lets a worker skip the canceled part of its batch.
+func (s *Suite[R]) End() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.end
+}
+
+// Add records the result of a seed, in place of an earlier one.
+func (s *Suite[R]) Add(r R) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	o := r.outcome()
+	s.results[o.Seed] = r
+	if o.Verdict.IsFailure() && !s.KeepGoing {
+		s.end = min(s.end, o.Seed)
+	}
+	if o.Verdict == Passed {
+		for _, fault := range o.Happened {
+			s.happened[fault] = true
+		}
+	}
+}
+
+// Results returns the results so far, in the order of their seeds.
+func (s *Suite[R]) Results() (list []R) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, seed := range slices.Sorted(maps.Keys(s.results)) {
+		list = append(list, s.results[seed])
+	}
+	return list
+}
+
+// Assess returns what a result counts for in this suite, and why. A run that has passed counts as untested if it has
+// ended before its first fault, or if it lacks a chosen fault that has not taken place in another seed either.
+func (s *Suite[R]) Assess(r R) (v Verdict, reason string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	o := r.outcome()
+	if o.Verdict != Passed {
+		return o.Verdict, o.Reason
+	}
+
+	for _, missed := range o.Missed {
+		if !s.happened[missed.Fault] {
+			return Untested, missed.Reason
+		}
+	}
+	if o.EndedBeforeFaults {
+		return Untested, "the program ended before the first fault; keep it sending requests for 10 s or more"
+	}
+	return Passed, ""
+}
+
+// Conclusion is the result of a suite.
+type Conclusion[R Result] struct {
+	Verdict Verdict
+	// Cause is the lowest seed with that verdict. It is nil if the suite has no results.
+	Cause R
+	// Reason explains the verdicts Untested and Undecided in a sentence.
+	Reason string
+	// Tested are the seeds that count as passed.
+	Tested []R
+	// Warnings has a sentence for each weakness of the suite, such as seeds that have tested nothing.
+	Warnings []string
+}
+
+// Conclude assesses the results so far. A suite passes if at least one seed counts as passed, and all others at worst
+// as untested. Otherwise it gets the greatest verdict of its seeds.
+func (s *Suite[R]) Conclude() (c Conclusion[R]) {
+	var warnings warningList
+	reason := "no seed has run"
+	for _, r := range s.Results() {
+		o := r.outcome()
+		verdict, why := s.Assess(r)
+		if verdict == NotRun {
+			verdict, why = Undecided, "the run has not finished"
+		}
+		if verdict > c.Verdict {
+			c.Verdict, c.Cause = verdict, r
+			reason = fmt.Sprintf("in seed %d, %s", o.Seed, why)
+		}
+
+		switch verdict {
+		case Passed:
+			c.Tested = append(c.Tested, r)
+			warnings.add("Passed with a warning", o.Seed, o.Warning)
+		case Untested:
+			warnings.add("Not tested", o.Seed, why)
+		default:
+		}
+	}
+	c.Warnings = warnings.format()
+
+	switch {
+	case c.Verdict.IsFailure():
+	case c.Verdict == Undecided:
+		c.Reason = "there is no verdict: " + reason
+	case len(c.Tested) == 0:
+		c.Verdict = Untested
+		c.Reason = "nothing was tested: " + reason
+	default:
+		c.Verdict, c.Cause = Passed, c.Tested[0]
+	}
+	return c
+}
+
+// ConcludeAlone assesses a run that belongs to no suite.
+func ConcludeAlone[R Result](r R) Conclusion[R] {
+	s := NewSuite[R](0, 0)
+	s.Add(r)
+	return s.Conclude()
+}
+
+// warningList groups the seeds that have the same warning.
+type warningList []*warning
+
+type warning struct {
+	title, text string
+	firstSeed   uint64
+	seeds       int
+}
+
+// maxWarnings is the number of groups after which seeds are grouped by the title alone.
+const maxWarnings = 4
+
+// add adds the warning of a seed, unless its text is "".
+func (list *warningList) add(title string, seed uint64, text string) {
+	if text == "" {
+		return
+	}
+
+	for _, w := range *list {
+		if w.title == title && (w.text == text || len(*list) >= maxWarnings) {
+			w.seeds++
+			return
+		}
+	}
+	*list = append(*list, &warning{title, text, seed, 1})
+}
+
+func (list warningList) format() (lines []string) {
+	for _, w := range list {
+		seeds := english.Count(w.seeds, "seed")
+		lines = append(lines, fmt.Sprintf("%s: %s. In seed %d, %s", w.title, seeds, w.firstSeed, w.text))
+	}
+	return lines
+}

@@ -1,0 +1,87 @@
+package etcdhost
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+
+	"github.com/castaway-kv/castaway/internal/etcdtest/inject"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+// attemptResult is the result of the attempt with the given index.
+type attemptResult struct {
+	inject.Result
+	index int
+}
+
+// runSeeds executes RunSeeds.
+func runSeeds(ctx context.Context, o *operation, first Trial, seeds int) (*Conclusion, error) {
+	attempts := 0
+	run := func(t Trial) *attemptResult {
+		r := &attemptResult{o.runTrial(ctx, t), attempts}
+		attempts++
+		return r
+	}
+
+	suite := seedtest.NewSuite[*attemptResult](first.Seed, seeds)
+	suite.Run(1, func(seed uint64) {
+		r := run(Trial{seed, first.Only})
+		suite.Add(r)
+		if r.Verdict == seedtest.NotRun {
+			suite.Stop()
+		}
+	})
+
+	c := suite.Conclude()
+	if c.Verdict.IsFailure() {
+		return shrink(ctx, c.Cause, run), nil
+	}
+	if c.Verdict != seedtest.Passed {
+		return nil, errors.New(c.Reason)
+	}
+
+	pass := &Conclusion{Text: inject.FormatPass(c.Tested), Warnings: c.Warnings}
+	for _, r := range c.Tested {
+		pass.Passed = append(pass.Passed, r.Seed)
+	}
+	return pass, nil
+}
+
+// shrink repeats a failed seed with fewer faults, and describes the smallest run that fails in the same way.
+func shrink(ctx context.Context, failed *attemptResult, run func(Trial) *attemptResult) *Conclusion {
+	ctx, cancel := context.WithTimeout(ctx, inject.MaxShrinkTime)
+	defer cancel()
+	shrunk := seedtest.Shrinker[*attemptResult]{
+		Rerun:    func(only seedtest.Selection) *attemptResult { return run(Trial{failed.Seed, only.String()}) },
+		Suspects: failed.Selection(),
+	}.Shrink(ctx, failed)
+
+	r, note := shrunk.Smallest, shrunk.String()
+	if shrunk.IsFlaky() {
+		note += "Does the program use real I/O, node:crypto, or state from an earlier seed?\n"
+	}
+	return &Conclusion{
+		Text: r.FormatFailure("", note),
+		Failure: &Failure{
+			Attempt: r.index, Trial: Trial{r.Seed, r.Selection().String()}, IsBug: r.Verdict == seedtest.Bug,
+		},
+	}
+}
+
+// runTrial lets JavaScript run the test once. The verdict is NotRun if it can't.
+func (o *operation) runTrial(ctx context.Context, t Trial) (r inject.Result) {
+	request, _ := json.Marshal(t) // it is plain data
+	o.output(request)
+
+	r.Seed = t.Seed
+	o.forward(ctx, func(response []byte) error {
+		var a Attempt
+		if json.Unmarshal(response, &a) == nil && json.Unmarshal([]byte(a.Result), &r) == nil && a.Signature != "" {
+			r.Raise(seedtest.Failed, a.Failure, a.Signature)
+		}
+		return io.EOF // there is one response to each request
+	})
+	return r
+}
