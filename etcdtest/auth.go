@@ -27,6 +27,7 @@ func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	if err != nil {
 		c.t.Fatalf("etcdtest: AddUser(%q): %v", name, err)
 	}
+
 	requests := []kv.AuthRequest{
 		{Action: kv.UserAdd, User: auth.Root}, // nobody can log in as root until it gets a password
 		{Action: kv.UserGrantRole, User: auth.Root, Role: auth.Root},
@@ -39,6 +40,7 @@ func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 		p := kv.Permission{Access: kv.ReadWriteAccess, Span: kv.Prefix(prefix)}
 		requests = append(requests, kv.AuthRequest{Action: kv.RoleGrantPermission, Role: name, Permission: p})
 	}
+
 	for _, r := range append(requests, kv.AuthRequest{Action: kv.AuthEnable}) {
 		err := retryWhileUnavailable(func() error { return c.sim.Operate(r) })
 		if err != nil && !errors.Is(err, auth.ErrUserExists) && !errors.Is(err, auth.ErrRoleExists) {
@@ -60,7 +62,9 @@ func retryWhileUnavailable(attempt func() error) error {
 		} else if code == codes.Unknown {
 			code = api.Code(err)
 		}
-		if code != codes.Unavailable && code != codes.DeadlineExceeded || time.Since(began) >= setupTimeout {
+
+		isUnavailable := code == codes.Unavailable || code == codes.DeadlineExceeded
+		if !isUnavailable || time.Since(began) >= setupTimeout {
 			return err
 		}
 	}
@@ -92,6 +96,7 @@ func (x *client) shareLogin(
 	deadline, _ := ctx.Deadline()
 	label := fmt.Sprintf("%s%+q,%d", pprofLabels(ctx), md, deadline.UnixMicro())
 	key := loginKey{time.Now().UnixNano(), label, r.Name, r.Password}
+
 	x.mu.Lock()
 	login, isShared := x.logins[key]
 	if !isShared {
@@ -99,15 +104,19 @@ func (x *client) shareLogin(
 		x.logins[key] = login
 	}
 	x.mu.Unlock()
+
 	if !isShared {
 		login.err = send(label)
-		login.isAbandoned, login.header, login.token = ctx.Err() != nil, reply.Header, reply.Token
+		login.isAbandoned = ctx.Err() != nil
+		login.header, login.token = reply.Header, reply.Token
+
 		x.mu.Lock()
 		delete(x.logins, key)
 		x.mu.Unlock()
 		close(login.done)
 		return login.err
 	}
+
 	select {
 	case <-ctx.Done():
 		return status.FromContextError(ctx.Err()).Err()

@@ -39,17 +39,21 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
 	if user != "" {
-		config.Username, config.Password, config.DialTimeout = user, password, setupTimeout
+		config.Username, config.Password = user, password
+		config.DialTimeout = setupTimeout
 	}
+
 	var client *clientv3.Client
-	if err := retryWhileUnavailable(func() (err error) {
+	err := retryWhileUnavailable(func() (err error) {
 		client, err = clientv3.New(config)
 		return err
-	}); err != nil && user != "" {
+	})
+	if err != nil && user != "" {
 		c.t.Fatalf("etcdtest: could not log in as %q: %v", user, err)
 	} else if err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ownClients = append(c.ownClients, client)
@@ -119,6 +123,7 @@ func dialOptionsFor(target *url.URL) []grpc.DialOption {
 	if !ok {
 		return nil
 	}
+
 	x := cluster.(*Cluster).clientAt(target.Host)
 	reconnect := backoff.DefaultConfig // but with the same jitter for all attempts
 	reconnect.BaseDelay = time.Duration(float64(reconnect.BaseDelay) * (1 + reconnect.Jitter*x.jitter))
@@ -198,11 +203,14 @@ func (x *client) dial(ctx context.Context, address string) (net.Conn, error) {
 		}
 		return new(net.Dialer).DialContext(ctx, "tcp", address) // from the member list, after a call of Endpoints
 	}
+
+	rank := (id + x.number) % c.members // clients prefer different members
 	select {
-	case <-time.After(time.Millisecond + time.Duration((id+x.number)%c.members*1000+id)*time.Microsecond):
+	case <-time.After(time.Duration(1+rank)*time.Millisecond + time.Duration(id)*time.Microsecond):
 	case <-ctx.Done(): // a closed client does not wait for this goroutine, and the bubble can't end before it
 		return nil, ctx.Err()
 	}
+
 	m, err := c.serve(raft.ID(id))
 	if err != nil {
 		return nil, err
@@ -222,18 +230,20 @@ type call struct {
 // virtual time get their turns in the order of their content, because that of their goroutines is random.
 func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 	x.mu.Lock()
-	own.at, x.waiting = time.Now(), append(x.waiting, own)
+	own.at = time.Now()
+	x.waiting = append(x.waiting, own)
 	isFirst := x.conn == nil
 	if isFirst {
 		x.conn = conn
 	}
 	x.mu.Unlock()
+
 	if isFirst {
 		x.cluster.mu.Lock()
 		x.cluster.clients[x.address] = x
 		x.cluster.mu.Unlock()
 	}
-	time.Sleep(time.Nanosecond)
+	time.Sleep(time.Nanosecond) // wait for the other calls of this instant
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -247,6 +257,7 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 		}
 		return strings.Compare(fmt.Sprint(a.request), fmt.Sprint(b.request))
 	})
+
 	for _, other := range x.waiting[:n] {
 		other.turn = x.nextTurn
 		x.nextTurn++
@@ -268,6 +279,7 @@ func (x *client) interceptUnary(
 		turn := x.takeTurn(conn, &call{method: method, label: label, request: request})
 		return invoke(withTurn(ctx, turn), method, request, reply, conn, options...)
 	}
+
 	if login, ok := request.(*pb.AuthenticateRequest); ok {
 		return x.shareLogin(ctx, login, reply.(*pb.AuthenticateResponse), send)
 	}

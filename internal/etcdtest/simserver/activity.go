@@ -104,6 +104,7 @@ func (a *activity) observe(e *trace.Event, client string) {
 	if r, ok := e.Request.(kv.AuthRequest); ok && !kv.ReadOnly(r) {
 		a.hasChangedUsers = true
 	}
+
 	if client == "" || client == operator || isHealthCheck(e.Request) {
 		return
 	}
@@ -177,6 +178,7 @@ func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	isUnknown := !replica.IsRead(request) && isAmbiguous(err)
 	if isUnknown {
 		c.activity.summary.UnknownOutcomes++
@@ -184,7 +186,7 @@ func (c *Cluster) noteError(client string, request kv.Request, err error) {
 	if auth.DenialByText(err.Error()) != nil && !errors.Is(err, auth.ErrUserNotFound) && !isHealthCheck(request) {
 		c.activity.summary.Denied++
 	}
-	c.narrative.AddError(unit.Time(time.Since(c.epoch)), client, request, err, isUnknown)
+	c.narrative.AddError(c.now(), client, request, err, isUnknown)
 }
 
 // Summary returns the counts for the run so far.
@@ -209,23 +211,30 @@ func (c *Cluster) AwaitActivity(ctx context.Context) error {
 func (c *Cluster) Activity() (now Activity) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	a, connected := &c.activity, map[string]bool{}
+
+	a := &c.activity
+	connected := map[string]bool{}
 	for x := range c.conns {
 		connected[x.client] = connected[x.client] || !x.isSevered()
 	}
-	now.Clients, now.HasTokens = slices.Clone(a.recentClients[:]), c.tokens.HasIssued()
+
+	now.Clients = slices.Clone(a.recentClients[:])
+	now.HasTokens = c.tokens.HasIssued()
 	for _, l := range a.leases {
 		if !connected[l.Client] {
 			l.Client = ""
 		}
 		if l.deadline > c.world.Now() {
-			now.Leases, now.Clients = append(now.Leases, l.Lease), append(now.Clients, l.Client)
+			now.Leases = append(now.Leases, l.Lease)
+			now.Clients = append(now.Clients, l.Client)
 		}
 	}
 	for _, w := range a.watches {
-		now.Watchers, now.Clients = append(now.Watchers, w.client), append(now.Clients, w.client)
+		now.Watchers = append(now.Watchers, w.client)
+		now.Clients = append(now.Clients, w.client)
 		now.WatchesNeighbour = now.WatchesNeighbour || w.span.Contains(neighbourKey)
 	}
+
 	now.Clients = slices.DeleteFunc(now.Clients, func(name string) bool { return !connected[name] })
 	slices.Sort(now.Clients)
 	slices.Sort(now.Watchers)

@@ -50,7 +50,7 @@ func (m *Member) noteFailedLogin(ctx context.Context, err error) error {
 		client, _ := identifyClient(ctx)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.narrative.AddText(unit.Time(time.Since(c.epoch)), client+": login → "+auth.ErrFailed.Error())
+		c.narrative.AddText(c.now(), client+": login → "+auth.ErrFailed.Error())
 	}
 	return err
 }

@@ -115,6 +115,7 @@ func (c *Cluster) findViolation() (violation string, err error) {
 	}
 	defer func() { err = cmp.Or(c.failure, err) }()
 	defer catchSpoolError(&c.failure)
+
 	w := c.world
 	c.advanceChecker()
 	if v := w.Violation(); v != nil {
@@ -125,6 +126,7 @@ func (c *Cluster) findViolation() (violation string, err error) {
 			return x.String(), nil
 		}
 	}
+
 	_, suspicion := c.checker.SuspectedViolation()
 	if w.Config().Machine == nil && (suspicion == "" || c.records.spool.size() > maxRecheckBytes) {
 		return describeSuspicion(suspicion, c.consistentUntil), nil

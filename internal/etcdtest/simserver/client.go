@@ -62,9 +62,11 @@ func (c *Cluster) addSlot(x *clientSlots) error {
 			break
 		}
 	}
+
 	err := c.world.AddClient(raftsim.Client{Name: name, Manual: true, Timeout: c.requestTimeout})
 	if err == nil {
-		c.simulatedNames[name], x.names = true, append(x.names, name)
+		c.simulatedNames[name] = true
+		x.names = append(x.names, name)
 	}
 	return err
 }
@@ -112,6 +114,7 @@ func (c *Cluster) acquireSlot(clientName string) (int, error) {
 		x = newClientSlots(clientName)
 		c.clients[clientName] = x
 	}
+
 	if len(x.free) > 0 {
 		number := x.free[0]
 		x.free = x.free[1:]
@@ -160,6 +163,7 @@ func (c *Cluster) startInSlot(
 	if err != nil {
 		return "", err
 	}
+
 	name := c.clients[client].names[number]
 	if err := c.world.Schedule(action.Scheduled{At: startTime, Action: command(name)}); err != nil {
 		c.releaseSlot(client, number)

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/logins"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/narrative"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -32,8 +30,8 @@ type Cluster struct {
 	// config is the configuration with which the simulation started.
 	config raftsim.Config
 	// passwords and tokens stay outside the simulation, so that nothing that it saves contains them.
-	passwords logins.Passwords
-	tokens    *logins.Tokens
+	passwords passwordLabels
+	tokens    *tokenTable
 
 	// mu guards the fields below, and all state of the simulation.
 	mu      sync.Mutex
@@ -61,7 +59,7 @@ type Cluster struct {
 	// partitions is the set of links on which no data passes.
 	partitions map[link]bool
 	activity   activity
-	narrative  *narrative.Narrative
+	narrative  *narrative
 	onEvent    func(*trace.Event)
 	// waiters holds the calls of Await that are blocked until their condition is true.
 	waiters []conditionWaiter
@@ -83,7 +81,7 @@ type Cluster struct {
 // input is a client request or a fault that is queued for the simulation. Inputs with the same time are ordered by
 // member, client, label and content, for determinism.
 type input struct {
-	at                     time.Duration
+	at                     unit.Time
 	member                 raft.ID
 	client, label, content string
 	// schedule adds the request or action to the simulation, at virtual time at. It is called with Cluster.mu held.
@@ -102,34 +100,39 @@ type subscriber interface {
 // it is called for each event, and must not call the Cluster's methods.
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
-		epoch:         time.Now().Add(-time.Duration(w.Now())),
-		inputReady:    make(chan struct{}, 1),
-		closing:       make(chan struct{}),
-		done:          make(chan struct{}),
-		world:         w,
-		members:       map[raft.ID]*Member{},
-		clients:       map[string]*clientSlots{},
-		subscriptions: map[string]*subscription{},
-		conns:         map[*serverConn]struct{}{},
-		pausedClients: map[string]bool{},
-		partitions:    map[link]bool{},
-		activity:      newActivity(),
-		narrative:     narrative.New(operator),
-		tokens:        logins.NewTokens(),
-		onEvent:       observe,
-		config:        w.Config(),
+		epoch:          time.Now().Add(-time.Duration(w.Now())),
+		inputReady:     make(chan struct{}, 1),
+		closing:        make(chan struct{}),
+		done:           make(chan struct{}),
+		world:          w,
+		members:        map[raft.ID]*Member{},
+		clients:        map[string]*clientSlots{},
+		subscriptions:  map[string]*subscription{},
+		conns:          map[*serverConn]struct{}{},
+		pausedClients:  map[string]bool{},
+		partitions:     map[link]bool{},
+		activity:       newActivity(),
+		narrative:      &narrative{surprised: map[string]bool{}},
+		tokens:         newTokenTable(),
+		onEvent:        observe,
+		config:         w.Config(),
+		checker:        check.NewIncremental(),
+		simulatedNames: map[string]bool{},
 	}
-	c.checker, c.records.indexes = check.NewIncremental(), map[string]int{}
-	c.simulatedNames = map[string]bool{}
+	c.records.indexes = map[string]int{}
 	for _, client := range c.config.Clients {
 		c.simulatedNames[client.Name] = true
 	}
 	c.requestTimeout = requestTimeout(&c.config)
 	c.lastLeaseID = server.LeaseIDPrefix<<48 | kv.LeaseID(len(c.config.Schedule))<<16 | 1
+
 	c.initMembers()
 	go c.run()
 	return c
 }
+
+// now returns the present as a time of the simulation, which may lag behind it.
+func (c *Cluster) now() unit.Time { return unit.Time(time.Since(c.epoch)) }
 
 // Close stops the cluster. Requests in flight fail with server.ErrStopped.
 func (c *Cluster) Close() {
@@ -177,13 +180,10 @@ func (c *Cluster) submitAndWait(in input, schedule func(at unit.Time) error) err
 // submit timestamps a request or fault and queues it for the goroutine that runs the simulation.
 func (c *Cluster) submit(a input) {
 	c.mu.Lock()
-	a.at = time.Since(c.epoch)
+	a.at = c.now()
 	c.inputs = append(c.inputs, a)
 	c.mu.Unlock()
-	select {
-	case c.inputReady <- struct{}{}:
-	default: // already signaled
-	}
+	signal(c.inputReady)
 }
 
 // run advances the simulation in step with time.Now, until the cluster is closed.
@@ -208,21 +208,23 @@ func (c *Cluster) run() {
 func (c *Cluster) advance() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := time.Since(c.epoch)
+
+	now := c.now()
 	for _, a := range c.takeInputs(now) {
-		a.schedule(unit.Time(now))
+		a.schedule(now)
 	}
 	if c.failure == nil {
-		c.runUntil(unit.Time(now))
+		c.runUntil(now)
 	}
 	if c.world.Violation() != nil || c.failure != nil {
 		c.failAll(errRunEnded)
 	}
+
 	switch next, more := c.world.NextStepTime(); {
 	case len(c.inputs) > 0:
-		return 1
+		return time.Nanosecond // by then, all inputs of this instant have arrived
 	case more && c.failure == nil:
-		return max(1, time.Duration(next)-time.Since(c.epoch))
+		return max(1, time.Duration(next-c.now()))
 	}
 	return time.Hour // the world is idle
 }
@@ -242,15 +244,16 @@ func (c *Cluster) runUntil(t unit.Time) {
 
 // takeInputs dequeues the requests and faults submitted before now, in deterministic order. Inputs submitted exactly
 // at now stay queued, because more may arrive in the same instant.
-func (c *Cluster) takeInputs(now time.Duration) []input {
-	if unit.Time(now) <= c.world.Now() {
+func (c *Cluster) takeInputs(now unit.Time) []input {
+	if now <= c.world.Now() {
 		return nil // the clock has not moved since the last call
 	}
+
 	slices.SortStableFunc(c.inputs, func(a, b input) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member), cmp.Compare(a.client, b.client),
 			cmp.Compare(a.label, b.label), cmp.Compare(a.content, b.content))
 	})
-	n, _ := slices.BinarySearchFunc(c.inputs, now, func(a input, now time.Duration) int {
+	n, _ := slices.BinarySearchFunc(c.inputs, now, func(a input, now unit.Time) int {
 		return cmp.Compare(a.at, now)
 	})
 	list := c.inputs[:n:n]
@@ -264,6 +267,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 	if c.onEvent != nil {
 		c.onEvent(e)
 	}
+
 	sub, client := c.subscriptions[e.Client], ""
 	if sub != nil {
 		client = sub.client
@@ -273,6 +277,7 @@ func (c *Cluster) dispatch(e *trace.Event) {
 	if sub != nil && !sub.handleEvent(e) {
 		c.unsubscribe(e.Client)
 	}
+
 	c.updateMembers(e)
 	c.updateConns(e)
 	c.waiters = slices.DeleteFunc(c.waiters, func(x conditionWaiter) bool {
@@ -301,6 +306,7 @@ func (c *Cluster) Await(ctx context.Context, condition func(*raftsim.World) bool
 	}
 	c.waiters = append(c.waiters, x)
 	c.mu.Unlock()
+
 	select {
 	case <-x.met:
 		return nil

@@ -48,6 +48,7 @@ func (c *Cluster) Exec(command string) error {
 		c.Compact()
 		return nil
 	}
+
 	a, err := c.ParseAction(command)
 	if err != nil {
 		return err
@@ -105,6 +106,7 @@ func (c *Cluster) partitionClient(args []string) error {
 	if err != nil {
 		return fmt.Errorf("partition client: %w", err)
 	}
+
 	return c.submitAndWait(input{client: client, content: "partition"}, func(at unit.Time) error {
 		subject := client + " is"
 		if client == allClients {
@@ -112,6 +114,7 @@ func (c *Cluster) partitionClient(args []string) error {
 		} else if !c.hasClient(client) {
 			return fmt.Errorf("partition client: there is no client %q", client)
 		}
+
 		for _, id := range members {
 			c.partitions[link{client, id}] = true
 		}
@@ -166,6 +169,7 @@ func (c *Cluster) Operate(request kv.Request) (err error) {
 		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(server.ClientKey, operator))
 		ctx, cancel := context.WithTimeout(server.WithFullAccess(ctx), operatorTimeout)
 		_, err = c.Member(leader).Do(ctx, request)
+
 		retry := isAmbiguous(err) || errors.Is(err, kv.ErrNoLeader)
 		if retry {
 			select {

@@ -42,6 +42,7 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 			return c
 		}
 	}
+
 	c.Timing = etcdTiming
 	if !slices.ContainsFunc(c.Schedule, func(s action.Scheduled) bool {
 		_, campaigns := s.Action.(action.Timeout)
@@ -64,6 +65,7 @@ func Elect(w *raftsim.World) bool {
 	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*timing.Election.Max) {
 		return false
 	}
+
 	first := w.Replica(w.Leader()).Node().Last().Index
 	w.RunWhile(func(w *raftsim.World) bool {
 		for _, id := range w.MemberIDs() {

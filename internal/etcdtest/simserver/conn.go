@@ -109,8 +109,7 @@ func (x *serverConn) setPaused(paused bool) {
 	resumed := x.resumed.Load()
 	switch {
 	case paused && resumed == nil:
-		c := make(chan struct{})
-		x.resumed.Store(&c)
+		x.resumed.Store(new(make(chan struct{})))
 	case !paused && resumed != nil:
 		x.resumed.Store(nil)
 		close(*resumed)
@@ -158,6 +157,7 @@ func (c *Cluster) updateConns(e *trace.Event) {
 	default:
 		return
 	}
+
 	c.responsive = c.responsiveMembers()
 	for x := range c.conns {
 		c.updateConn(x)
@@ -185,6 +185,7 @@ func (c *Cluster) updateConn(x *serverConn) {
 		_ = x.sever()
 		return
 	}
+
 	// As in etcd, a member that is starting accepts connections, but serves them only when it has joined the cluster.
 	serving := m.lingering || m.joined && c.world.IsResponsive(x.member)
 	if !serving {
@@ -227,12 +228,14 @@ func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m.cluster.catchUp()
 	serverEnd, err := m.accept(<-ends, client)
 	if err != nil {
 		m.cluster.sleep(ctx, m.cluster.roundTrip())
 		return nil, err
 	}
+
 	select {
 	case m.dialed <- serverEnd:
 		return &clientConn{clientEnd, serverEnd}, nil

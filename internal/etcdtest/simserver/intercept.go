@@ -20,6 +20,7 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 			m.cluster.sleep(ctx, m.cluster.roundTrip())
 		}
 	}()
+
 	leaderless, err := m.admit(call, requiresLeader(ctx))
 	if err == nil {
 		err = m.awaitLogin(ctx)
@@ -30,6 +31,7 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 	if leaderless == nil {
 		return m.noteFailedLogin(ctx, handle(ctx))
 	}
+
 	streamCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(leaderless, cancel)()
@@ -47,6 +49,7 @@ func (m *Member) admit(call server.Call, needsLeader bool) (leaderless context.C
 	m.cluster.catchUp()
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
+
 	switch {
 	case !m.up:
 		return nil, server.ErrStopped
@@ -97,10 +100,8 @@ func (c *Cluster) sleep(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		return
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-ctx.Done():
 	case <-c.closing:
 	}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/membership"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/tcpport"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -29,9 +27,9 @@ type Member struct {
 
 	// Cluster.mu guards the remaining fields.
 
-	entry *membership.Entry
+	entry *memberEntry
 	// port is nil unless the cluster listens.
-	port *tcpport.Port
+	port *tcpPort
 	// lingering is set while the member still responds although it has stopped because of its removal.
 	lingering bool
 	process
@@ -67,7 +65,7 @@ type process struct {
 type roster struct {
 	// list is ordered by ID.
 	list      []*Member
-	directory membership.Directory
+	directory directory
 	// ports is nil unless the cluster listens.
 	ports *Ports
 	// clientURL, unless it is nil, returns the client URL of a member that has no port.
@@ -109,14 +107,17 @@ const longAgo = -unit.MaxDuration
 
 // initMembers enrolls the members with which the cluster starts.
 func (c *Cluster) initMembers() {
-	c.roster.directory = membership.Directory{}
+	c.roster.directory = directory{}
 	c.enrollMembers()
 	for _, m := range c.roster.list {
 		m.update()
 		m.startedAt, m.electedAt = longAgo, longAgo
 		m.joined = m.joined || c.world.Violation() != nil // so that its clients learn that the run has ended
+
 		view := c.world.Member(m.id)
-		m.entry.Committed, m.entry.Published, m.entry.Removed = !view.Removed, !view.Removed, view.Removed && view.Dead
+		m.entry.Committed = !view.Removed
+		m.entry.Published = !view.Removed
+		m.entry.Removed = view.Removed && view.Dead
 	}
 }
 
@@ -172,6 +173,7 @@ func (m *Member) restart(up bool) {
 	if m.up {
 		m.cluster.tokens.Forget(m.id)
 	}
+
 	m.stopLeaderlessTimer()
 	m.process = process{up: up, startedAt: m.cluster.world.Now(), electedAt: longAgo}
 	m.updateConns()
@@ -203,6 +205,7 @@ func (m *Member) update() {
 	if r == nil {
 		return
 	}
+
 	if m.port != nil {
 		m.port.SetOpen(true)
 	}
@@ -234,12 +237,14 @@ func (m *Member) hasCaughtUp(r *replica.Replica) bool {
 	if m.leader == 0 || w.Replica(m.leader) == nil {
 		return false
 	}
+
 	if m.joinIndex == 0 {
 		// A leader knows what is committed only after committing in its own term (§8). Without no-op entries, that
 		// would wait for a client.
 		leader := w.Replica(m.leader).Node()
-		if e, ok := leader.Entry(leader.Commit()); m.cluster.config.Options.NoOp &&
-			(leader.Commit() == 0 || ok && e.Term != leader.Term() || leader.Role() != raft.Leader) {
+		e, ok := leader.Entry(leader.Commit())
+		isCommitOld := leader.Commit() == 0 || ok && e.Term != leader.Term()
+		if m.cluster.config.Options.NoOp && (isCommitOld || leader.Role() != raft.Leader) {
 			return false
 		}
 		m.joinIndex = leader.Commit()
@@ -254,6 +259,7 @@ func (m *Member) setLeader(leader raft.ID) {
 		m.startLeaderlessTimer()
 		return
 	}
+
 	m.stopLeaderlessTimer()
 	m.leaderChanges++
 	if leader == m.id {
@@ -265,8 +271,13 @@ func (m *Member) setLeader(leader raft.ID) {
 // isConnected reports whether m and the member id can exchange messages, and have both been running for the given time.
 func (m *Member) isConnected(id raft.ID, duration unit.Time) bool {
 	w, other := m.cluster.world, m.cluster.member(id)
-	return id == m.id || other.up && w.IsResponsive(id) && max(m.startedAt, other.startedAt)+duration <= w.Now() &&
-		!w.IsBlocked(m.id, id) && !w.IsBlocked(id, m.id)
+	if id == m.id || !other.up {
+		return id == m.id
+	}
+
+	haveRun := max(m.startedAt, other.startedAt)+duration <= w.Now()
+	isBlocked := w.IsBlocked(m.id, id) || w.IsBlocked(id, m.id)
+	return haveRun && !isBlocked && w.IsResponsive(id)
 }
 
 // State implements server.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the

@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/membership"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -20,10 +19,10 @@ import (
 )
 
 // view returns what m knows about the members. It must be up.
-func (m *Member) view() membership.View {
+func (m *Member) view() memberView {
 	c := m.cluster
 	config := c.world.Replica(m.id).Members()
-	return membership.View{Directory: c.roster.directory, Config: config, IsConnected: m.isConnected}
+	return memberView{directory: c.roster.directory, Config: config, IsConnected: m.isConnected}
 }
 
 // Members implements server.ClusterBackend. It lists the members as far as m has applied their changes.
@@ -59,11 +58,12 @@ func (m *Member) AddMember(ctx context.Context, peerURLs []string, learner bool)
 	if err != nil {
 		return 0, nil, rpctypes.ErrGRPCMemberBadURLs
 	}
+
 	var id raft.ID
 	list, err := m.changeMembers(ctx, memberChange{
 		name:     fmt.Sprint("add ", urls),
-		precheck: func(v membership.View) error { return v.MayAdd(learner) },
-		plan: func(v membership.View) (a action.Action, err error) {
+		precheck: func(v memberView) error { return v.MayAdd(learner) },
+		plan: func(v memberView) (a action.Action, err error) {
 			id, a, err = v.Add(slices.Max(m.cluster.world.MemberIDs()), urls.StringSlice(), learner)
 			return a, err
 		},
@@ -80,8 +80,8 @@ func (m *Member) RemoveMember(ctx context.Context, member uint64) ([]server.Memb
 	id := memberID(member)
 	return m.changeMembers(ctx, memberChange{
 		name:     fmt.Sprint("remove ", id),
-		precheck: func(v membership.View) error { return v.MayRemove(id) },
-		plan:     func(v membership.View) (action.Action, error) { return v.Remove(id) },
+		precheck: func(v memberView) error { return v.MayRemove(id) },
+		plan:     func(v memberView) (action.Action, error) { return v.Remove(id) },
 		isDone:   func(config raft.Configuration) bool { return !config.IsMember(id) },
 	})
 }
@@ -91,7 +91,7 @@ func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]server.Mem
 	c, id := m.cluster, memberID(member)
 	return m.changeMembers(ctx, memberChange{
 		name: fmt.Sprint("promote ", id),
-		plan: func(v membership.View) (action.Action, error) {
+		plan: func(v memberView) (action.Action, error) {
 			var state raft.State
 			if leader := c.world.Leader(); leader != 0 && v.Config.IsMember(id) && c.member(leader).isConnected(id, 0) {
 				state = c.world.Replica(leader).Node().State()
@@ -106,7 +106,7 @@ func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]server.Mem
 func (m *Member) UpdateMember(ctx context.Context, member uint64, peerURLs []string) ([]server.Member, error) {
 	return m.changeMembers(ctx, memberChange{
 		name:   fmt.Sprint("update ", member, peerURLs),
-		plan:   func(v membership.View) (action.Action, error) { return nil, v.Update(memberID(member), peerURLs) },
+		plan:   func(v memberView) (action.Action, error) { return nil, v.Update(memberID(member), peerURLs) },
 		isDone: func(raft.Configuration) bool { return true },
 	})
 }
@@ -116,9 +116,9 @@ type memberChange struct {
 	// name orders simultaneous requests.
 	name string
 	// precheck, unless it is nil, refuses a change that would cost the cluster its quorum. It needs no quorum itself.
-	precheck func(membership.View) error
+	precheck func(memberView) error
 	// plan validates the change when the member is known to be up to date, and returns the action for it, if any.
-	plan func(membership.View) (action.Action, error)
+	plan func(memberView) (action.Action, error)
 	// isDone reports whether the member has applied the change.
 	isDone func(raft.Configuration) bool
 }
@@ -126,31 +126,34 @@ type memberChange struct {
 // changeMembers executes a change, and returns the members after it. As in etcd, only ctx limits its time.
 func (m *Member) changeMembers(ctx context.Context, change memberChange) (list []server.Member, err error) {
 	if change.precheck != nil {
-		err = m.act(ctx, change.name, func(v membership.View) (action.Action, error) { return nil, change.precheck(v) })
+		err = m.act(ctx, change.name, func(v memberView) (action.Action, error) { return nil, change.precheck(v) })
 		if err != nil {
 			return nil, err
 		}
 	}
+
 	for err = kv.ErrTimeout; errors.Is(err, kv.ErrTimeout) || errors.Is(err, kv.ErrLeaderChanged); {
 		err = m.confirmState(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	var config raft.Configuration
-	err = m.act(ctx, change.name, func(v membership.View) (action.Action, error) {
+	err = m.act(ctx, change.name, func(v memberView) (action.Action, error) {
 		config = v.Config
 		return change.plan(v)
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	var members []server.Member // ctx may end while it is being set
 	err = m.await(ctx, func(r *replica.Replica) bool {
 		if r != nil {
 			config = r.Members()
 		} else { // the member has been removed
-			config.Voters = membership.Without(config.Voters, m.id)
+			config.Voters = without(config.Voters, m.id)
 		}
 		if !change.isDone(config) {
 			return false
@@ -168,7 +171,7 @@ func (m *Member) changeMembers(ctx context.Context, change memberChange) (list [
 // knows that member as its leader. As in etcd, only ctx limits the time.
 func (m *Member) MoveLeader(ctx context.Context, member uint64) error {
 	id := memberID(member)
-	err := m.act(ctx, fmt.Sprint("transfer ", id), func(v membership.View) (a action.Action, err error) {
+	err := m.act(ctx, fmt.Sprint("transfer ", id), func(v memberView) (a action.Action, err error) {
 		switch {
 		case m.leader != m.id:
 			err = rpctypes.ErrGRPCNotLeader
@@ -187,7 +190,7 @@ func (m *Member) MoveLeader(ctx context.Context, member uint64) error {
 
 // act calls decide with the member's view, in the order of the cluster's inputs, and executes the action that it
 // returns, if any. name orders simultaneous calls.
-func (m *Member) act(ctx context.Context, name string, decide func(membership.View) (action.Action, error)) error {
+func (m *Member) act(ctx context.Context, name string, decide func(memberView) (action.Action, error)) error {
 	client, label := identifyClient(ctx)
 	in := input{member: m.id, client: client, label: label, content: name}
 	return m.cluster.submitAndWait(in, func(at unit.Time) error {

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/tcpport"
 	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
@@ -55,6 +54,7 @@ func (c *Cluster) Listen(config ListenConfig) (*Ports, error) {
 		var clients atomic.Int64
 		config.NextClientName = func() string { return fmt.Sprint("c", clients.Add(1)) }
 	}
+
 	p := &Ports{cluster: c, config: config}
 	if err := p.openAll(); err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -106,7 +106,8 @@ func (p *Ports) open(m *Member, number int) error {
 		return err
 	}
 	p.servers = append(p.servers, server)
-	m.port, err = tcpport.Listen(p.config.Host, number, func(l net.Listener) {
+
+	m.port, err = listenTCP(p.config.Host, number, func(l net.Listener) {
 		p.serving.Go(func() {
 			_ = server.Serve(&tcpListener{l, m, p.config.NextClientName}, p.config.TLS) // ends when l is closed
 		})
@@ -114,6 +115,7 @@ func (p *Ports) open(m *Member, number int) error {
 	if err != nil {
 		return err
 	}
+
 	scheme, host := "http://", cmp.Or(p.config.AdvertiseHost, p.config.Host)
 	if p.config.TLS != nil {
 		scheme = "https://"
@@ -139,10 +141,8 @@ func (p *Ports) URLs() (urls []string) {
 func (p *Ports) URL(id raft.ID) string {
 	p.cluster.mu.Lock()
 	defer p.cluster.mu.Unlock()
-	for _, m := range p.cluster.roster.list {
-		if m.id == id && m.port != nil {
-			return m.entry.ClientURLs[0]
-		}
+	if m := p.cluster.members[id]; m != nil && m.port != nil {
+		return m.entry.ClientURLs[0]
 	}
 	return ""
 }
@@ -161,6 +161,7 @@ func (p *Ports) Close() error {
 		}
 	}
 	p.cluster.mu.Unlock()
+
 	for _, server := range servers {
 		_ = server.Stop() // it can only report connections that the cluster has already severed
 	}

@@ -10,8 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/keepalive"
-	"github.com/castaway-kv/castaway/internal/etcdtest/simserver/internal/route"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -34,6 +32,11 @@ func requestTimeout(c *raftsim.Config) unit.Time {
 // errConnectionLost is returned for a request whose member stops before it responds.
 var errConnectionLost = status.Error(codes.Unavailable, "connection error: the member has stopped")
 
+// connectionError returns what a client sees when the simulator breaks its connection.
+func connectionError(cause trace.Cause) error {
+	return status.Error(codes.Unavailable, "connection error: "+cause.Describe("the member"))
+}
+
 // Do implements server.Backend, with etcd's errors and their timing. After a connection error or a timeout, the request
 // may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
@@ -55,16 +58,19 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 	if caller.Credential == auth.Invalid && new(m.Status().Auth).Enabled() {
 		return nil, auth.ErrInvalidToken // etcd needs no quorum for that
 	}
-	call := &pendingCall{ctx: ctx, member: m, caller: caller, request: request, route: route.Of(request)}
-	if _, isRange := request.(kv.RangeRequest); call.route == route.Local && !isRange {
+
+	call := &pendingCall{ctx: ctx, member: m, caller: caller, request: request, route: routeOf(request)}
+	if _, isRange := request.(kv.RangeRequest); call.route == routeLocal && !isRange {
 		return m.readLocally(ctx, caller, request)
 	}
+
 	call.client, call.label = identifyClient(ctx)
 	call.reply = make(chan outcome, 1)
 	c.submit(input{
 		member: m.id, client: call.client, label: call.label,
 		content: string(auth.AppendRequest(nil, caller, request)), schedule: call.begin,
 	})
+
 	timeout := time.NewTimer(time.Duration(c.requestTimeout))
 	defer timeout.Stop()
 	for {
@@ -81,13 +87,6 @@ func (m *Member) do(ctx context.Context, request kv.Request) (kv.Response, error
 			return nil, server.ErrStopped
 		}
 	}
-}
-
-// KeepAlive implements server.ClusterBackend. It renews the leases of a stream concurrently.
-func (m *Member) KeepAlive(
-	ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
-) error {
-	return keepalive.Serve(ctx, m.Do, receive, send)
 }
 
 // readLocally serves a request that needs no quorum in etcd, but would in a replica. It stays out of the history.
@@ -110,7 +109,7 @@ type pendingCall struct {
 	client, label string
 	caller        auth.Caller
 	request       kv.Request
-	route         route.Route
+	route         route
 	began         unit.Time
 	// delayed is set if the request has waited for a leader or was aborted, so that the simulator won't time it out in
 	// time. expired is set once its time is up, and done once it has an outcome.
@@ -129,11 +128,12 @@ type outcome struct {
 func (c *pendingCall) begin(at unit.Time) {
 	last := &c.member.cluster.lastLeaseID
 	if grant, ok := c.request.(kv.LeaseGrantRequest); ok && grant.ID == 0 {
-		*last += 2
+		*last += 2 // it stays odd
 		c.request = kv.LeaseGrantRequest{ID: *last, TTL: grant.TTL}
 	} else if ok && grant.ID>>32 == *last>>32 { // the counter could reach the client's own ID
 		*last = max(*last, grant.ID|1)
 	}
+
 	c.began = at
 	c.send(at)
 }
@@ -142,10 +142,14 @@ func (c *pendingCall) begin(at unit.Time) {
 // the replica, because etcd drops it if the client gives up in the meantime.
 func (c *pendingCall) send(at unit.Time) {
 	m := c.member
+	hasEffect := c.route == routeLog || c.route == routeLease
+	mustWait := m.up && m.leader == 0 && m.cluster.config.Options.Forward
+
 	switch {
 	case c.ctx.Err() != nil: // for example, a paused client's request arrived together with its cancellation
-	case m.up && m.leader == 0 && m.cluster.config.Options.Forward && (c.route == route.Log || c.route == route.Lease):
-		m.waiting, c.delayed = append(m.waiting, c), true
+	case hasEffect && mustWait:
+		m.waiting = append(m.waiting, c)
+		c.delayed = true
 	default:
 		caller := m.cluster.simulatedCaller(c.caller)
 		_, err := m.cluster.startInSlot(c.client, at, c, func(name string) action.Action {
@@ -162,6 +166,7 @@ func (m *Member) resumeRequests() {
 	if m.firstRead != nil {
 		m.firstRead.finish(outcome{err: kv.ErrLeaderChanged, delay: m.cluster.config.Network.Latency.Min})
 	}
+
 	list := m.waiting
 	m.waiting = nil
 	for _, call := range list {
@@ -182,7 +187,7 @@ func (c *pendingCall) stopWaiting() bool {
 // client.
 func (c *pendingCall) expire() {
 	c.expired = true
-	if c.stopWaiting() && c.route == route.Log {
+	if c.stopWaiting() && c.route == routeLog {
 		c.member.failedProposals++
 		c.fail(kv.ErrDeadlineExceeded) // it was never proposed, and clientv3 sends it again
 	} else if c.delayed {
@@ -195,9 +200,9 @@ func (c *pendingCall) timeOut() {
 	m, err := c.member, kv.ErrTimeout
 	switch {
 	case c.done || !m.up:
-	case c.route == route.Lease && m.leader == 0:
+	case c.route == routeLease && m.leader == 0:
 		err = kv.ErrNoLeader
-	case c.route == route.Log:
+	case c.route == routeLog:
 		m.failedProposals++
 		switch waited := m.cluster.world.Now() - c.began; {
 		case c.began < m.electedAt && m.electedAt < c.began+2*m.cluster.config.Timing.Election.Min:
@@ -226,7 +231,7 @@ func (c *pendingCall) handleEvent(e *trace.Event) bool {
 		if e.Cause == trace.CauseTimeout {
 			c.timeOut()
 		} else {
-			c.fail(status.Error(codes.Unavailable, "connection error: "+e.Cause.Describe("the member")))
+			c.fail(connectionError(e.Cause))
 		}
 	default:
 		return true
@@ -238,11 +243,11 @@ func (c *pendingCall) handleEvent(e *trace.Event) bool {
 func (c *pendingCall) arrive() {
 	switch m := c.member; {
 	case c.done || !m.up:
-	case c.route == route.Read && !c.delayed:
+	case c.route == routeRead && !c.delayed:
 		if m.firstRead == nil || m.firstRead.began+m.cluster.requestTimeout < c.began {
 			m.firstRead = c
 		}
-	case c.route == route.Lease:
+	case c.route == routeLease:
 		c.respondAsIsolatedLeader()
 	}
 }
@@ -253,19 +258,23 @@ func (c *pendingCall) arrive() {
 // The response is true as long as the lease outlasts the member's leadership. Either the quorum is back in time and
 // confirms the request, which stays in the simulation, or the next leader extends all leases.
 func (c *pendingCall) respondAsIsolatedLeader() {
-	m, w, config := c.member, c.member.cluster.world, &c.member.cluster.config
+	m := c.member
+	w, config := m.cluster.world, &m.cluster.config
 	r := w.Replica(m.id)
-	if m.leader != m.id || w.Leader() != m.id || !config.Options.CheckQuorum || m.view().HasQuorum(0) ||
-		r.Machine().Authorize(c.caller, c.request) != nil {
+	isIsolatedLeader := m.leader == m.id && w.Leader() == m.id && !m.view().HasQuorum(0)
+	if !isIsolatedLeader || !config.Options.CheckQuorum || r.Machine().Authorize(c.caller, c.request) != nil {
 		return
 	}
+
 	now := time.Duration(w.Member(m.id).Clock)
 	if renewal, ok := c.request.(kv.LeaseKeepAliveRequest); ok {
 		deadline, exists := r.Machine().Leases().Deadline(renewal.ID)
-		if exists && deadline-now < time.Duration(config.Timing.Election.Min+2*config.Timing.Heartbeat) {
+		maxLeadership := time.Duration(config.Timing.Election.Min + 2*config.Timing.Heartbeat)
+		if exists && deadline-now < maxLeadership {
 			return
 		}
 	}
+
 	// A new leader may not have applied the grant yet.
 	if response, err := r.Machine().CloneState().Apply(now, c.request); err == nil && r.Applied() == r.Node().Commit() {
 		c.finish(outcome{response: response, delay: config.Network.Latency.Min})
@@ -281,7 +290,7 @@ func (c *pendingCall) refuse(err error) {
 		c.delayed = true
 		if c.expired {
 			c.timeOut()
-		} else if !c.done && c.route != route.Log && c != m.firstRead {
+		} else if !c.done && c.route != routeLog && c != m.firstRead {
 			c.send(m.cluster.world.Now() + 1)
 		}
 	case notLeader:

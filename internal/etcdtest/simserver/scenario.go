@@ -46,6 +46,7 @@ func (s *savedActions) save(w *raftsim.World) {
 	if n := len(s.batches); n == 0 || s.batches[n-1].last <= unit.MaxDuration {
 		s.batches = append(s.batches, batch)
 	}
+
 	w.ForgetActions()
 	s.kept = w.ActionsDone()
 }
@@ -67,6 +68,7 @@ func (c *Cluster) snapshotRun(after unit.Time) savedRun {
 	if i := sort.Search(len(s.batches), func(i int) bool { return s.batches[i].last > after }); i < len(s.batches) {
 		from = s.batches[i].offset
 	}
+
 	r := savedRun{config: w.Config(), length: max(1, w.Now()), older: io.NewSectionReader(&s.lines, from, size-from)}
 	for _, a := range r.config.Schedule[s.kept:] {
 		if a.At <= w.Now() {
@@ -83,6 +85,8 @@ func (r *savedRun) write(out io.Writer) error {
 	if err != nil {
 		return err
 	}
+
+	// The actions go between the settings and their last line.
 	runLine := strings.LastIndex(settings, "\nrun ") + 1
 	b := bufio.NewWriter(out)
 	_, _ = b.WriteString(settings[:runLine]) // Flush returns the errors of b
@@ -118,6 +122,7 @@ func (c *Cluster) WriteHistory(out io.Writer) (err error) {
 	} else {
 		c.mu.Unlock()
 	}
+
 	b := bufio.NewWriter(out)
 	if err := check.WriteHistory(w, b); err != nil {
 		return err
@@ -138,21 +143,24 @@ type Update struct {
 // returns an error if that exceeds the limits of scenario.Parse, and so of the playground.
 func (c *Cluster) ScenarioSince(after unit.Time) (Update, error) {
 	c.mu.Lock()
-	r, schedule := c.snapshotRun(after), c.world.Config().Schedule
+	r := c.snapshotRun(after)
 	u := Update{Until: c.world.Now(), Hash: c.world.Hash()}
 	var text strings.Builder
-	for _, a := range schedule { // later actions may refer to the members that these add
+	for _, a := range c.world.Config().Schedule { // later actions may refer to the members that these add
 		if _, changesMembers := action.Innermost(a.Action).(action.Reconfigure); changesMembers && a.At <= after {
 			text.WriteString(scenario.FormatScheduled(&r.config.Network, a) + "\n")
 		}
 	}
 	c.mu.Unlock()
+
 	if u.Until > unit.MaxDuration {
 		return Update{}, errors.New("the cluster is still running, but the playground can follow it only for an hour")
 	}
 	if r.older.Size() > scenario.MaxBytes {
 		return Update{}, errTooLongToFollow
 	}
+
+	// The first batch can begin before the time after. Each line begins with "at TIME".
 	older, err := io.ReadAll(r.older)
 	if err != nil {
 		return Update{}, err
@@ -164,6 +172,7 @@ func (c *Cluster) ScenarioSince(after unit.Time) (Update, error) {
 	}
 	r.older = io.NewSectionReader(strings.NewReader(text.String()), 0, int64(text.Len()))
 	r.recent = r.recent[sort.Search(len(r.recent), func(i int) bool { return r.recent[i].At > after }):]
+
 	var whole strings.Builder
 	if err := r.write(&whole); err != nil {
 		return Update{}, err

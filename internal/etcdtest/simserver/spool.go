@@ -53,11 +53,15 @@ func (s *spool) flush() (err error) {
 			runtime.AddCleanup(s, func(f *os.File) { _, _ = f.Close(), os.Remove(f.Name()) }, s.file)
 		}
 	}
+
 	if _, err := s.file.WriteAt(s.buffer, s.inFile); err != nil {
 		return err
 	}
 	s.inFile += int64(len(s.buffer))
-	if s.buffer, s.retryAt = s.buffer[:0], 0; cap(s.buffer) > 2*maxBuffered {
+	s.retryAt = 0
+
+	s.buffer = s.buffer[:0]
+	if cap(s.buffer) > 2*maxBuffered {
 		s.buffer = nil
 	}
 	return nil
@@ -74,6 +78,7 @@ func (s *spool) size() int64 {
 func (s *spool) ReadAt(b []byte, offset int64) (n int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if offset < s.inFile {
 		if n, err = s.file.ReadAt(b[:min(int64(len(b)), s.inFile-offset)], offset); err != nil {
 			return n, fmt.Errorf("%w: %w", errSpool, err)
@@ -103,12 +108,14 @@ type blockStore struct {
 func (s *blockStore) Put(b cow.Block) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	header := binary.LittleEndian.AppendUint64(nil, uint64(len(b.Bytes)))
 	header = binary.LittleEndian.AppendUint64(header, uint64(len(b.Rest)))
 	for _, x := range b.Rest {
 		key := fmt.Sprintf("%T %v", x, x)
 		if _, known := s.indexes[key]; !known {
-			s.indexes[key], s.values = len(s.values), append(s.values, x)
+			s.indexes[key] = len(s.values)
+			s.values = append(s.values, x)
 		}
 		header = binary.LittleEndian.AppendUint64(header, uint64(s.indexes[key]))
 	}
@@ -127,6 +134,7 @@ func (s *blockStore) Get(address int64) (b cow.Block) {
 		address += int64(n)
 		return data
 	}
+
 	header := read(16)
 	size, numValues := binary.LittleEndian.Uint64(header), binary.LittleEndian.Uint64(header[8:])
 	data := read(8*numValues + size)

@@ -1,15 +1,9 @@
-// Package keepalive serves a stream of lease renewals from a simulated member.
-//
-// A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
-// once. It responds when the last is done, in the order of the requests. That also makes the time of each response
-// independent of that order, which is random in clientv3.
-package keepalive
+package simserver
 
 import (
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -32,17 +26,19 @@ type renewalQueue struct {
 	err error
 }
 
-// Renew renews one lease. It is server.Backend.Do.
-type Renew func(context.Context, kv.Request) (kv.Response, error)
-
-// Serve implements server.ClusterBackend.KeepAlive with renew.
-func Serve(
-	ctx context.Context, renew Renew, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
+// KeepAlive implements server.ClusterBackend.
+//
+// A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
+// once. It responds when the last is done, in the order of the requests. That also makes the time of each response
+// independent of that order, which is random in clientv3.
+func (m *Member) KeepAlive(
+	ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error,
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	q := &renewalQueue{arrived: make(chan struct{}, 1), taken: make(chan struct{}, 1)}
 	go q.fill(ctx, receive)
+
 	for {
 		select {
 		case <-q.arrived:
@@ -50,11 +46,13 @@ func Serve(
 			return ctx.Err()
 		}
 		time.Sleep(time.Nanosecond) // wait for the other requests of this instant
+
 		ids, end := q.take()
-		responses, err := renewAll(ctx, renew, ids)
+		responses, err := m.renewAll(ctx, ids)
 		for i := 0; i < len(ids) && err == nil; i++ {
 			err = send(responses[ids[i]])
 		}
+
 		switch {
 		case err != nil:
 			return err
@@ -77,6 +75,7 @@ func (q *renewalQueue) fill(ctx context.Context, receive func() (kv.LeaseID, err
 		}
 		full := len(q.ids) >= maxQueuedRenewals
 		q.mu.Unlock()
+
 		signal(q.arrived)
 		if err != nil {
 			return
@@ -95,7 +94,8 @@ func (q *renewalQueue) take() (ids []kv.LeaseID, end error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n, _ := slices.BinarySearchFunc(q.times, time.Now(), time.Time.Compare)
-	ids, q.ids, q.times = q.ids[:n:n], q.ids[n:], q.times[n:]
+	ids = q.ids[:n:n]
+	q.ids, q.times = q.ids[n:], q.times[n:]
 	signal(q.taken)
 	if len(q.ids) > 0 {
 		signal(q.arrived)
@@ -113,18 +113,16 @@ func signal(c chan struct{}) {
 }
 
 // renewAll renews the leases concurrently, each once. If that fails, it returns the error for the lowest ID.
-func renewAll(ctx context.Context, renew Renew, ids []kv.LeaseID) (map[kv.LeaseID]kv.LeaseKeepAliveResponse, error) {
-	responses := map[kv.LeaseID]kv.LeaseKeepAliveResponse{}
-	for _, id := range ids {
-		responses[id] = kv.LeaseKeepAliveResponse{}
-	}
-	ids = slices.Sorted(maps.Keys(responses))
+func (m *Member) renewAll(ctx context.Context, ids []kv.LeaseID) (map[kv.LeaseID]kv.LeaseKeepAliveResponse, error) {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	results, errs := make([]kv.Response, len(ids)), make([]error, len(ids))
 	var renewals sync.WaitGroup
 	for i, id := range ids {
-		renewals.Go(func() { results[i], errs[i] = renew(ctx, kv.LeaseKeepAliveRequest{ID: id}) })
+		renewals.Go(func() { results[i], errs[i] = m.Do(ctx, kv.LeaseKeepAliveRequest{ID: id}) })
 	}
 	renewals.Wait()
+
+	responses := map[kv.LeaseID]kv.LeaseKeepAliveResponse{}
 	for i, id := range ids {
 		if errs[i] != nil {
 			return nil, errs[i]

@@ -1,4 +1,4 @@
-package membership
+package simserver
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 )
 
 // newView returns the view of a member that reaches all voters, of which those in started have joined.
-func newView(voters []raft.ID, started ...raft.ID) View {
-	v := View{Directory{}, raft.Configuration{Voters: voters}, func(raft.ID, unit.Time) bool { return true }}
+func newView(voters []raft.ID, started ...raft.ID) memberView {
+	v := memberView{directory{}, raft.Configuration{Voters: voters}, func(raft.ID, unit.Time) bool { return true }}
 	for _, id := range started {
 		v.Entry(id).Published = true
 	}

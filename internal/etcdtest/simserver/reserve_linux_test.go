@@ -1,4 +1,4 @@
-package tcpport
+package simserver
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ import (
 // While a port refuses connections, an outgoing connection must not get its number.
 func TestClosedPortIsReserved(t *testing.T) {
 	listeners := 0
-	p, err := Listen("127.0.0.1", 0, func(net.Listener) { listeners++ })
+	p, err := listenTCP("127.0.0.1", 0, func(net.Listener) { listeners++ })
 	if err != nil {
 		t.Fatal(err)
 	}

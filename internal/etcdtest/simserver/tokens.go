@@ -1,4 +1,4 @@
-package logins
+package simserver
 
 import (
 	"cmp"
@@ -12,9 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Tokens holds the simple tokens of all members. In etcd, every member learns of a login from the log, but keeps the
+// tokenTable holds the simple tokens of all members. In etcd, every member learns of a login from the log, but keeps the
 // token only in memory, with a time to live of its own. So a token can be valid at one member and not at another.
-type Tokens struct {
+type tokenTable struct {
 	mu       sync.Mutex
 	ttl      time.Duration
 	sessions map[string]*session
@@ -34,44 +34,44 @@ type session struct {
 	lastUsed                   map[raft.ID]time.Time
 }
 
-// NewTokens returns an empty set with etcd's default time to live.
-func NewTokens() *Tokens {
-	return &Tokens{ttl: authn.DefaultTTL, sessions: map[string]*session{}, forgotten: map[raft.ID]int{}}
+// newTokenTable returns an empty set with etcd's default time to live.
+func newTokenTable() *tokenTable {
+	return &tokenTable{ttl: authn.DefaultTTL, sessions: map[string]*session{}, forgotten: map[raft.ID]int{}}
 }
 
 // SetTTL sets how long a member accepts a token that is not used there.
-func (t *Tokens) SetTTL(ttl time.Duration) {
+func (t *tokenTable) SetTTL(ttl time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.ttl = ttl
 }
 
 // HasIssued reports whether there has been a login.
-func (t *Tokens) HasIssued() bool {
+func (t *tokenTable) HasIssued() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.issued > 0
 }
 
 // Forget makes the tokens that have been issued so far invalid at one member.
-func (t *Tokens) Forget(member raft.ID) {
+func (t *tokenTable) Forget(member raft.ID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.forgotten[member] = t.issued
 }
 
 // ForgetEverywhere is like Forget for all members, including those that are added later.
-func (t *Tokens) ForgetEverywhere() {
+func (t *tokenTable) ForgetEverywhere() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.sessions)
 }
 
 // At returns the tokens as one member sees them.
-func (t *Tokens) At(member raft.ID) authn.Tokens { return memberTokens{t, member} }
+func (t *tokenTable) At(member raft.ID) authn.Tokens { return memberTokens{t, member} }
 
 type memberTokens struct {
-	*Tokens
+	*tokenTable
 	member raft.ID
 }
 
@@ -80,10 +80,12 @@ func (t memberTokens) Issue(user string, revision uint64) (string, error) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if len(t.sessions) >= t.sweepAt {
 		maps.DeleteFunc(t.sessions, func(_ string, s *session) bool { return now.Sub(s.lastUsedAnywhere) > t.ttl })
 		t.sweepAt = 2 * len(t.sessions)
 	}
+
 	t.issued++
 	token := fmt.Sprintf("simulated%07d.%d", t.issued, revision)
 	t.sessions[token] = &session{
@@ -98,6 +100,7 @@ func (t memberTokens) Verify(token string) auth.Caller {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	s := t.sessions[token]
 	if s == nil || s.number <= t.forgotten[t.member] || now.Sub(cmp.Or(s.lastUsed[t.member], s.issuedAt)) > t.ttl {
 		return auth.Caller{Credential: auth.Invalid}

@@ -1,5 +1,4 @@
-// Package tcpport provides a TCP port that can refuse connections for a while, like that of a process that is down.
-package tcpport
+package simserver
 
 import (
 	"context"
@@ -8,8 +7,9 @@ import (
 	"strconv"
 )
 
-// Port is a TCP address that accepts or refuses connections. It is not safe for concurrent use.
-type Port struct {
+// tcpPort is a TCP address that can refuse connections for a while, like that of a process that is down.
+// It is not safe for concurrent use.
+type tcpPort struct {
 	address *net.TCPAddr
 	serve   func(net.Listener)
 	// listener is nil while the port refuses connections. Then release, unless it is nil, ends the reservation of the
@@ -18,24 +18,24 @@ type Port struct {
 	release  func()
 }
 
-// Listen opens the port with the given number, or a free one if that is 0. It calls serve with the listener, and again
+// listenTCP opens the port with the given number, or a free one if that is 0. It calls serve with the listener, and again
 // with a new one whenever the port reopens. serve must not block.
-func Listen(host string, number int, serve func(net.Listener)) (*Port, error) {
+func listenTCP(host string, number int, serve func(net.Listener)) (*tcpPort, error) {
 	address := net.JoinHostPort(host, strconv.Itoa(number))
 	l, err := new(net.ListenConfig).Listen(context.Background(), "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("can't listen on %s: %w", address, err)
 	}
 	serve(l)
-	return &Port{address: l.Addr().(*net.TCPAddr), serve: serve, listener: l}, nil
+	return &tcpPort{address: l.Addr().(*net.TCPAddr), serve: serve, listener: l}, nil
 }
 
 // Number returns the port's number.
-func (p *Port) Number() int { return p.address.Port }
+func (p *tcpPort) Number() int { return p.address.Port }
 
 // SetOpen makes the port accept or refuse connections. If another program has taken the address in the meantime, the
 // port stays closed, and the next call tries again.
-func (p *Port) SetOpen(open bool) {
+func (p *tcpPort) SetOpen(open bool) {
 	switch {
 	case open && p.listener == nil:
 		p.Close()
@@ -50,7 +50,7 @@ func (p *Port) SetOpen(open bool) {
 }
 
 // Close gives up the address. Connections that were accepted stay open.
-func (p *Port) Close() {
+func (p *tcpPort) Close() {
 	if p.listener != nil {
 		_ = p.listener.Close() // a listener has nothing to flush
 	}

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package tcpport
+package simserver
 
 import "net"
 

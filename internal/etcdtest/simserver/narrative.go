@@ -1,5 +1,4 @@
-// Package narrative tells the story of a run in a few lines, for the report of a failed test.
-package narrative
+package simserver
 
 import (
 	"context"
@@ -22,15 +21,13 @@ import (
 // maxRecent events of any kind. Its lines have at most maxLineBytes.
 const maxNotable, maxRecent, maxLineBytes = 30, 5, 200
 
-// Narrative selects the events that explain a failure.
-type Narrative struct {
+// narrative selects the events that explain a failure.
+type narrative struct {
 	// IsOver, unless it is nil, says when to omit all events. OnChange, unless it is nil, gets the text after each
 	// notable event.
 	IsOver   func() bool
 	OnChange func(text string)
 
-	// operator is the client that sends the requests of faults.
-	operator        string
 	notable, recent []narrated
 	// count is the number of events so far, selected or not.
 	count int
@@ -38,11 +35,6 @@ type Narrative struct {
 	lastEndOfFaults int
 	// surprised holds the real clients whose last request failed. What they do next is notable too.
 	surprised map[string]bool
-}
-
-// New returns an empty narrative, which omits the requests of the client named operator.
-func New(operator string) *Narrative {
-	return &Narrative{operator: operator, surprised: map[string]bool{}}
 }
 
 // narrated is an event of a narrative, with its position among all events. Unless text is set, event is formatted when
@@ -56,7 +48,7 @@ type narrated struct {
 }
 
 // Observe considers e for the narrative. client is the real client that e concerns, or "".
-func (n *Narrative) Observe(e *trace.Event, client string) {
+func (n *narrative) Observe(e *trace.Event, client string) {
 	switch e.Kind {
 	case trace.TimerFired, trace.MessageSent, trace.MessageDelivered, trace.MessageDropped, trace.DiskWritten,
 		trace.DiskSynced, trace.OpInvoked, trace.OpArrived, trace.OpRefused, trace.OpUnknown, trace.WatchOpened,
@@ -66,7 +58,7 @@ func (n *Narrative) Observe(e *trace.Event, client string) {
 			n.AddText(e.Time, fmt.Sprintf("lease %v expires", revoke.ID))
 		}
 	case trace.OpCompleted:
-		if client != n.operator {
+		if client != operator {
 			n.add(narrated{event: *e}, n.surprised[client])
 			delete(n.surprised, client)
 		}
@@ -90,12 +82,12 @@ func (n *Narrative) Observe(e *trace.Event, client string) {
 }
 
 // AddText adds a notable event that is not one of the simulator's.
-func (n *Narrative) AddText(at unit.Time, text string) {
+func (n *narrative) AddText(at unit.Time, text string) {
 	n.add(narrated{event: trace.Event{Time: at}, text: text}, true)
 }
 
 // AddError adds a request that has failed. isUnknown is set if it is a write that may have taken effect.
-func (n *Narrative) AddError(at unit.Time, client string, request kv.Request, err error, isUnknown bool) {
+func (n *narrative) AddError(at unit.Time, client string, request kv.Request, err error, isUnknown bool) {
 	text := status.Convert(err).Message()
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		text = "the client stops waiting, or has lost its connection"
@@ -103,6 +95,7 @@ func (n *Narrative) AddError(at unit.Time, client string, request kv.Request, er
 	if isUnknown {
 		text += "; it may have taken effect"
 	}
+
 	text = fmt.Sprintf("%s: %v → %s", client, request, text)
 	if n.add(narrated{event: trace.Event{Time: at}, text: text, isError: true}, true) {
 		n.surprised[client] = true
@@ -110,15 +103,17 @@ func (n *Narrative) AddError(at unit.Time, client string, request kv.Request, er
 }
 
 // add appends x, and reports whether it was kept as a notable event.
-func (n *Narrative) add(x narrated, isNotable bool) bool {
+func (n *narrative) add(x narrated, isNotable bool) bool {
 	if n.IsOver != nil && n.IsOver() {
 		return false
 	}
+
 	n.count++
 	if k := len(n.notable); k >= 2 && x.text == n.notable[k-1].text && x.text == n.notable[k-2].text {
 		isNotable = false // a retry loop must not crowd out everything else
 	}
 	x.number = n.count
+
 	if isNotable && len(n.notable) < maxNotable {
 		if x.text == "" {
 			x.text, _ = x.event.Sentence()
@@ -129,6 +124,7 @@ func (n *Narrative) add(x narrated, isNotable bool) bool {
 		}
 		return true
 	}
+
 	if len(n.recent) == maxRecent {
 		n.recent = slices.Delete(n.recent, 0, 1)
 	}
@@ -137,7 +133,7 @@ func (n *Narrative) add(x narrated, isNotable bool) bool {
 }
 
 // String returns the selected events, one on each line.
-func (n *Narrative) String() string {
+func (n *narrative) String() string {
 	events := slices.Concat(n.notable, n.recent)
 	if len(n.notable) > 0 {
 		events = slices.DeleteFunc(events, func(x narrated) bool { return x.number < n.notable[0].number })
@@ -148,6 +144,7 @@ func (n *Narrative) String() string {
 		}
 		return a.number - b.number
 	})
+
 	var text strings.Builder
 	for i := range events {
 		x := &events[i]

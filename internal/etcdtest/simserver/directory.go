@@ -1,6 +1,4 @@
-// Package membership keeps what clients know about the members of a simulated cluster besides their IDs, and applies
-// etcd's conditions for membership changes, with its default flags. Its errors are those that etcd sends.
-package membership
+package simserver
 
 import (
 	"slices"
@@ -25,8 +23,8 @@ const (
 	minCaughtUpPercent = 90
 )
 
-// Entry describes one member.
-type Entry struct {
+// memberEntry describes one member.
+type memberEntry struct {
 	ClientURLs, PeerURLs []string
 	// Published is set once the member has joined for the first time. Until then, it has no name in member lists.
 	Published bool
@@ -36,27 +34,28 @@ type Entry struct {
 	joining, joinsAsLearner bool
 }
 
-// Directory has an entry for each past, present and future member.
-type Directory map[raft.ID]*Entry
+// directory has an entry for each past, present and future member.
+type directory map[raft.ID]*memberEntry
 
 // Entry returns the entry of a member, and creates it if necessary.
-func (d Directory) Entry(id raft.ID) *Entry {
+func (d directory) Entry(id raft.ID) *memberEntry {
 	if d[id] == nil {
 		host := "http://" + raft.Name(id)
-		d[id] = &Entry{ClientURLs: []string{host + ":2379"}, PeerURLs: []string{host + ":2380"}}
+		d[id] = &memberEntry{ClientURLs: []string{host + ":2379"}, PeerURLs: []string{host + ":2380"}}
 	}
 	return d[id]
 }
 
 // Commit notes that a configuration has been committed.
-func (d Directory) Commit(config raft.Configuration) {
+func (d directory) Commit(config raft.Configuration) {
 	for id, e := range d {
-		e.Committed, e.Removed = e.Committed || config.IsMember(id), e.Committed && !config.IsMember(id)
+		e.Removed = e.Committed && !config.IsMember(id)
+		e.Committed = e.Committed || config.IsMember(id)
 	}
 }
 
 // Describe returns the members of a configuration as clients know them.
-func (d Directory) Describe(config raft.Configuration) (list []server.Member) {
+func (d directory) Describe(config raft.Configuration) (list []server.Member) {
 	for _, id := range config.Members() {
 		e := d.Entry(id)
 		m := server.Member{ID: uint64(id), PeerURLs: e.PeerURLs, Learner: !config.IsVoter(id)}
@@ -68,9 +67,10 @@ func (d Directory) Describe(config raft.Configuration) (list []server.Member) {
 	return list
 }
 
-// View is what the member that gets a request knows.
-type View struct {
-	Directory
+// memberView is what the member that gets a request knows. It applies etcd's conditions for membership changes, with
+// its default flags, and returns the errors that etcd sends.
+type memberView struct {
+	directory
 	// Config is the configuration that the member has applied.
 	Config raft.Configuration
 	// IsConnected reports whether the member has been able to reach another, or itself, for the given time.
@@ -83,22 +83,22 @@ func count(members []raft.ID, condition func(raft.ID) bool) int {
 	return len(slices.DeleteFunc(slices.Clone(members), func(id raft.ID) bool { return !condition(id) }))
 }
 
-// Without returns a copy of members that lacks id.
-func Without(members []raft.ID, id raft.ID) []raft.ID {
+// without returns a copy of members that lacks id.
+func without(members []raft.ID, id raft.ID) []raft.ID {
 	return slices.DeleteFunc(slices.Clone(members), func(other raft.ID) bool { return other == id })
 }
 
-func (v View) isPublished(id raft.ID) bool { return v.Entry(id).Published }
-func (v View) isHealthy(id raft.ID) bool   { return v.IsConnected(id, healthInterval) }
+func (v memberView) isPublished(id raft.ID) bool { return v.Entry(id).Published }
+func (v memberView) isHealthy(id raft.ID) bool   { return v.IsConnected(id, healthInterval) }
 
 // HasQuorum reports whether the member has been connected to a majority of the voters for the given time.
-func (v View) HasQuorum(duration unit.Time) bool {
+func (v memberView) HasQuorum(duration unit.Time) bool {
 	return count(v.Config.Voters, func(id raft.ID) bool { return v.IsConnected(id, duration) }) >=
 		quorum(len(v.Config.Voters))
 }
 
 // MayAdd returns an error if the cluster would have no quorum until a new member has started.
-func (v View) MayAdd(learner bool) error {
+func (v memberView) MayAdd(learner bool) error {
 	switch voters := v.Config.Voters; {
 	case len(voters) == 1: // it could never grow otherwise
 	case !learner && count(voters, v.isPublished) < quorum(len(voters)+1):
@@ -110,8 +110,8 @@ func (v View) MayAdd(learner bool) error {
 }
 
 // MayRemove returns an error if the cluster would have no quorum without a member.
-func (v View) MayRemove(id raft.ID) error {
-	switch rest := Without(v.Config.Voters, id); {
+func (v memberView) MayRemove(id raft.ID) error {
+	switch rest := without(v.Config.Voters, id); {
 	case slices.Contains(v.Config.Learners, id):
 	case count(rest, v.isPublished) < quorum(len(rest)):
 		return replica.ErrNoVoter
@@ -123,16 +123,20 @@ func (v View) MayRemove(id raft.ID) error {
 }
 
 // Add enters a new member with an ID above lastID, and returns the action that adds it to the cluster.
-func (v View) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, action.Action, error) {
-	id, members, learners := lastID+1, len(v.Config.Members()), len(v.Config.Learners)
-	for other, e := range v.Directory {
+func (v memberView) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, action.Action, error) {
+	// Additions that are not yet committed count too.
+	id := lastID + 1
+	members, learners := len(v.Config.Members()), len(v.Config.Learners)
+	for other, e := range v.directory {
 		if e.joining && !e.Committed {
-			id, members = max(id, other+1), members+1
+			id = max(id, other+1)
+			members++
 			if e.joinsAsLearner {
 				learners++
 			}
 		}
 	}
+
 	switch {
 	case v.isPeerURLTaken(id, peerURLs):
 		return 0, nil, rpctypes.ErrGRPCPeerURLExist
@@ -143,8 +147,10 @@ func (v View) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, act
 			"castaway: a simulated cluster has at most %d members at a time, and %d in all",
 			action.MaxMembers, action.MaxIDs)
 	}
+
 	e := v.Entry(id)
-	e.PeerURLs, e.joining, e.joinsAsLearner = peerURLs, true, learner
+	e.PeerURLs = peerURLs
+	e.joining, e.joinsAsLearner = true, learner
 	if learner {
 		return id, action.Reconfigure{AddLearner: targets(id)}, nil
 	}
@@ -154,10 +160,11 @@ func (v View) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, act
 func targets(id raft.ID) []action.Target { return []action.Target{action.Target(id)} }
 
 // isPeerURLTaken reports whether a present or joining member other than self has one of urls.
-func (v View) isPeerURLTaken(self raft.ID, urls []string) bool {
-	for id, e := range v.Directory {
-		if id != self && (v.Config.IsMember(id) || e.joining && !e.Committed) &&
-			slices.ContainsFunc(e.PeerURLs, func(url string) bool { return slices.Contains(urls, url) }) {
+func (v memberView) isPeerURLTaken(self raft.ID, urls []string) bool {
+	for id, e := range v.directory {
+		isPresent := v.Config.IsMember(id) || e.joining && !e.Committed
+		hasURL := slices.ContainsFunc(e.PeerURLs, func(url string) bool { return slices.Contains(urls, url) })
+		if id != self && isPresent && hasURL {
 			return true
 		}
 	}
@@ -165,7 +172,7 @@ func (v View) isPeerURLTaken(self raft.ID, urls []string) bool {
 }
 
 // Remove returns the action that removes a member.
-func (v View) Remove(id raft.ID) (action.Action, error) {
+func (v memberView) Remove(id raft.ID) (action.Action, error) {
 	if !v.Config.IsMember(id) {
 		return nil, kv.ErrMemberNotFound
 	}
@@ -173,7 +180,7 @@ func (v View) Remove(id raft.ID) (action.Action, error) {
 }
 
 // Promote returns the action that promotes a learner. leader is the state of a leader that can reach it, or zero.
-func (v View) Promote(id raft.ID, leader raft.State) (action.Action, error) {
+func (v memberView) Promote(id raft.ID, leader raft.State) (action.Action, error) {
 	switch {
 	case !v.Config.IsMember(id):
 		return nil, kv.ErrMemberNotFound
@@ -188,7 +195,7 @@ func (v View) Promote(id raft.ID, leader raft.State) (action.Action, error) {
 }
 
 // Update changes the peer URLs of a member. They are only names, so no member becomes unreachable.
-func (v View) Update(id raft.ID, peerURLs []string) error {
+func (v memberView) Update(id raft.ID, peerURLs []string) error {
 	switch {
 	case !v.Config.IsMember(id):
 		return kv.ErrMemberNotFound

@@ -1,4 +1,4 @@
-package tcpport
+package simserver
 
 import (
 	"net"

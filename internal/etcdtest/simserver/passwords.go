@@ -1,6 +1,4 @@
-// Package logins keeps the passwords and tokens of a simulated cluster. They never enter the simulation, whose runs are
-// saved and shared: its log has a label in place of each password's hash, and a user's name in place of each token.
-package logins
+package simserver
 
 import (
 	"fmt"
@@ -15,15 +13,16 @@ import (
 // maxPasswordBytes is the limit of bcrypt, and so of etcd. A login ignores further bytes.
 const maxPasswordBytes = 72
 
-// Passwords implements authn.Passwords with labels. Each user's labels count from 1, so that they don't depend on the
-// order of other users' requests. The zero value is empty.
-type Passwords struct {
+// passwordLabels implements authn.Passwords. Runs are saved and shared, so the simulation's log has a label in place of
+// each password's hash. Each user's labels count from 1, so that they don't depend on the order of other users'
+// requests. The zero value is empty.
+type passwordLabels struct {
 	mu      sync.Mutex
-	secrets map[label]secret
+	secrets map[userLabel]secret
 	counts  map[string]int
 }
 
-type label struct{ user, text string }
+type userLabel struct{ user, text string }
 
 // secret is a password, or a hash of bcrypt that a client has computed itself.
 type secret struct {
@@ -32,7 +31,7 @@ type secret struct {
 }
 
 // Hash implements authn.Passwords. It returns a new label.
-func (p *Passwords) Hash(user, password string) (string, error) {
+func (p *passwordLabels) Hash(user, password string) (string, error) {
 	if len(password) > maxPasswordBytes {
 		return "", bcrypt.ErrPasswordTooLong
 	}
@@ -40,7 +39,7 @@ func (p *Passwords) Hash(user, password string) (string, error) {
 }
 
 // Matches implements authn.Passwords. No password matches a label from elsewhere, such as a scenario.
-func (p *Passwords) Matches(hash, user, password string) bool {
+func (p *passwordLabels) Matches(hash, user, password string) bool {
 	s, ok := p.find(user, hash)
 	if s.isHash {
 		return authn.Bcrypt(authn.DefaultBcryptCost).Matches(s.text, user, password)
@@ -49,7 +48,7 @@ func (p *Passwords) Matches(hash, user, password string) bool {
 }
 
 // Conceal returns r with a label in place of a hash that the client has supplied. Other requests are unchanged.
-func (p *Passwords) Conceal(r kv.Request) kv.Request {
+func (p *passwordLabels) Conceal(r kv.Request) kv.Request {
 	x, ok := r.(kv.AuthRequest)
 	if !ok || x.Hash == "" {
 		return r
@@ -60,21 +59,21 @@ func (p *Passwords) Conceal(r kv.Request) kv.Request {
 	return x
 }
 
-func (p *Passwords) add(user string, s secret) string {
+func (p *passwordLabels) add(user string, s secret) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.secrets == nil {
-		p.secrets, p.counts = map[label]secret{}, map[string]int{}
+		p.secrets, p.counts = map[userLabel]secret{}, map[string]int{}
 	}
 	p.counts[user]++
 	text := fmt.Sprint(kv.PasswordLabel, p.counts[user])
-	p.secrets[label{user, text}] = s
+	p.secrets[userLabel{user, text}] = s
 	return text
 }
 
-func (p *Passwords) find(user, text string) (secret, bool) {
+func (p *passwordLabels) find(user, text string) (secret, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s, ok := p.secrets[label{user, text}]
+	s, ok := p.secrets[userLabel{user, text}]
 	return s, ok
 }
