@@ -1,183 +1,160 @@
 package record
 
 import (
-	"bytes"
-
 	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/internal/kv/codec"
 )
 
-// opCodec compresses blocks of Op values to about a sixth of their size in memory, by storing times and indexes as
-// varint deltas.
-type opCodec struct{}
+// The codecs of the lists in a Log. They pack an Op to about a sixth of its size in memory.
+type (
+	opCodec       = blockCodec[Op, opLayout]
+	appliedCodec  = blockCodec[appliedEntry, appliedLayout]
+	effectCodec   = blockCodec[int32, opIndexLayout]
+	endCodec      = blockCodec[End, endLayout]
+	expiryCodec   = blockCodec[LeaseExpiry, expiryLayout]
+	streamCodec   = blockCodec[WatchStream, streamLayout]
+	deliveryCodec = blockCodec[Delivery, deliveryLayout]
+)
 
-// Pack compresses ops into one block, encoding each operation relative to its predecessor.
-func (opCodec) Pack(ops []Op) cow.Block {
-	p := packer{bytes: make([]byte, 0, 2048)}
-	var previous Op
-	for i := range ops {
-		p.writeOp(&ops[i], &previous)
-		previous = ops[i]
-	}
-	return p.block()
+// layout describes the binary form of a type of record.
+type layout[T any] interface {
+	// code encodes or decodes a record. Times and indexes may be relative to the previous record of the block.
+	code(c *codec.Coder, record, previous *T)
 }
 
-// Unpack decodes the operations that Pack compressed into b.
-func (opCodec) Unpack(b cow.Block) []Op {
-	u := unpacker{b.Bytes, b.Rest}
-	ops := make([]Op, 0, 32) // the usual size of a block
-	var previous Op
-	for len(u.bytes) > 0 {
-		previous = u.readOp(&previous)
-		ops = append(ops, previous)
-	}
-	return ops
+// blockCodec is the cow.Codec for records with the layout L.
+type blockCodec[T any, L layout[T]] struct{ layout L }
+
+// Pack implements cow.Codec.
+func (b blockCodec[T, L]) Pack(records []T) cow.Block {
+	c := codec.NewEncoder(make([]byte, 0, 2048))
+	b.code(&c, records)
+	return cow.Block{Bytes: string(c.Bytes()), Rest: c.Errors}
 }
 
-// writeOp encodes operation o, with its times as deltas from the previous operation.
-func (p *packer) writeOp(o, previous *Op) {
-	p.writeVarint(int64(o.Client))
-	p.writeVarint(o.Call - previous.Call)
-	p.writeVarint(o.Return - o.Call)
-	p.writeRequest(o.Request)
-	p.writeVarint(int64(o.Outcome))
-	p.writeResponse(o.Response)
-	p.writeBool(o.Err != nil)
-	if o.Err != nil {
-		p.writeOpaque(o.Err)
+// Unpack implements cow.Codec.
+func (b blockCodec[T, L]) Unpack(block cow.Block) []T {
+	c := codec.NewDecoder(block.Bytes)
+	c.Errors = block.Rest
+	records := b.code(&c, nil)
+	if err := c.End(); err != nil {
+		panic("raftsim: " + err.Error())
 	}
-	p.writeString(o.Name)
-	p.writeVarint(int64(o.Member))
-	p.writeVarint(int64(o.Incarnation))
-	p.writeVarint(int64(o.Called - previous.Called))
-	p.writeVarint(int64(o.Returned - o.Called))
-	p.writeBool(o.Ended)
-	p.writeVarint(int64(o.Retries))
-	p.writeVarint(int64(o.Cause))
-	p.writeBool(o.Effect != Effect{})
-	if o.Effect != (Effect{}) {
-		p.writeEffect(o, previous)
-	}
+	return records
 }
 
-// readOp decodes the next operation, whose times are deltas from the previous operation.
-func (u *unpacker) readOp(previous *Op) (o Op) {
-	o.Client = int(u.readVarint())
-	o.Call = previous.Call + u.readVarint()
-	o.Return = o.Call + u.readVarint()
-	o.Request = u.readRequest()
-	o.Outcome = linearize.Outcome(u.readVarint())
-	o.Response = u.readResponse()
-	if u.readBool() {
-		o.Err = u.readOpaque().(error)
+func (b blockCodec[T, L]) code(c *codec.Coder, records []T) []T {
+	previous := new(T)
+	for i := range codec.List(c, &records) {
+		b.layout.code(c, &records[i], previous)
+		previous = &records[i]
 	}
-	o.Name = u.readString()
-	o.Member = raft.ID(u.readVarint())
-	o.Incarnation = uint64(u.readVarint())
-	o.Called = previous.Called + unit.Time(u.readVarint())
-	o.Returned = o.Called + unit.Time(u.readVarint())
-	o.Ended = u.readBool()
-	o.Retries = int(u.readVarint())
-	o.Cause = trace.Cause(u.readVarint())
-	if u.readBool() {
-		o.Effect = u.readEffect(&o, previous)
-	}
-	return o
+	return records
 }
 
-// writeEffect encodes o.Effect, which says when and with what result the cluster applied o, as deltas from o and the
-// previous operation. It omits the result if the client received the same one, which is the usual case.
-func (p *packer) writeEffect(o, previous *Op) {
-	e := &o.Effect
-	var flags int64
-	if e.Applied {
-		flags |= 1
-	}
-	if e.Lost {
-		flags |= 2
-	}
-	p.writeVarint(flags)
-	p.writeVarint(int64(e.Index) - int64(previous.Effect.Index))
-	p.writeVarint(int64(e.At - o.Called))
-	p.writeVarint(e.Step - previous.Effect.Step)
-	p.writeVarint(int64(e.Revision - previous.Effect.Revision))
-	p.writeVarint(int64(e.ReappliedAt))
-	same := p.sameEncoding(e.Response, o.Response)
-	p.writeBool(same)
-	if !same {
-		p.writeResponse(e.Response)
+type opLayout struct{}
+
+func (opLayout) code(c *codec.Coder, o, previous *Op) {
+	codec.Int(c, &o.Client)
+	codec.Delta(c, &o.Call, previous.Call)
+	codec.Delta(c, &o.Return, o.Call)
+	c.Request(&o.Request)
+	codec.Int(c, &o.Outcome)
+	c.Response(&o.Response)
+	c.Error(&o.Err)
+
+	c.Text(&o.Name)
+	codec.Int(c, &o.Member)
+	codec.Int(c, &o.Incarnation)
+	codec.Delta(c, &o.Called, previous.Called)
+	codec.Delta(c, &o.Returned, o.Called)
+	c.Flag(&o.Ended)
+	codec.Int(c, &o.Retries)
+	codec.Int(c, &o.Cause)
+
+	if e := &o.Effect; c.If(*e != Effect{}) {
+		c.Flag(&e.Applied)
+		c.Flag(&e.Lost)
+		codec.Delta(c, &e.Index, previous.Effect.Index)
+		codec.Delta(c, &e.At, o.Called)
+		codec.Delta(c, &e.Step, previous.Effect.Step)
+		codec.Delta(c, &e.Revision, previous.Effect.Revision)
+		codec.Int(c, &e.ReappliedAt)
+		c.ResponseLike(&e.Response, o.Response)
 	}
 }
 
-// readEffect decodes when and with what result the cluster applied operation o. It is the inverse of
-// packer.writeEffect.
-func (u *unpacker) readEffect(o, previous *Op) (e Effect) {
-	flags := u.readVarint()
-	e.Applied, e.Lost = flags&1 != 0, flags&2 != 0
-	e.Index = raft.Index(int64(previous.Effect.Index) + u.readVarint())
-	e.At = o.Called + unit.Time(u.readVarint())
-	e.Step = previous.Effect.Step + u.readVarint()
-	e.Revision = previous.Effect.Revision + kv.Revision(u.readVarint())
-	e.ReappliedAt = raft.Index(u.readVarint())
-	e.Response = o.Response
-	if !u.readBool() {
-		e.Response = u.readResponse()
+type appliedLayout struct{}
+
+func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
+	codec.Delta(c, &a.Index, previous.Index)
+	codec.Delta(c, &a.Revision, previous.Revision)
+	codec.Delta(c, &a.Op, previous.Op)
+	c.Flag(&a.Changed)
+	codec.Delta(c, &a.logicalTime, previous.logicalTime)
+	if c.If(a.Request != nil) {
+		c.Request(&a.Request)
 	}
-	return e
 }
 
-// sameEncoding reports whether responses a and b encode to the same bytes. It leaves p's output unchanged.
-func (p *packer) sameEncoding(a, b kv.Response) bool {
-	start, rest := len(p.bytes), len(p.rest)
-	p.writeResponse(a)
-	middle := len(p.bytes)
-	p.writeResponse(b)
-	same := len(p.rest) == rest && bytes.Equal(p.bytes[start:middle], p.bytes[middle:])
-	p.bytes, p.rest = p.bytes[:start], p.rest[:rest]
-	return same
+type opIndexLayout struct{}
+
+func (opIndexLayout) code(c *codec.Coder, op, previous *int32) { codec.Delta(c, op, *previous) }
+
+type endLayout struct{}
+
+func (endLayout) code(c *codec.Coder, e, previous *End) {
+	codec.Int(c, &e.LogicalTime)
+	codec.Delta(c, &e.Op, previous.Op)
+	codec.Int(c, &e.Stream)
 }
 
-// appliedCodec compresses blocks of applied log entries to a few bytes each, by storing varint deltas.
-type appliedCodec struct{}
+type expiryLayout struct{}
 
-// Pack compresses list into one block, encoding each entry relative to its predecessor.
-func (appliedCodec) Pack(list []appliedEntry) cow.Block {
-	p := packer{bytes: make([]byte, 0, 256)}
-	var previous appliedEntry
-	for _, a := range list {
-		p.writeVarint(int64(a.Index - previous.Index))
-		p.writeVarint(int64(a.Revision - previous.Revision))
-		p.writeVarint(int64(a.Op - previous.Op))
-		p.writeBool(a.Changed)
-		p.writeVarint(a.logicalTime - previous.logicalTime)
-		p.writeBool(a.Request != nil)
-		if a.Request != nil {
-			p.writeRequest(a.Request)
-		}
-		previous = a
-	}
-	return p.block()
+func (expiryLayout) code(c *codec.Coder, e, _ *LeaseExpiry) {
+	codec.Int(c, &e.Lease)
+	codec.Int(c, &e.Index)
+	codec.Int(c, &e.At)
 }
 
-// Unpack decodes the applied entries that Pack compressed into b.
-func (appliedCodec) Unpack(b cow.Block) (list []appliedEntry) {
-	u := unpacker{b.Bytes, b.Rest}
-	var a appliedEntry
-	for len(u.bytes) > 0 {
-		a.Index += uint64(u.readVarint())
-		a.Revision += kv.Revision(u.readVarint())
-		a.Op += int(u.readVarint())
-		a.Changed = u.readBool()
-		a.logicalTime += u.readVarint()
-		a.Request = nil
-		if u.readBool() {
-			a.Request = u.readRequest()
-		}
-		list = append(list, a)
-	}
-	return list
+type streamLayout struct{}
+
+func (streamLayout) code(c *codec.Coder, s, _ *WatchStream) {
+	codec.Int(c, &s.Client)
+	c.Text(&s.Name)
+	codec.Int(c, &s.Member)
+	codec.Int(c, &s.Next)
+	codec.Int(c, &s.Opened)
+	codec.Int(c, &s.Closed)
+	codec.Int(c, &s.Cause)
+
+	r := &s.Create
+	c.Span(&r.Span)
+	codec.Int(c, &r.ID)
+	codec.Int(c, &r.Start)
+	c.Flag(&r.PrevKV)
+	c.Flag(&r.Fragment)
+	c.Flag(&r.ProgressNotify)
+	c.Flag(&r.NoPut)
+	c.Flag(&r.NoDelete)
+}
+
+type deliveryLayout struct{}
+
+func (deliveryLayout) code(c *codec.Coder, d, _ *Delivery) {
+	codec.Int(c, &d.Client)
+	codec.Int(c, &d.Stream)
+	codec.Int(c, &d.Member)
+	codec.Int(c, &d.LogicalTime)
+	codec.Int(c, &d.At)
+
+	r := &d.Response
+	codec.Int(c, &r.ID)
+	codec.Int(c, &r.Revision)
+	codec.Int(c, &r.CompactRevision)
+	c.Flag(&r.Created)
+	c.Flag(&r.Canceled)
+	c.Flag(&r.Fragment)
+	c.Text(&r.Reason)
+	c.Events(&r.Events)
 }

@@ -1,15 +1,10 @@
 package nodewire
 
 import (
-	"errors"
-
-	"github.com/castaway-kv/castaway/internal/wire"
+	"github.com/castaway-kv/castaway/internal/kv/codec"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
-
-// ErrMalformed is returned when the input is not the encoding of a call or a reply.
-var ErrMalformed = errors.New("nodewire: malformed message")
 
 // Kind says what a Call asks for.
 type Kind byte
@@ -44,34 +39,41 @@ type Call struct {
 	Watch watch.CreateRequest
 }
 
-// AppendCall appends the encoding of c to dst.
-func AppendCall(dst []byte, c Call) []byte {
-	e := append(encoder(dst), byte(c.Kind))
-	if c.Kind == Request {
-		return kv.AppendRequest(e, c.Request)
+// AppendCall appends the encoding of call to dst.
+func AppendCall(dst []byte, call Call) []byte {
+	if call.Kind == Request {
+		return kv.AppendRequest(append(dst, byte(Request)), call.Request)
 	}
-	w := c.Watch
-	if c.Kind == Watch {
-		return e.text(w.Key).text(w.End).int(int64(w.Start)).flag(w.PrevKV).flag(w.NoPut).flag(w.NoDelete)
-	}
-	return e
+
+	c := codec.NewEncoder(dst)
+	call.code(&c)
+	return c.Bytes()
 }
 
-// DecodeCall decodes a call. Its errors wrap ErrMalformed or kv.ErrMalformed. The result shares no memory with b.
-func DecodeCall(b []byte) (c Call, err error) {
+// DecodeCall decodes a call. Its errors wrap codec.ErrMalformed or kv.ErrMalformed. The result shares no memory with b.
+func DecodeCall(b []byte) (call Call, err error) {
 	if len(b) == 0 || Kind(b[0]) < Request || Kind(b[0]) > Close {
-		return c, ErrMalformed
+		return call, codec.ErrMalformed
 	}
-	if c.Kind = Kind(b[0]); c.Kind == Request {
-		c.Request, err = kv.DecodeRequest(b[1:])
-		return c, err
+	if Kind(b[0]) == Request {
+		request, err := kv.DecodeRequest(b[1:])
+		return Call{Kind: Request, Request: request}, err
 	}
-	d := decoder{wire.NewReader(b[1:], ErrMalformed)}
-	if c.Kind == Watch {
-		c.Watch = watch.CreateRequest{
-			Span:  kv.Span{Key: d.text(), End: d.text()},
-			Start: d.revision(), PrevKV: d.flag(), NoPut: d.flag(), NoDelete: d.flag(),
-		}
+
+	c := codec.NewDecoder(string(b))
+	call.code(&c)
+	return call, c.End()
+}
+
+// code encodes or decodes a call other than a Request.
+func (call *Call) code(c *codec.Coder) {
+	codec.Int(c, &call.Kind)
+	if call.Kind == Watch {
+		w := &call.Watch
+		c.Span(&w.Span)
+		codec.Int(c, &w.Start)
+		c.Flag(&w.PrevKV)
+		c.Flag(&w.NoPut)
+		c.Flag(&w.NoDelete)
 	}
-	return c, d.End()
 }

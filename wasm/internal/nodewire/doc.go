@@ -5,8 +5,7 @@
 // but the last have a watch response. Cancel and Next refer to the ID of a watch, and have no reply of their own. The
 // host carries the IDs, so that it can route messages between tabs without decoding them.
 //
-// A message begins with a byte for its kind. Integers are uvarints, with signed ones converted to uint64 first. A
-// string or a list begins with its length. Requests have the encoding of [kv.AppendRequest]. Both ends are built
-// together and nothing is stored, so there is no version number. But tabs may run different releases: after a change,
-// increase PROTOCOL_VERSION in wasm/npm/src/browser/protocol.ts.
+// A call begins with a byte for its kind. Requests have the encoding of [kv.AppendRequest], and everything else that of
+// package [codec]. Both ends are built together and nothing is stored, so there is no version number. But tabs may run
+// different releases: after a change, increase PROTOCOL_VERSION in wasm/npm/src/browser/protocol.ts.
 package nodewire

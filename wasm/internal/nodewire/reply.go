@@ -1,6 +1,7 @@
 package nodewire
 
 import (
+	"github.com/castaway-kv/castaway/internal/kv/codec"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -60,21 +61,42 @@ func (e *Error) Error() string { return e.Text }
 // Is reports whether target has the same text, so that errors.Is recognizes the errors of package kv.
 func (e *Error) Is(target error) bool { return target.Error() == e.Text }
 
-// The first byte of a reply, or of a response in a transaction.
-const (
-	replyDone = iota
-	replyError
-	replyWatch
-	replyStatus
-	replyRange
-	replyPut
-	replyDeleteRange
-	replyTxn
-	replyCompact
-	replyLeaseGrant
-	replyLeaseRevoke
-	replyLeaseKeepAlive
-	replyLeaseTimeToLive
-	replyLeaseList
-	replyAlarm
-)
+// AppendReply appends the encoding of r to dst.
+func AppendReply(dst []byte, r Reply) []byte {
+	c := codec.NewEncoder(dst)
+	r.code(&c)
+	return c.Bytes()
+}
+
+// DecodeReply decodes a reply. Its error wraps codec.ErrMalformed. The result shares no memory with b.
+func DecodeReply(b []byte) (r Reply, err error) {
+	c := codec.NewDecoder(string(b))
+	r.code(&c)
+	return r, c.End()
+}
+
+// code encodes or decodes a reply: a flag for each case up to the one that applies, and then its fields.
+func (r *Reply) code(c *codec.Coder) {
+	switch {
+	case codec.Optional(c, &r.Err):
+		codec.Int(c, &r.Err.Compacted)
+		codec.Int(c, &r.Err.Code)
+		c.Text(&r.Err.Text)
+	case codec.Optional(c, &r.Watch):
+		codec.Int(c, &r.Watch.Revision)
+		c.Flag(&r.Watch.Created)
+		c.Events(&r.Watch.Events)
+	case codec.Optional(c, &r.Status):
+		s := r.Status
+		codec.Int(c, &s.Revision)
+		codec.Int(c, &s.Compacted)
+		codec.Int(c, &s.Size)
+		codec.Int(c, &s.Quota)
+		codec.Int(c, &s.Cluster)
+		codec.Int(c, &s.Member)
+		codec.Int(c, &s.Term)
+		codec.Int(c, &s.Index)
+	default:
+		c.Response(&r.Response)
+	}
+}

@@ -1,4 +1,4 @@
-// Decodes replies. wasm/internal/nodewire defines the format.
+// Decodes replies. wasm/internal/nodewire defines the format, and internal/kv/codec that of responses.
 import {
   CompactedError,
   DamagedError,
@@ -14,14 +14,14 @@ import {
 } from "./errors.ts";
 import type { Data, KeyValue, OperationResult, WatchEvent } from "./types.ts";
 
-const ReplyKind = { error: 1, watch: 2, range: 4, put: 5, delete: 6, txn: 7 } as const;
+const ResponseKind = { range: 1, put: 2, delete: 3, txn: 4 } as const;
 
 /** Part of the message of a NoSpaceError. A put needs three blocks of browser/reserve.ts, and 1 MiB for the log. */
 export const MIN_BROWSER_SPACE = "in a browser, even an empty store needs 14 MiB of the origin's quota";
 
 /** Reports whether more replies with the same ID will follow this one. */
 export function isWatchResponse(reply: Uint8Array): boolean {
-  return reply[0] === ReplyKind.watch;
+  return reply[0] === 0 && reply[1] === 1; // the flags for an error and a watch response
 }
 
 /** Turns the bytes of a key or a value into what the caller gets. The result must not share their memory. */
@@ -41,7 +41,7 @@ export const asString: Decoding<string> = (bytes) => {
   }
 };
 
-/** Reads one reply. Each begins with its kind and a revision. */
+/** Reads one reply. It begins with flags that say what it is, and its fields begin with a revision. */
 export class Reader<T extends Data> {
   readonly #bytes: Uint8Array;
   readonly #decode: Decoding<T>;
@@ -52,7 +52,8 @@ export class Reader<T extends Data> {
   constructor(reply: Uint8Array, decode: Decoding<T>) {
     this.#bytes = reply;
     this.#decode = decode;
-    this.kind = this.integer();
+    const isResponse = !(this.flag() || this.flag() || this.flag()); // an error, a watch response, a status
+    this.kind = isResponse ? this.integer() : 0;
     this.revision = this.integer();
   }
 
@@ -111,19 +112,19 @@ export class Reader<T extends Data> {
   /** Reads the rest of the response to an operation. None is asked for previous values, so those are empty. */
   result(kind = this.kind, revision = this.revision): OperationResult<T> {
     switch (kind) {
-      case ReplyKind.range: {
+      case ResponseKind.range: {
         const [count, more] = [this.integer(), this.flag()];
         return { type: "get", revision, kvs: this.list(() => this.keyValue()), count, more };
       }
-      case ReplyKind.put:
+      case ResponseKind.put:
         this.flag();
         return { type: "put", revision };
-      case ReplyKind.delete: {
+      case ResponseKind.delete: {
         const deleted = this.integer();
         this.integer();
         return { type: "delete", revision, deleted };
       }
-      case ReplyKind.txn: {
+      case ResponseKind.txn: {
         const succeeded = this.flag();
         // As in etcd, a nested transaction has no revision of its own.
         const responses = this.list(() => this.result(this.integer(), this.integer() || revision));
@@ -151,7 +152,7 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
 
 /** Returns the error in a reply, or undefined if it has none. */
 export function decodeError(reply: Uint8Array): StoreError | undefined {
-  if (reply[0] !== ReplyKind.error) return undefined;
+  if (reply[0] !== 1) return undefined;
   const reader = new Reader(reply, (bytes) => new TextDecoder().decode(bytes));
   return ERRORS[reader.integer()]?.(reader.data(), reader.revision);
 }

@@ -1,0 +1,244 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Request codes a request, as a string with the encoding of kv.AppendRequest.
+func (c *Coder) Request(r *kv.Request) {
+	if !c.isDecoding {
+		encoded := kv.AppendRequest(make([]byte, 0, 128), *r)
+		c.output = append(binary.AppendUvarint(c.output, uint64(len(encoded))), encoded...)
+		return
+	}
+
+	var encoded string
+	c.Text(&encoded)
+	decoded, err := kv.DecodeRequest([]byte(encoded))
+	if err != nil {
+		c.fail(err.Error())
+	}
+	*r = decoded
+}
+
+// An encoded response begins with its kind and its revision.
+const (
+	kindNone = iota
+	kindRange
+	kindPut
+	kindDeleteRange
+	kindTxn
+	kindCompact
+	kindLeaseGrant
+	kindLeaseRevoke
+	kindLeaseKeepAlive
+	kindLeaseTimeToLive
+	kindLeaseList
+	kindAlarm
+	kindCommand
+	kindAuth
+)
+
+// zeroResponses has the zero value of each kind of response.
+var zeroResponses = []kv.Response{
+	kindRange:           kv.RangeResponse{},
+	kindPut:             kv.PutResponse{},
+	kindDeleteRange:     kv.DeleteRangeResponse{},
+	kindTxn:             kv.TxnResponse{},
+	kindCompact:         kv.CompactResponse{},
+	kindLeaseGrant:      kv.LeaseGrantResponse{},
+	kindLeaseRevoke:     kv.LeaseRevokeResponse{},
+	kindLeaseKeepAlive:  kv.LeaseKeepAliveResponse{},
+	kindLeaseTimeToLive: kv.LeaseTimeToLiveResponse{},
+	kindLeaseList:       kv.LeaseListResponse{},
+	kindAlarm:           kv.AlarmResponse{},
+	kindCommand:         kv.CommandResponse{},
+	kindAuth:            kv.AuthResponse{},
+}
+
+// maxNesting is the deepest nesting of responses: each level of a transaction uses up at least one operation.
+const maxNesting = kv.MaxTxnOps + 1
+
+// Response codes a response, which may be nil.
+func (c *Coder) Response(r *kv.Response) { c.nestedResponse(r, 0) }
+
+// ResponseLike codes a response that is usually equal to one that was coded before, and then takes one byte.
+func (c *Coder) ResponseLike(r *kv.Response, usual kv.Response) {
+	if c.If(!c.isDecoding && c.encodeAlike(*r, usual)) {
+		store(c, r, usual)
+	} else {
+		c.Response(r)
+	}
+}
+
+// encodeAlike reports whether a and b have the same encoding. It uses the free capacity of the output.
+func (c *Coder) encodeAlike(a, b kv.Response) bool {
+	scratch := NewEncoder(c.output[len(c.output):])
+	scratch.Response(&a)
+	middle := len(scratch.output)
+	scratch.Response(&b)
+	return bytes.Equal(scratch.output[:middle], scratch.output[middle:])
+}
+
+// peekResponse returns the zero value of the response that a decoder is about to read, at a depth of nesting.
+func (c *Coder) peekResponse(depth int) kv.Response {
+	switch {
+	case depth > maxNesting:
+		c.fail("too many nested transactions")
+	case c.input == "" || int(c.input[0]) >= len(zeroResponses):
+		c.fail("a missing or unknown kind of response")
+	default:
+		return zeroResponses[c.input[0]]
+	}
+	return nil
+}
+
+func (c *Coder) header(kind int, h *kv.Header) {
+	Int(c, &kind)
+	Int(c, &h.Revision)
+}
+
+// store sets *dst to a decoded response. It is generic so that an encoder does not allocate an interface value.
+func store[R kv.Response](c *Coder, dst *kv.Response, r R) {
+	if c.isDecoding {
+		*dst = r
+	}
+}
+
+func (c *Coder) nestedResponse(p *kv.Response, depth int) {
+	if c.isDecoding {
+		*p = c.peekResponse(depth)
+	}
+
+	switch r := (*p).(type) {
+	case nil:
+		Int(c, new(kindNone))
+	case kv.RangeResponse:
+		c.header(kindRange, &r.Header)
+		Int(c, &r.Count)
+		c.Flag(&r.More)
+		c.keyValues(&r.KVs)
+		store(c, p, r)
+	case kv.PutResponse:
+		c.header(kindPut, &r.Header)
+		if Optional(c, &r.PrevKV) {
+			c.keyValue(r.PrevKV)
+		}
+		store(c, p, r)
+	case kv.DeleteRangeResponse:
+		c.header(kindDeleteRange, &r.Header)
+		Int(c, &r.Deleted)
+		c.keyValues(&r.PrevKVs)
+		store(c, p, r)
+	case kv.TxnResponse:
+		c.header(kindTxn, &r.Header)
+		c.Flag(&r.Succeeded)
+		for i := range List(c, &r.Responses) {
+			c.nestedResponse(&r.Responses[i], depth+1)
+		}
+		store(c, p, r)
+	case kv.CompactResponse:
+		c.header(kindCompact, &r.Header)
+		store(c, p, r)
+	case kv.CommandResponse:
+		c.header(kindCommand, &r.Header)
+		c.Text(&r.Result)
+		store(c, p, r)
+	default:
+		c.administrativeResponse(p)
+	}
+}
+
+// administrativeResponse codes the fields of a response about leases, alarms, users or roles.
+func (c *Coder) administrativeResponse(p *kv.Response) {
+	switch r := (*p).(type) {
+	case kv.LeaseGrantResponse:
+		c.header(kindLeaseGrant, &r.Header)
+		Int(c, &r.ID)
+		Int(c, &r.TTL)
+		store(c, p, r)
+	case kv.LeaseRevokeResponse:
+		c.header(kindLeaseRevoke, &r.Header)
+		store(c, p, r)
+	case kv.LeaseKeepAliveResponse:
+		c.header(kindLeaseKeepAlive, &r.Header)
+		Int(c, &r.ID)
+		Int(c, &r.TTL)
+		store(c, p, r)
+	case kv.LeaseTimeToLiveResponse:
+		c.header(kindLeaseTimeToLive, &r.Header)
+		Int(c, &r.ID)
+		Int(c, &r.TTL)
+		Int(c, &r.Granted)
+		c.texts(&r.Keys)
+		store(c, p, r)
+	case kv.LeaseListResponse:
+		c.header(kindLeaseList, &r.Header)
+		for i := range List(c, &r.Leases) {
+			Int(c, &r.Leases[i])
+		}
+		store(c, p, r)
+	case kv.AlarmResponse:
+		c.header(kindAlarm, &r.Header)
+		for i := range List(c, &r.Alarms) {
+			Int(c, &r.Alarms[i].Member)
+			Int(c, &r.Alarms[i].Alarm)
+		}
+		store(c, p, r)
+	case kv.AuthResponse:
+		c.header(kindAuth, &r.Header)
+		c.Flag(&r.Enabled)
+		Int(c, &r.AuthRevision)
+		c.texts(&r.Names)
+		for i := range List(c, &r.Permissions) {
+			Int(c, &r.Permissions[i].Access)
+			c.Span(&r.Permissions[i].Span)
+		}
+		store(c, p, r)
+	default:
+		panic(fmt.Sprintf("codec: unknown response %T", r))
+	}
+}
+
+// Events codes the events of a watch response.
+func (c *Coder) Events(events *[]kv.Event) {
+	for i := range List(c, events) {
+		e := &(*events)[i]
+		Int(c, &e.Kind)
+		c.keyValue(&e.KV)
+		if Optional(c, &e.Prev) {
+			c.keyValue(e.Prev)
+		}
+	}
+}
+
+// Span codes a set of keys.
+func (c *Coder) Span(s *kv.Span) {
+	c.Text(&s.Key)
+	c.Text(&s.End)
+}
+
+func (c *Coder) keyValue(p *kv.KeyValue) {
+	c.Text(&p.Key)
+	c.Text(&p.Value)
+	Int(c, &p.CreateRevision)
+	Int(c, &p.ModRevision)
+	Int(c, &p.Version)
+	Int(c, &p.Lease)
+}
+
+func (c *Coder) keyValues(list *[]kv.KeyValue) {
+	for i := range List(c, list) {
+		c.keyValue(&(*list)[i])
+	}
+}
+
+func (c *Coder) texts(list *[]string) {
+	for i := range List(c, list) {
+		c.Text(&(*list)[i])
+	}
+}
