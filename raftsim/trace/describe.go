@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -187,7 +188,7 @@ func (e *Event) opSentence() string {
 		return fmt.Sprintf("%s: %v is sent again, to %s", e.Client, e.Request, name)
 	case OpCompleted:
 		if e.JSON {
-			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, kv.JSON(e.Response), e.hint())
+			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, etcdjson.Format(e.Response), e.hint())
 		}
 		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.hint())
 	case OpLost:

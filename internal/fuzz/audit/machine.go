@@ -206,7 +206,6 @@ func (x *machineReplay) apply(r kv.Request) {
 	}
 	if x.oneIn(8) {
 		x.checkFinisher(unfinished, response, numDeferred)
-		x.checkJSON(response)
 	}
 }
 

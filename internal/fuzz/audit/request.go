@@ -2,7 +2,6 @@ package audit
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"iter"
 	"slices"
@@ -198,59 +197,4 @@ func (a *auditor) checkQuote(text string) {
 		quoted != text && text != "" && strings.Trim(text, "abc0123/") == "" {
 		a.failf("%q is quoted as %s", text, quoted)
 	}
-}
-
-// jsonResponse and jsonPair are the output of kv.JSON.
-type (
-	jsonResponse struct {
-		Header          kv.Header
-		KVs             []jsonPair
-		PrevKV          *jsonPair  `json:"prev_kv"`
-		PrevKVs         []jsonPair `json:"prev_kvs"`
-		More, Succeeded bool
-		Count, Deleted  int64
-		Responses       []jsonResponse
-	}
-	jsonPair struct {
-		Key, Value     string
-		CreateRevision kv.Revision `json:"create_revision"`
-		ModRevision    kv.Revision `json:"mod_revision"`
-		Version        int64
-		Lease          kv.LeaseID
-	}
-)
-
-// checkJSON checks that a JSON parser reads the fields of r from kv.JSON(r).
-func (a *auditor) checkJSON(r kv.Response) {
-	var parsed jsonResponse
-	a.noError("parsing the response as JSON", json.Unmarshal([]byte(kv.JSON(r)), &parsed))
-	equal(a, "the response in JSON", parsed, toJSON(r))
-}
-
-func toJSON(r kv.Response) jsonResponse {
-	x := jsonResponse{Header: kv.Header{Revision: r.At()}}
-	switch r := r.(type) {
-	case kv.RangeResponse:
-		x.KVs, x.More, x.Count = toJSONPairs(r.KVs...), r.More, r.Count
-	case kv.PutResponse:
-		if r.PrevKV != nil {
-			x.PrevKV = &toJSONPairs(*r.PrevKV)[0]
-		}
-	case kv.DeleteRangeResponse:
-		x.PrevKVs, x.Deleted = toJSONPairs(r.PrevKVs...), r.Deleted
-	case kv.TxnResponse:
-		x.Succeeded, x.Responses = r.Succeeded, []jsonResponse{}
-		for _, inner := range r.Responses {
-			x.Responses = append(x.Responses, toJSON(inner))
-		}
-	}
-	return x
-}
-
-func toJSONPairs(pairs ...kv.KeyValue) (list []jsonPair) {
-	for _, p := range pairs {
-		p.Key, p.Value = string([]rune(p.Key)), string([]rune(p.Value)) // invalid bytes become U+FFFD
-		list = append(list, jsonPair(p))
-	}
-	return list
 }

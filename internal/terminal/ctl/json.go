@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -65,39 +66,14 @@ func jsonHeader(node Status, revision kv.Revision) object {
 		unlessZero("revision", revision).unlessZero("raft_term", node.Term)
 }
 
-func jsonPair(p kv.KeyValue) object {
-	return object{}.unlessZero("key", []byte(p.Key)).unlessZero("create_revision", p.CreateRevision).
-		unlessZero("mod_revision", p.ModRevision).unlessZero("version", p.Version).
-		unlessZero("value", []byte(p.Value)).unlessZero("lease", p.Lease)
-}
-
-func (o object) withPrevious(p *kv.KeyValue) object {
-	if p == nil {
-		return o
-	}
-	return o.with("prev_kv", jsonPair(*p))
-}
-
 func jsonEvent(e kv.Event) object {
-	return object{}.unlessZero("type", e.Kind).with("kv", jsonPair(e.KV)).withPrevious(e.Prev)
-}
-
-func jsonOperation(r kv.Response) object {
-	name := "response_txn"
-	switch r.(type) {
-	case kv.RangeResponse:
-		name = "response_range"
-	case kv.PutResponse:
-		name = "response_put"
-	case kv.DeleteRangeResponse:
-		name = "response_delete_range"
-	}
-	return object{{"Response", object{{name, jsonResponse(Status{}, r)}}}}
+	pair := etcdjson.NewPair[[]byte]
+	return object{}.unlessZero("type", e.Kind).with("kv", pair(&e.KV)).unlessZero("prev_kv", pair(e.Prev))
 }
 
 // jsonResponse converts a kv.Response or a watch.Response. etcdctl prints some as messages of the protocol, and others
 // as structures of etcd's client, which explains their different styles.
-func jsonResponse(node Status, response any) object {
+func jsonResponse(node Status, response any) any {
 	if r, ok := response.(watch.Response); ok {
 		return object{
 			{"Header", jsonHeader(node, r.Revision)},
@@ -108,26 +84,14 @@ func jsonResponse(node Status, response any) object {
 			{"CancelReason", ""},
 		}
 	}
+
 	header := jsonHeader(node, response.(kv.Response).At())
-	message := object{{"header", header}}
-	switch r := response.(type) {
-	case kv.RangeResponse:
-		return message.unlessZero("kvs", jsonList(r.KVs, jsonPair)).
-			unlessZero("more", r.More).unlessZero("count", r.Count)
-	case kv.PutResponse:
-		return message.withPrevious(r.PrevKV)
-	case kv.DeleteRangeResponse:
-		return message.unlessZero("deleted", r.Deleted).unlessZero("prev_kvs", jsonList(r.PrevKVs, jsonPair))
-	case kv.TxnResponse:
-		return message.unlessZero("succeeded", r.Succeeded).
-			unlessZero("responses", jsonList(r.Responses, jsonOperation))
+	switch r := response.(kv.Response).(type) {
 	case kv.AlarmResponse:
-		if len(header) == 0 {
-			message = nil
-		}
-		return message.unlessZero("alarms", jsonList(r.Alarms, func(a kv.MemberAlarm) object {
+		alarms := jsonList(r.Alarms, func(a kv.MemberAlarm) object {
 			return object{}.unlessZero("memberID", a.Member).unlessZero("alarm", a.Alarm)
-		}))
+		})
+		return object{}.unlessZero("header", header).unlessZero("alarms", alarms)
 	case kv.LeaseGrantResponse:
 		return header.with("ID", r.ID).with("TTL", r.TTL).with("Error", "")
 	case kv.LeaseKeepAliveResponse:
@@ -139,6 +103,8 @@ func jsonResponse(node Status, response any) object {
 		leases := jsonList(r.Leases, func(id kv.LeaseID) object { return object{{"id", id}} })
 		return header.with("leases", append([]object{}, leases...))
 	default:
+		message := etcdjson.NewResponse[[]byte](r)
+		message.Header = header
 		return message
 	}
 }

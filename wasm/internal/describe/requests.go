@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/kv/etcdjson"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -162,7 +163,7 @@ func EventResult(e *trace.Event) (protocol.OpOutcome, string) {
 		}
 		text := fmt.Sprintf("%s (revision %d)", Clip(formatResponse(e.Request, e.Response)), e.Response.At())
 		if e.JSON {
-			text = Clip(kv.JSON(e.Response))
+			text = Clip(etcdjson.Format(e.Response))
 		}
 		if reason := e.FailureReason(); reason != "" {
 			text += "\nbecause " + Clip(reason)
