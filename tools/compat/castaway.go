@@ -49,6 +49,7 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	c.now += stepInterval
 	before := c.machine.Clone()
 	hash := before.Hash()
+
 	var o Outcome
 	switch request := step.Request.(type) {
 	case *durationpb.Duration:
@@ -68,6 +69,7 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 			return o, fmt.Errorf("%s: the error %w has changed the state", step, err)
 		}
 	}
+
 	if before.Hash() != hash {
 		return o, fmt.Errorf("%s: a clone has changed with its original", step)
 	}
@@ -129,6 +131,7 @@ func (c *Castaway) Check() error {
 	if err := restored.Restore(&snapshot); err != nil {
 		return fmt.Errorf("a snapshot can't be restored: %w", err)
 	}
+
 	for r := max(1, c.machine.Store().Compacted()); r <= c.machine.Store().Revision(); r++ {
 		want, wantErr := c.machine.Store().HashAt(r)
 		got, gotErr := restored.Store().HashAt(r)

@@ -66,12 +66,13 @@ var watchResyncPeriod time.Duration
 
 // StartEtcd starts an in-process etcd with an empty store, on a RAM disk if available. It does not run p, which only
 // selects the kind of token, and is included in the panic message if etcd fails fatally.
-func StartEtcd(p Program) (e *Etcd, err error) {
+func StartEtcd(p Program) (_ *Etcd, err error) {
 	parent := "/dev/shm"
 	if info, err := os.Stat(parent); err != nil || !info.IsDir() {
 		parent = ""
 	}
-	e = &Etcd{}
+
+	e := &Etcd{}
 	defer func() {
 		if err != nil {
 			e.Close()
@@ -83,12 +84,14 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	if e.server, err = etcdserver.NewServer(serverConfig(e.dir, p)); err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)
 	}
+
 	e.server.Start()
 	select {
 	case <-e.server.ReadyNotify():
 	case <-time.After(30 * time.Second):
 		return nil, fmt.Errorf("etcd is not ready after 30 s")
 	}
+
 	e.grpc = v3rpc.Server(e.server, nil, nil)
 	e.listener = bufconn.Listen(1 << 20)
 	go func() { _ = e.grpc.Serve(e.listener) }() // returns when Etcd.Close stops the server

@@ -96,38 +96,27 @@ func uniformBelow(t *rapid.T, n int) int {
 // pick returns a random one of the values.
 func pick[T any](t *rapid.T, values ...T) T { return values[uniformBelow(t, len(values))] }
 
-// weightedStep is a generator of one kind of random etcd request, with its relative frequency.
-type weightedStep struct {
-	weight   int
-	generate func(*rapid.T) Step
-}
-
-// weightedSteps lists the generator and the relative frequency of each kind of request.
-var weightedSteps = []weightedStep{
-	{24, func(t *rapid.T) Step { return Step{Request: generatePut(t)} }},
-	{10, func(t *rapid.T) Step { return Step{Request: generateDelete(t)} }},
-	{14, func(t *rapid.T) Step { return Step{Request: generateRange(t)} }},
-	{20, func(t *rapid.T) Step { return Step{Request: generateTxn(t)} }},
-	{5, func(t *rapid.T) Step { return Step{Request: generateCompact(t)} }},
-	{14, generateWatch},
-	{13, func(t *rapid.T) Step { return Step{Request: generateLease(t)} }},
-	{1, func(t *rapid.T) Step { return Step{Request: generateAlarm(t)} }},
-}
-
-// generateStep returns a random etcd request for a test program, according to the frequencies in weightedSteps.
-func generateStep(t *rapid.T) Step {
-	total := 0
-	for _, c := range weightedSteps {
-		total += c.weight
+// generateStep returns a random etcd request for a test program.
+func generateStep(t *rapid.T) (step Step) {
+	switch kind := uniformBelow(t, 101); {
+	case kind < 24:
+		step.Request = generatePut(t)
+	case kind < 34:
+		step.Request = generateDelete(t)
+	case kind < 48:
+		step.Request = generateRange(t)
+	case kind < 68:
+		step.Request = generateTxn(t)
+	case kind < 73:
+		step.Request = &pb.CompactionRequest{Revision: generateRevision(t), Physical: oneIn4(t)}
+	case kind < 87:
+		step = generateWatch(t)
+	case kind < 100:
+		step.Request = generateLease(t)
+	default:
+		step.Request = generateAlarm(t)
 	}
-	n := uniformBelow(t, total)
-	for _, c := range weightedSteps {
-		if n < c.weight {
-			return c.generate(t)
-		}
-		n -= c.weight
-	}
-	panic("compat: unreachable: n is less than the sum of the weights")
+	return step
 }
 
 // generateKey returns a random key, which is empty once in 500 times.
@@ -185,6 +174,7 @@ func generatePut(t *rapid.T) *pb.PutRequest {
 	if oneIn4(t) {
 		r.Lease = generateLeaseID(t)
 	}
+
 	// etcd rejects a put that has both IgnoreValue and a value, or IgnoreLease and a lease. Generate those only rarely.
 	if r.IgnoreValue && !oneIn8(t) {
 		r.Value = nil
@@ -213,6 +203,7 @@ func generateRange(t *rapid.T) *pb.RangeRequest {
 		r.SortOrder = pb.RangeRequest_SortOrder(generateEnum(t, 3))
 		r.SortTarget = pb.RangeRequest_SortTarget(generateEnum(t, 5))
 	}
+
 	for _, bound := range []*int64{&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision} {
 		if oneIn8(t) {
 			*bound = generateRevision(t)
@@ -228,11 +219,6 @@ func generateEnum(t *rapid.T, n int32) int32 {
 		return pick(t, n, -1)
 	}
 	return int32(uniformBelow(t, int(n)))
-}
-
-// generateCompact returns a request to compact the store at a random revision.
-func generateCompact(t *rapid.T) *pb.CompactionRequest {
-	return &pb.CompactionRequest{Revision: generateRevision(t), Physical: oneIn4(t)}
 }
 
 // generateLease returns a random lease request: grant, revoke, keep-alive, time-to-live or list.
@@ -285,13 +271,14 @@ func generateWatchCreate(t *rapid.T) *pb.WatchCreateRequest {
 		Key: generateKey(t), RangeEnd: generateRangeEnd(t), PrevKv: oneIn4(t), ProgressNotify: oneIn8(t),
 		Fragment: oneIn8(t),
 	}
+
 	if oneIn2(t) {
 		r.StartRevision = generateRevision(t)
 	}
 	if oneIn4(t) {
 		r.WatchId = pick(t, someWatchIDs...)
 	}
-	for range uniformBelow(t, 6) / 4 * 2 {
+	for range pick(t, 0, 0, 0, 0, 2, 2) {
 		r.Filters = append(r.Filters, pb.WatchCreateRequest_FilterType(generateEnum(t, 2)))
 	}
 	return r

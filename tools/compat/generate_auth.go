@@ -56,12 +56,14 @@ func GenerateAuth(t *rapid.T) Program {
 		b.add(Step{Request: request})
 	}
 	b.login(someUsers...)
+
 	for _, step := range rapid.SliceOfN(rapid.Custom(generateAuthStep), pick(t, 1, 30, 50, 50), 60).Draw(t, "steps") {
 		if b.isSigned && step.User != "" && !oneIn4(t) { // or nearly all tokens would be outdated
 			b.login(step.User)
 		}
 		b.add(step)
 	}
+
 	// Dump users and roles, and open the store for finalSteps.
 	b.login("root")
 	for i := range someUsers {
@@ -81,6 +83,7 @@ func generateAuthSetup(t *rapid.T) (requests []proto.Message) {
 			&pb.LeaseGrantRequest{ID: int64(i + 1), TTL: 100},
 			&pb.PutRequest{Key: generateKey(t), Lease: generateLeaseID(t)})
 	}
+
 	for range pick(t, 3, 6, 10, 14) {
 		requests = append(requests, generateGrant(t))
 	}
@@ -95,6 +98,7 @@ func generateAuthStep(t *rapid.T) Step {
 	if oneIn4(t) {
 		return Step{User: pick(t, "root", "root", "root", "root", "root", "ann", "bob", ""), Request: generateAdmin(t)}
 	}
+
 	step := generateStep(t)
 	step.User = pick(t, "ann", "ann", "ann", "ann", "bob", "bob", "bob", "bob", "root", "")
 	switch r := step.Request.(type) {
@@ -107,12 +111,12 @@ func generateAuthStep(t *rapid.T) Step {
 			create.StartRevision = max(create.StartRevision, 0)
 		}
 	case *pb.TxnRequest: // etcd lets anybody send a transaction that names no key
-		if len(r.Compare) == 0 && !slices.ContainsFunc(flatten(r), func(op *pb.RequestOp) bool {
-			return op.GetRequestTxn() == nil
-		}) {
+		namesKey := func(op *pb.RequestOp) bool { return op.GetRequestTxn() == nil }
+		if len(r.Compare) == 0 && !slices.ContainsFunc(flatten(r), namesKey) {
 			r.Compare = append(r.Compare, generateCompare(t))
 		}
 	}
+
 	removeEmptyRanges(step.Request)
 	return step
 }
@@ -125,10 +129,12 @@ func removeEmptyRanges(request proto.Message) {
 		if !ok {
 			return nil
 		}
-		if r, ok := m.Interface().(interface {
+
+		r, hasRange := m.Interface().(interface {
 			GetKey() []byte
 			GetRangeEnd() []byte
-		}); ok && string(r.GetRangeEnd()) != "\x00" && bytes.Compare(r.GetRangeEnd(), r.GetKey()) <= 0 {
+		})
+		if hasRange && string(r.GetRangeEnd()) != "\x00" && bytes.Compare(r.GetRangeEnd(), r.GetKey()) <= 0 {
 			m.Clear(m.Descriptor().Fields().ByName("range_end"))
 		}
 		return nil
@@ -137,14 +143,18 @@ func removeEmptyRanges(request proto.Message) {
 
 // generateAdmin returns a random request of the Auth service.
 func generateAdmin(t *rapid.T) proto.Message {
-	user, role, password := pick(t, someUsers...), pick(t, someRoles...), usualPassword
+	user := pick(t, someUsers...)
+	role := pick(t, someRoles...)
+	password := usualPassword
 	if oneIn8(t) {
 		user, role = pick(t, user, "", "eve"), pick(t, "root", "root", "", "none")
 	}
+
 	options := &authpb.UserAddOptions{}
 	if user != "root" && oneIn4(t) { // the end of the program needs root's password
 		password, options.NoPassword = pick(t, "2", ""), oneIn2(t)
 	}
+
 	grant := generateGrant(t)
 	return pick[proto.Message](t,
 		grant, grant, grant, &pb.AuthRoleGrantPermissionRequest{Name: role},
@@ -167,12 +177,14 @@ func generateGrant(t *rapid.T) *pb.AuthRoleGrantPermissionRequest {
 	if oneIn8(t) {
 		span = [2]string{pick(t, someKeys...), pick(t, someEnds...)}
 	}
+
 	access := authpb.Permission_READWRITE
 	if oneIn2(t) {
 		access = authpb.Permission_Type(uniformBelow(t, 9) / 4) // mostly READ or WRITE
 	} else if oneIn64(t) {
 		access = 3
 	}
+
 	return &pb.AuthRoleGrantPermissionRequest{
 		Name: pick(t, someRoles...),
 		Perm: &authpb.Permission{PermType: access, Key: []byte(span[0]), RangeEnd: []byte(span[1])},
@@ -202,6 +214,7 @@ func (b *authBuilder) add(step Step) {
 	case *pb.AuthDisableRequest:
 		revoked = someUsers
 	}
+
 	b.steps = append(b.steps, step)
 	if b.isSigned { // etcd would still accept the old JWTs for administration
 		b.login(revoked...)

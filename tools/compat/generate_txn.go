@@ -16,11 +16,13 @@ const maxDepth = 3
 // the key is read after a compaction.
 func generateTxn(t *rapid.T) *pb.TxnRequest {
 	r := generateTxnAt(t, 1)
+
 	var puts [][]byte
 	for _, op := range slices.Backward(flatten(r)) {
 		if put := op.GetRequestPut(); put != nil {
 			puts = append(puts, put.Key)
 		}
+
 		del := op.GetRequestDeleteRange()
 		again := func(put []byte) bool { return bytes.Compare(put, del.Key) >= 0 }
 		if string(del.GetRangeEnd()) == "\x00" && slices.ContainsFunc(puts, again) {
@@ -70,9 +72,7 @@ func generateOp(t *rapid.T, depth int) *pb.RequestOp {
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: generatePut(t)}}
 	case kind < 10:
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: generateDelete(t)}}
-	case kind < 15:
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: generateRange(t)}}
-	case kind < 19 && depth < maxDepth:
+	case kind >= 15 && kind < 19 && depth < maxDepth:
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: generateTxnAt(t, depth+1)}}
 	case kind < 19 || !oneIn8(t):
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: generateRange(t)}}
@@ -88,6 +88,7 @@ func padTxn(t *rapid.T, r *pb.TxnRequest) {
 	read := &pb.RequestOp{
 		Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("a"), CountOnly: true}},
 	}
+
 	switch uniformBelow(t, 3) {
 	case 0:
 		for len(r.Success) < n {
@@ -115,6 +116,7 @@ func generateCompare(t *rapid.T) *pb.Compare {
 		Result:   pb.Compare_CompareResult(generateEnum(t, 4)),
 		RangeEnd: generateRangeEnd(t),
 	}
+
 	target := c.Target
 	if oneIn64(t) {
 		target = pb.Compare_CompareTarget(generateEnum(t, 5)) // edge case: TargetUnion may not match Target

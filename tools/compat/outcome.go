@@ -55,6 +55,7 @@ func (o Outcome) String() string {
 	for _, d := range o.Deliveries {
 		lines = append(lines, fmt.Sprintf("stream %d: %s", d.Stream, d.Text))
 	}
+
 	if len(lines) == 0 {
 		return "nothing"
 	}
@@ -63,74 +64,36 @@ func (o Outcome) String() string {
 
 // canonical removes the server's identity and term from a response, and sorts its unordered lists.
 func canonical(response proto.Message) proto.Message {
+	// A missing header, as in a nested transaction, equals an empty one.
+	m := response.ProtoReflect()
+	h := m.Mutable(m.Descriptor().Fields().ByName("header")).Message().Interface().(*pb.ResponseHeader)
+	h.ClusterId, h.MemberId, h.RaftTerm = 0, 0, 0
+
 	switch r := response.(type) {
-	case *pb.RangeResponse:
-		canonicalHeader(&r.Header)
-	case *pb.PutResponse:
-		canonicalHeader(&r.Header)
-	case *pb.DeleteRangeResponse:
-		canonicalHeader(&r.Header)
 	case *pb.TxnResponse:
-		canonicalHeader(&r.Header)
 		for _, op := range r.Responses {
 			canonical(unwrapResponse(op))
 		}
-	case *pb.CompactionResponse:
-		canonicalHeader(&r.Header)
-	case *pb.LeaseGrantResponse:
-		canonicalHeader(&r.Header)
-	case *pb.LeaseRevokeResponse:
-		canonicalHeader(&r.Header)
-	case *pb.LeaseKeepAliveResponse:
-		canonicalHeader(&r.Header)
 	case *pb.LeaseTimeToLiveResponse:
-		canonicalHeader(&r.Header)
-		slices.SortFunc(r.Keys, func(a, b []byte) int { return cmp.Compare(string(a), string(b)) })
-	case *pb.LeaseLeasesResponse:
-		canonicalHeader(&r.Header)
+		slices.SortFunc(r.Keys, bytes.Compare)
 	case *pb.AlarmResponse:
-		canonicalHeader(&r.Header)
 		slices.SortFunc(r.Alarms, func(a, b *pb.AlarmMember) int {
 			return cmp.Or(cmp.Compare(a.MemberID, b.MemberID), cmp.Compare(a.Alarm, b.Alarm))
 		})
-	case *pb.WatchResponse:
-		canonicalHeader(&r.Header)
 	case *pb.AuthenticateResponse:
-		canonicalHeader(&r.Header)
 		r.Token = ""
 	case *pb.AuthRoleGetResponse:
-		canonicalHeader(&r.Header)
 		// etcd sorts only by key, and not stably.
 		slices.SortStableFunc(r.Perm, func(a, b *authpb.Permission) int {
 			return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.RangeEnd, b.RangeEnd))
 		})
-	case interface{ GetHeader() *pb.ResponseHeader }:
-		if h := r.GetHeader(); h != nil {
-			h.ClusterId, h.MemberId, h.RaftTerm = 0, 0, 0
-		}
-	default:
-		panic(fmt.Sprintf("compat: unknown response %T", response))
 	}
 	return response
 }
 
 // unwrapResponse returns the range, put, delete or transaction response inside op.
 func unwrapResponse(op *pb.ResponseOp) proto.Message {
-	switch r := op.Response.(type) {
-	case *pb.ResponseOp_ResponseRange:
-		return r.ResponseRange
-	case *pb.ResponseOp_ResponsePut:
-		return r.ResponsePut
-	case *pb.ResponseOp_ResponseDeleteRange:
-		return r.ResponseDeleteRange
-	case *pb.ResponseOp_ResponseTxn:
-		return r.ResponseTxn
-	default:
-		panic(fmt.Sprintf("compat: unknown response %T", r))
-	}
-}
-
-// canonicalHeader replaces *h with a header that has only the revision.
-func canonicalHeader(h **pb.ResponseHeader) {
-	*h = &pb.ResponseHeader{Revision: (*h).GetRevision()}
+	m := op.ProtoReflect()
+	field := m.WhichOneof(m.Descriptor().Oneofs().ByName("response"))
+	return m.Get(field).Message().Interface()
 }

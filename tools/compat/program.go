@@ -36,41 +36,38 @@ type Step struct {
 }
 
 // verbs maps the first word of a Step's text form to the type of its request.
-var verbs = []struct {
-	word    string
-	request proto.Message
-}{
-	{"range", &pb.RangeRequest{}},
-	{"put", &pb.PutRequest{}},
-	{"delete", &pb.DeleteRangeRequest{}},
-	{"txn", &pb.TxnRequest{}},
-	{"compact", &pb.CompactionRequest{}},
-	{"grant", &pb.LeaseGrantRequest{}},
-	{"revoke", &pb.LeaseRevokeRequest{}},
-	{"keepalive", &pb.LeaseKeepAliveRequest{}},
-	{"timetolive", &pb.LeaseTimeToLiveRequest{}},
-	{"leases", &pb.LeaseLeasesRequest{}},
-	{"alarm", &pb.AlarmRequest{}},
-	{"watch", &pb.WatchRequest{}},
-	{"login", &pb.AuthenticateRequest{}},
-	{"status", &pb.AuthStatusRequest{}},
-	{"enable", &pb.AuthEnableRequest{}},
-	{"disable", &pb.AuthDisableRequest{}},
-	{"useradd", &pb.AuthUserAddRequest{}},
-	{"userget", &pb.AuthUserGetRequest{}},
-	{"users", &pb.AuthUserListRequest{}},
-	{"userdelete", &pb.AuthUserDeleteRequest{}},
-	{"passwd", &pb.AuthUserChangePasswordRequest{}},
-	{"grantrole", &pb.AuthUserGrantRoleRequest{}},
-	{"revokerole", &pb.AuthUserRevokeRoleRequest{}},
-	{"roleadd", &pb.AuthRoleAddRequest{}},
-	{"roleget", &pb.AuthRoleGetRequest{}},
-	{"roles", &pb.AuthRoleListRequest{}},
-	{"roledelete", &pb.AuthRoleDeleteRequest{}},
-	{"permit", &pb.AuthRoleGrantPermissionRequest{}},
-	{"forbid", &pb.AuthRoleRevokePermissionRequest{}},
-	{"wait", &durationpb.Duration{}},
-	{"tokens", &wrapperspb.StringValue{}},
+var verbs = map[string]proto.Message{
+	"range":      &pb.RangeRequest{},
+	"put":        &pb.PutRequest{},
+	"delete":     &pb.DeleteRangeRequest{},
+	"txn":        &pb.TxnRequest{},
+	"compact":    &pb.CompactionRequest{},
+	"grant":      &pb.LeaseGrantRequest{},
+	"revoke":     &pb.LeaseRevokeRequest{},
+	"keepalive":  &pb.LeaseKeepAliveRequest{},
+	"timetolive": &pb.LeaseTimeToLiveRequest{},
+	"leases":     &pb.LeaseLeasesRequest{},
+	"alarm":      &pb.AlarmRequest{},
+	"watch":      &pb.WatchRequest{},
+	"login":      &pb.AuthenticateRequest{},
+	"status":     &pb.AuthStatusRequest{},
+	"enable":     &pb.AuthEnableRequest{},
+	"disable":    &pb.AuthDisableRequest{},
+	"useradd":    &pb.AuthUserAddRequest{},
+	"userget":    &pb.AuthUserGetRequest{},
+	"users":      &pb.AuthUserListRequest{},
+	"userdelete": &pb.AuthUserDeleteRequest{},
+	"passwd":     &pb.AuthUserChangePasswordRequest{},
+	"grantrole":  &pb.AuthUserGrantRoleRequest{},
+	"revokerole": &pb.AuthUserRevokeRoleRequest{},
+	"roleadd":    &pb.AuthRoleAddRequest{},
+	"roleget":    &pb.AuthRoleGetRequest{},
+	"roles":      &pb.AuthRoleListRequest{},
+	"roledelete": &pb.AuthRoleDeleteRequest{},
+	"permit":     &pb.AuthRoleGrantPermissionRequest{},
+	"forbid":     &pb.AuthRoleRevokePermissionRequest{},
+	"wait":       &durationpb.Duration{},
+	"tokens":     &wrapperspb.StringValue{},
 }
 
 // String formats the step as one line that Parse accepts.
@@ -90,9 +87,9 @@ func (s Step) String() string {
 
 // verb returns the word that names the step's request type in text form, such as "put".
 func (s Step) verb() string {
-	for _, v := range verbs {
-		if s.Request.ProtoReflect().Descriptor() == v.request.ProtoReflect().Descriptor() {
-			return v.word
+	for word, request := range verbs {
+		if proto.MessageName(s.Request) == proto.MessageName(request) {
+			return word
 		}
 	}
 	panic(fmt.Sprintf("compat: a step of type %T", s.Request))
@@ -146,6 +143,7 @@ func Parse(text string) (Program, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
+
 		step, err := parseStep(line)
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
@@ -164,24 +162,24 @@ func parseStep(line string) (Step, error) {
 		step.User = user
 		return step, err
 	}
-	for _, v := range verbs {
-		if v.word != word {
-			continue
-		}
-		var step Step
-		if word == "watch" {
-			number, rest, _ := strings.Cut(fields, " ")
-			stream, err := strconv.Atoi(number)
-			if err != nil {
-				return Step{}, fmt.Errorf("watch: %q is not a stream's number", number)
-			}
-			step.Stream, fields = stream, rest
-		}
-		step.Request = v.request.ProtoReflect().New().Interface()
-		if err := prototext.Unmarshal([]byte(fields), step.Request); err != nil {
-			return Step{}, fmt.Errorf("%s: %w", word, err)
-		}
-		return step, nil
+
+	if verbs[word] == nil {
+		return Step{}, fmt.Errorf("%q is not the name of a request", word)
 	}
-	return Step{}, fmt.Errorf("%q is not the name of a request", word)
+	step := Step{Request: proto.Clone(verbs[word])}
+
+	if word == "watch" {
+		number, rest, _ := strings.Cut(fields, " ")
+		stream, err := strconv.Atoi(number)
+		if err != nil {
+			return Step{}, fmt.Errorf("watch: %q is not a stream's number", number)
+		}
+		step.Stream = stream
+		fields = rest
+	}
+
+	if err := prototext.Unmarshal([]byte(fields), step.Request); err != nil {
+		return Step{}, fmt.Errorf("%s: %w", word, err)
+	}
+	return step, nil
 }

@@ -22,14 +22,10 @@ import (
 
 // Remote executes test programs through etcd's gRPC API. The server must run in the same synctest bubble.
 type Remote struct {
-	ctx         context.Context
-	cancel      context.CancelFunc
-	kv          pb.KVClient
-	lease       pb.LeaseClient
-	watch       pb.WatchClient
-	maintenance pb.MaintenanceClient
-	conn        grpc.ClientConnInterface
-	streams     map[int]*watchStream
+	ctx     context.Context
+	cancel  context.CancelFunc
+	conn    grpc.ClientConnInterface
+	streams map[int]*watchStream
 	// tokens has the token of each user who is logged in, and keepAlives the keep-alive stream of each token.
 	tokens     map[string]string
 	keepAlives map[string]pb.Lease_LeaseKeepAliveClient
@@ -45,16 +41,12 @@ type watchStream struct {
 func NewRemote(conn grpc.ClientConnInterface) *Remote {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Remote{
-		ctx:         ctx,
-		cancel:      cancel,
-		kv:          pb.NewKVClient(conn),
-		lease:       pb.NewLeaseClient(conn),
-		watch:       pb.NewWatchClient(conn),
-		maintenance: pb.NewMaintenanceClient(conn),
-		streams:     map[int]*watchStream{},
-		conn:        conn,
-		tokens:      map[string]string{},
-		keepAlives:  map[string]pb.Lease_LeaseKeepAliveClient{},
+		ctx:        ctx,
+		cancel:     cancel,
+		streams:    map[int]*watchStream{},
+		conn:       conn,
+		tokens:     map[string]string{},
+		keepAlives: map[string]pb.Lease_LeaseKeepAliveClient{},
 	}
 }
 
@@ -76,7 +68,8 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 		var response proto.Message
 		response, err = r.call(token, request)
 		if s, ok := status.FromError(err); err != nil && ok {
-			o.Response, err = errorLine(s.Code(), s.Message()), nil
+			o.Response = errorLine(s.Code(), s.Message())
+			err = nil
 			o.IsDenied = auth.DenialByText(s.Message()) != nil
 		} else if err == nil {
 			o.Response = formatProto(canonical(response))
@@ -85,6 +78,7 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 	if err != nil {
 		return o, fmt.Errorf("%s: %w", step, err)
 	}
+
 	time.Sleep(stepInterval)
 	synctest.Wait()
 	for n, stream := range r.streams {
@@ -108,28 +102,8 @@ func (r *Remote) withToken(token string) context.Context {
 func (r *Remote) call(token string, request proto.Message) (proto.Message, error) {
 	ctx := r.withToken(token)
 	switch request := request.(type) {
-	case *pb.RangeRequest:
-		return r.kv.Range(ctx, request)
-	case *pb.PutRequest:
-		return r.kv.Put(ctx, request)
-	case *pb.DeleteRangeRequest:
-		return r.kv.DeleteRange(ctx, request)
-	case *pb.TxnRequest:
-		return r.kv.Txn(ctx, request)
-	case *pb.CompactionRequest:
-		return r.kv.Compact(ctx, request)
-	case *pb.LeaseGrantRequest:
-		return r.lease.LeaseGrant(ctx, request)
-	case *pb.LeaseRevokeRequest:
-		return r.lease.LeaseRevoke(ctx, request)
 	case *pb.LeaseKeepAliveRequest:
 		return r.renew(token, request)
-	case *pb.LeaseTimeToLiveRequest:
-		return r.lease.LeaseTimeToLive(ctx, request)
-	case *pb.LeaseLeasesRequest:
-		return r.lease.LeaseLeases(ctx, request)
-	case *pb.AlarmRequest:
-		return r.maintenance.Alarm(ctx, request)
 	case *pb.AuthenticateRequest:
 		response, err := pb.NewAuthClient(r.conn).Authenticate(ctx, request)
 		if request.Name != "" { // that is the User of anonymous steps
@@ -137,7 +111,7 @@ func (r *Remote) call(token string, request proto.Message) (proto.Message, error
 		}
 		return response, err
 	default:
-		m := authMethod(request)
+		m := methodFor(request)
 		responseType, err := protoregistry.GlobalTypes.FindMessageByName(m.Output().FullName())
 		if err != nil {
 			return nil, err
@@ -147,12 +121,15 @@ func (r *Remote) call(token string, request proto.Message) (proto.Message, error
 	}
 }
 
-// authMethod returns the method of the Auth service that takes request, or nil.
-func authMethod(request proto.Message) protoreflect.MethodDescriptor {
-	methods := pb.File_rpc_proto.Services().ByName("Auth").Methods()
-	for i := range methods.Len() {
-		if methods.Get(i).Input() == request.ProtoReflect().Descriptor() {
-			return methods.Get(i)
+// methodFor returns the first method of etcd's services that takes request, or nil.
+func methodFor(request proto.Message) protoreflect.MethodDescriptor {
+	services := pb.File_rpc_proto.Services()
+	for i := range services.Len() {
+		methods := services.Get(i).Methods()
+		for j := range methods.Len() {
+			if m := methods.Get(j); m.Input() == request.ProtoReflect().Descriptor() {
+				return m
+			}
 		}
 	}
 	return nil
@@ -162,11 +139,12 @@ func authMethod(request proto.Message) protoreflect.MethodDescriptor {
 func (r *Remote) renew(token string, request *pb.LeaseKeepAliveRequest) (response proto.Message, err error) {
 	stream := r.keepAlives[token]
 	if stream == nil {
-		if stream, err = r.lease.LeaseKeepAlive(r.withToken(token)); err != nil {
+		if stream, err = pb.NewLeaseClient(r.conn).LeaseKeepAlive(r.withToken(token)); err != nil {
 			return nil, err
 		}
 		r.keepAlives[token] = stream
 	}
+
 	if err := stream.Send(request); err != nil {
 		return nil, err
 	}
@@ -176,34 +154,25 @@ func (r *Remote) renew(token string, request *pb.LeaseKeepAliveRequest) (respons
 	return response, err
 }
 
-// doWatch sends request on the watch stream with the given Step.Stream number.
+// doWatch sends request on the watch stream with the given Step.Stream number, which it opens on first use.
 func (r *Remote) doWatch(token string, number int, request *pb.WatchRequest) error {
-	stream, err := r.stream(token, number)
-	if err != nil {
-		return err
-	}
-	return stream.Send(request)
-}
-
-// stream returns the watch stream for the given Step.Stream number, opening it on first use.
-func (r *Remote) stream(token string, number int) (*watchStream, error) {
-	stream, ok := r.streams[number]
-	if ok {
-		return stream, nil
-	}
-	stream, err := r.openStream(token)
-	if err == nil {
+	if r.streams[number] == nil {
+		stream, err := r.openStream(token)
+		if err != nil {
+			return err
+		}
 		r.streams[number] = stream
 	}
-	return stream, err
+	return r.streams[number].Send(request)
 }
 
 // openStream opens a gRPC watch stream, and starts a goroutine that buffers its responses.
 func (r *Remote) openStream(token string) (*watchStream, error) {
-	client, err := r.watch.Watch(r.withToken(token))
+	client, err := pb.NewWatchClient(r.conn).Watch(r.withToken(token))
 	if err != nil {
 		return nil, err
 	}
+
 	stream := &watchStream{client, make(chan *pb.WatchResponse, 1024)}
 	go func() {
 		for {

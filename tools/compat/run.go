@@ -90,7 +90,8 @@ func (r *recording) add(steps Program, ourStore executor) error {
 		if err != nil {
 			return err
 		}
-		r.steps, r.outcomes = append(r.steps, step), append(r.outcomes, outcome)
+		r.steps = append(r.steps, step)
+		r.outcomes = append(r.outcomes, outcome)
 	}
 	return nil
 }
@@ -117,6 +118,7 @@ func (r *recording) replayOnEtcd() error {
 	defer etcd.Close()
 	remote := NewRemote(etcd.Conn)
 	defer remote.Close()
+
 	for i, step := range r.steps {
 		theirs, err := remote.Do(step)
 		if err != nil {
@@ -151,17 +153,20 @@ func finalSteps(p Program, ourStore executor) Program {
 		union := &pb.WatchRequest_CreateRequest{CreateRequest: r}
 		steps = append(steps, Step{Stream: stream, Request: &pb.WatchRequest{RequestUnion: union}})
 	}
+
 	const last = "the end"
 	n := countStreams(p)
 	for stream := range n {
 		create(stream, &pb.WatchCreateRequest{Key: []byte(last), WatchId: 100})
 	}
+
 	all := []byte{0}
 	if programBytes(p) < maxSingleResponseBytes {
 		create(n, &pb.WatchCreateRequest{
 			Key: all, RangeEnd: all, StartRevision: max(1, ourStore.Compacted()), PrevKv: true,
 		})
 	}
+
 	steps = append(steps, Step{Request: &pb.PutRequest{Key: []byte(last)}}, Step{Request: &pb.LeaseLeasesRequest{}})
 	for _, id := range someLeases {
 		steps = append(steps, Step{Request: &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}})

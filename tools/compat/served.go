@@ -2,8 +2,10 @@ package compat
 
 import (
 	"errors"
+	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/castaway-kv/castaway/internal/server/api"
@@ -26,6 +28,7 @@ func NewServed(p Program) (*Served, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	node, err := server.Open(server.Config{ElectionTimeout: electionTicks * tickMs * time.Millisecond})
 	if err != nil {
 		return nil, err
@@ -41,7 +44,9 @@ func NewServed(p Program) (*Served, error) {
 func (s *Served) Do(step Step) (Outcome, error) {
 	o, err := s.remote.Do(step)
 	_, isSetting := step.Request.(*wrapperspb.StringValue)
-	if err == nil && !o.IsDenied && !isSetting && authMethod(step.Request) == nil {
+	isAuth := strings.HasPrefix(string(proto.MessageName(step.Request)), "etcdserverpb.Auth")
+	isForStore := !isSetting && !isAuth
+	if err == nil && isForStore && !o.IsDenied {
 		_, err = s.Castaway.Do(step)
 	}
 	return o, err

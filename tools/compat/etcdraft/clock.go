@@ -17,17 +17,17 @@ const tick = 10 * time.Millisecond
 // paused.
 type ticker struct{ next time.Duration }
 
-// ticks returns 1 and schedules the next tick if a tick is due at time now. Otherwise it returns 0.
-func (c *ticker) ticks(now time.Duration) int {
-	switch {
-	case c.next == 0:
+// advance reports whether a tick is due at time now. If so, it schedules the next one.
+func (c *ticker) advance(now time.Duration) bool {
+	if c.next == 0 {
 		c.next = now + tick
-		return 0
-	case now < c.next:
-		return 0
 	}
+	if now < c.next {
+		return false
+	}
+
 	c.next = max(c.next+tick, now+1)
-	return 1
+	return true
 }
 
 // etcd's Raft reads its election jitter from crypto/rand.Reader, which the whole process shares. While a Core steps,
@@ -49,6 +49,7 @@ func (r jitterReader) Read(b []byte) (int, error) {
 	if d == nil {
 		return r.Reader.Read(b)
 	}
+
 	x := d.next()
 	for i := range b { // rand.Int reads big-endian numbers
 		b[i] = byte(x >> (8 * (len(b) - 1 - i)))
@@ -79,6 +80,7 @@ func (c *Core) activateJitter() func() {
 	if c.jitter.term != c.hard.term {
 		c.jitter.term, c.jitter.attempt = c.hard.term, 0
 	}
+
 	activeJitter.Store(&c.jitter)
 	return func() {
 		activeJitter.Store(nil)

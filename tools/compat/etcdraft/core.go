@@ -45,7 +45,7 @@ type Core struct {
 	incoming    *incomingSnapshot
 
 	// followersApplied holds the applied indexes that followers have reported in this term.
-	followersApplied []followerApplied
+	followersApplied map[raft.ID]raft.Index
 	// reads lists the pending ReadIndex requests.
 	reads []raft.RequestID
 	// readLeader identifies the leader, and its term, to which the pending ReadIndex requests were sent.
@@ -81,12 +81,14 @@ func (c *Core) Step(now time.Duration, input raft.Input) *raft.Output {
 	if c.panicked != nil {
 		return &c.out
 	}
+
 	defer c.recoverPanic()
 	c.handleInput(input)
-	for range c.ticker.ticks(now) {
+	if c.ticker.advance(now) {
 		c.node.Tick()
 		c.retrySnapshots()
 	}
+
 	c.processReadys()
 	if c.reconfigure() {
 		c.processReadys()
@@ -162,6 +164,7 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	if err := c.node.Step(m); err == nil {
 		return
 	}
+
 	if c.node.BasicStatus().LeadTransferee != 0 || !c.Members().IsMember(c.config.ID) {
 		c.refuse(request, raft.Transferring)
 	} else {
@@ -206,6 +209,7 @@ func (c *Core) submitDeferredReads() {
 	if len(c.deferredReads) == 0 || c.mustDeferReads() {
 		return
 	}
+
 	for _, request := range c.deferredReads {
 		c.requestReadIndex(request)
 	}
@@ -217,6 +221,7 @@ func (c *Core) transfer(targetID raft.ID) {
 	if c.Role() != raft.Leader {
 		return
 	}
+
 	if targetID == 0 {
 		targetID = c.mostUpToDate(slices.Concat(c.Members().Voters, c.Members().Outgoing))
 	}

@@ -88,12 +88,14 @@ func (c *Core) store(m *pb.Message) (sendAfter uint64) {
 	}
 	c.writeHardState(hardState{hard.term, hard.vote, c.hard.commit})
 	sendAfter = c.lastWrite
+
 	if s := m.GetSnapshot(); !etcd.IsEmptySnap(s) {
 		c.install(s)
 	}
 	if len(m.GetEntries()) > 0 {
 		c.storeEntries(m.GetEntries())
 	}
+
 	if hard.commit > c.hard.commit {
 		c.writeHardState(hard)
 		c.commits.addWrite(c.lastWrite, hard.commit)
@@ -110,6 +112,7 @@ func (c *Core) storeEntries(list []*pb.Entry) {
 		c.write(raft.Truncate{Last: c.position(before)})
 		c.log.truncate(before)
 	}
+
 	must(c.storage.Append(list))
 	c.write(&raft.Append{Entries: entries})
 	c.log.addWrite(c.lastWrite, entries[len(entries)-1].Index)

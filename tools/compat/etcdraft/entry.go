@@ -25,7 +25,8 @@ func decodeCommand(b []byte) (r raft.RequestID, data string) {
 	var words [3]uint64
 	for i := range words {
 		x, n := binary.Uvarint(b)
-		words[i], b = x, b[n:]
+		words[i] = x
+		b = b[n:]
 	}
 	return raft.RequestID{
 		Member: raft.ID(words[0]), Incarnation: raft.Incarnation(words[1]), Sequence: words[2],
@@ -75,7 +76,8 @@ func fromEntry(e *raft.Entry) *pb.Entry {
 	case raft.ConfigChange:
 		data, err := proto.Marshal(&pb.ConfChangeV2{Context: encodeCommand(e.Request, e.Data)})
 		must(err)
-		x.Type, x.Data = pb.EntryConfChangeV2.Enum(), data
+		x.Type = pb.EntryConfChangeV2.Enum()
+		x.Data = data
 	case raft.Normal:
 		x.Data = encodeCommand(e.Request, e.Data)
 	case raft.NoOp:

@@ -18,12 +18,6 @@ type appliedConfiguration struct {
 	raft.Configuration
 }
 
-// followerApplied is the applied index that a follower has reported.
-type followerApplied struct {
-	id      raft.ID
-	applied raft.Index
-}
-
 // currentConfiguration returns the most recently applied membership configuration.
 func (c *Core) currentConfiguration() *appliedConfiguration {
 	return &c.configurations[len(c.configurations)-1]
@@ -44,6 +38,7 @@ func (c *Core) changeMembership(in raft.Change) {
 	if !c.requireLeader(in.Request) {
 		return
 	}
+
 	now := c.currentConfiguration().Configuration
 	switch {
 	case in.Target.Validate() != nil || in.Target.Joint() || in.Target.Equal(now):
@@ -63,9 +58,11 @@ func (c *Core) changeMembership(in raft.Change) {
 func (c *Core) reconfigure() bool {
 	newest := c.currentConfiguration()
 	voter := newest.IsVoter(c.config.ID)
-	if c.Role() != raft.Leader || voter && !newest.Joint() && len(newest.Promoting) == 0 || !c.mayChange() {
+	isSettled := voter && !newest.Joint() && len(newest.Promoting) == 0
+	if c.Role() != raft.Leader || isSettled || !c.mayChange() {
 		return false
 	}
+
 	switch {
 	case newest.Joint() && !slices.Contains(newest.Voters, c.config.ID) && !c.options.LeaderRemovesItself:
 		c.transfer(c.mostUpToDate(newest.Voters))
@@ -108,10 +105,11 @@ func (c *Core) mayChange() bool {
 	if c.options.OverlapChanges {
 		return true
 	}
+
 	newest := c.currentConfiguration()
 	for _, id := range newest.Members() {
-		i := slices.IndexFunc(c.followersApplied, func(o followerApplied) bool { return o.id == id })
-		if id != c.config.ID && (i < 0 || c.followersApplied[i].applied < newest.index) {
+		applied, hasReported := c.followersApplied[id]
+		if id != c.config.ID && (!hasReported || applied < newest.index) {
 			return false
 		}
 	}
@@ -120,15 +118,9 @@ func (c *Core) mayChange() bool {
 
 // recordFollowerApplied records the applied index that a follower includes in its heartbeat responses.
 func (c *Core) recordFollowerApplied(from raft.ID, m *raft.AppendEntriesReply) {
-	if m.Sent != heartbeatMark || m.Term != c.Term() {
-		return
+	if m.Sent == heartbeatMark && m.Term == c.Term() {
+		c.followersApplied[from] = max(c.followersApplied[from], m.Match)
 	}
-	i := slices.IndexFunc(c.followersApplied, func(o followerApplied) bool { return o.id == from })
-	if i < 0 {
-		i = len(c.followersApplied)
-		c.followersApplied = append(c.followersApplied, followerApplied{id: from})
-	}
-	c.followersApplied[i].applied = max(c.followersApplied[i].applied, m.Match)
 }
 
 // durableApplied returns the applied index that this member will reach again after a crash.
@@ -157,6 +149,7 @@ func confChangeBetween(from, to raft.Configuration) *pb.ConfChangeV2 {
 	if from.Joint() {
 		return &pb.ConfChangeV2{}
 	}
+
 	change := diffConfigurations(from, leaveJoint(to))
 	if len(change.Changes) == 0 { // etcd's Raft does not track Promoting, so propose a no-op change
 		learner := pb.ConfChangeAddLearnerNode.Enum()
@@ -171,6 +164,7 @@ func nextConfiguration(oldConfig, newConfig raft.Configuration) raft.Configurati
 	if len(diffConfigurations(oldConfig, newConfig).Changes) <= 1 {
 		return newConfig
 	}
+
 	joint := raft.Configuration{Voters: newConfig.Voters, Outgoing: oldConfig.Voters}
 	for _, id := range newConfig.Learners {
 		if slices.Contains(oldConfig.Voters, id) {
@@ -226,6 +220,7 @@ func diffConfigurations(now, target raft.Configuration) *pb.ConfChangeV2 {
 			}
 		}
 	}
+
 	add(pb.ConfChangeAddNode, target.Voters, now.Voters)
 	add(pb.ConfChangeAddLearnerNode, target.Learners, now.Learners)
 	add(pb.ConfChangeRemoveNode, now.Members(), target.Members())

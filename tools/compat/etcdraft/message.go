@@ -23,6 +23,7 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	term := raft.Term(m.GetTerm())
 	at := raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetIndex())}
 	commit := raft.Index(m.GetCommit())
+
 	switch m.GetType() {
 	case pb.MsgVote:
 		return &raft.RequestVote{Term: term, Last: at, Transfer: string(m.Context) == transferContext}
@@ -40,7 +41,8 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 		return &raft.AppendEntries{Term: term, Commit: commit, Round: decodeContext(m.Context), Sent: heartbeatMark}
 	case pb.MsgHeartbeatResp:
 		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied()}
-		reply.Round, reply.Sent = decodeContext(m.Context), heartbeatMark
+		reply.Round = decodeContext(m.Context)
+		reply.Sent = heartbeatMark
 		return reply
 	case pb.MsgSnap:
 		s := decodeSnapshot(m.GetSnapshot().GetData())
@@ -64,6 +66,7 @@ func appendReply(m *pb.Message) *raft.AppendEntriesReply {
 		reply.Match = raft.Index(m.GetIndex())
 		return reply
 	}
+
 	reply.Prev = raft.Index(m.GetIndex())
 	reply.Conflict = raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetRejectHint())}
 	return reply
@@ -82,9 +85,11 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	case *raft.RequestPreVote:
 		setTypeAndPosition(x, pb.MsgPreVote, m.Last)
 	case *raft.RequestVoteReply:
-		x.Type, x.Reject = pb.MsgVoteResp.Enum(), new(!m.Granted)
+		x.Type = pb.MsgVoteResp.Enum()
+		x.Reject = new(!m.Granted)
 	case *raft.RequestPreVoteReply:
-		x.Type, x.Reject = pb.MsgPreVoteResp.Enum(), new(!m.Granted)
+		x.Type = pb.MsgPreVoteResp.Enum()
+		x.Reject = new(!m.Granted)
 	case *raft.AppendEntries:
 		fillAppend(x, m)
 	case *raft.AppendEntriesReply:
@@ -92,10 +97,13 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	case *raft.TimeoutNow:
 		x.Type = pb.MsgTimeoutNow.Enum()
 	case *raft.ReadIndex:
-		x.Type, x.Term, x.Entries = pb.MsgReadIndex.Enum(), nil, []*pb.Entry{{Data: encodeRequest(m.Request)}}
+		x.Type = pb.MsgReadIndex.Enum()
+		x.Term = nil
+		x.Entries = []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	case *raft.ReadIndexReply:
-		x.Type, x.Index, x.Entries = pb.MsgReadIndexResp.Enum(), new(uint64(m.Index)),
-			[]*pb.Entry{{Data: encodeRequest(m.Request)}}
+		x.Type = pb.MsgReadIndexResp.Enum()
+		x.Index = new(uint64(m.Index))
+		x.Entries = []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	default:
 		panic(fmt.Sprintf("etcdraft: cannot convert %T", m))
 	}
@@ -104,14 +112,17 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 
 // setTypeAndPosition sets x.Type to kind, and x.LogTerm and x.Index to the log position pos.
 func setTypeAndPosition(x *pb.Message, kind pb.MessageType, pos raft.Position) {
-	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(pos.Term)), new(uint64(pos.Index))
+	x.Type = kind.Enum()
+	x.LogTerm = new(uint64(pos.Term))
+	x.Index = new(uint64(pos.Index))
 }
 
 // fillAppend sets the fields of x to the MsgApp or MsgHeartbeat that m represents.
 func fillAppend(x *pb.Message, m *raft.AppendEntries) {
 	x.Commit = new(uint64(m.Commit))
 	if m.Sent == heartbeatMark {
-		x.Type, x.Context = pb.MsgHeartbeat.Enum(), encodeContext(m.Round)
+		x.Type = pb.MsgHeartbeat.Enum()
+		x.Context = encodeContext(m.Round)
 		return
 	}
 	setTypeAndPosition(x, pb.MsgApp, m.Prev)
@@ -122,12 +133,15 @@ func fillAppend(x *pb.Message, m *raft.AppendEntries) {
 func fillAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
 	switch {
 	case m.Sent == heartbeatMark:
-		x.Type, x.Context = pb.MsgHeartbeatResp.Enum(), encodeContext(m.Round)
+		x.Type = pb.MsgHeartbeatResp.Enum()
+		x.Context = encodeContext(m.Round)
 	case m.Success:
-		x.Type, x.Index = pb.MsgAppResp.Enum(), new(uint64(m.Match))
+		x.Type = pb.MsgAppResp.Enum()
+		x.Index = new(uint64(m.Match))
 	default:
 		setTypeAndPosition(x, pb.MsgAppResp, raft.Position{Term: m.Conflict.Term, Index: m.Prev})
-		x.Reject, x.RejectHint = new(true), new(uint64(m.Conflict.Index))
+		x.Reject = new(true)
+		x.RejectHint = new(uint64(m.Conflict.Index))
 	}
 }
 
@@ -151,13 +165,15 @@ func decodeContext(context []byte) uint64 {
 // encodeRequest packs r into an 8-byte ReadIndex context. It truncates the fields to widths that suffice for a
 // simulated run.
 func encodeRequest(r raft.RequestID) []byte {
-	return encodeContext(uint64(r.Member)<<56 | uint64(r.Incarnation)<<32&(1<<56-1) | r.Sequence&(1<<32-1))
+	// 8 bits of member, 24 of incarnation, 32 of sequence.
+	incarnation := uint64(r.Incarnation) & 0xff_ffff
+	return encodeContext(uint64(r.Member)<<56 | incarnation<<32 | r.Sequence&0xffff_ffff)
 }
 
 // decodeRequest unpacks the request ID from a ReadIndex context; see encodeRequest.
 func decodeRequest(b []byte) raft.RequestID {
 	x := decodeContext(b)
 	return raft.RequestID{
-		Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1),
+		Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x >> 32 & 0xff_ffff), Sequence: x & 0xffff_ffff,
 	}
 }

@@ -71,7 +71,9 @@ func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 		if m.GetType() == pb.MsgHeartbeatResp {
 			// MsgHeartbeatResp says nothing about the log. Send it as a rejection at index 0, which a leader that
 			// runs package raft treats as stale.
-			x.Success, x.Match, x.Sent = false, 0, time.Duration(decodeContext(m.Context[8:]))
+			x.Success = false
+			x.Match = 0
+			x.Sent = time.Duration(decodeContext(m.Context[8:]))
 		} else if !x.Success {
 			x.Conflict = raft.Position{Index: x.Conflict.Index + 1}
 		}

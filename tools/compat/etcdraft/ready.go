@@ -14,7 +14,8 @@ func (c *Core) processReadys() {
 	for c.node.HasReady() {
 		ready := c.node.Ready()
 		if commit := raft.Index(ready.GetCommit()); ready.HardState != nil && commit > c.commit {
-			c.commit, c.committedBy = commit, c.Members()
+			c.commit = commit
+			c.committedBy = c.Members()
 		}
 		c.releaseReads(ready.ReadStates)
 		c.dispatch(ready.Messages)
@@ -34,6 +35,7 @@ func (c *Core) dispatch(list []*pb.Message) {
 	if c.options.SendBeforeSync {
 		after = 0
 	}
+
 	for _, m := range list {
 		switch m.GetTo() {
 		case etcd.LocalAppendThread:
@@ -53,6 +55,7 @@ func (c *Core) deferResponses(list []*pb.Message) {
 	if c.options.AckBeforeSync {
 		after = 0
 	}
+
 	for _, m := range list {
 		if raft.ID(m.GetTo()) == c.config.ID {
 			c.storageResponses = append(c.storageResponses, storageResponse{after, m})
@@ -68,7 +71,9 @@ func (c *Core) send(m *pb.Message, writeSeq uint64) {
 	if writeSeq <= c.durableWrite {
 		writeSeq = 0
 	}
-	to, convert := raft.ID(m.GetTo()), c.toCastaway
+
+	to := raft.ID(m.GetTo())
+	convert := c.toCastaway
 	if c.options.runsCastaway(to) {
 		convert = c.toCastawayMember
 	}
@@ -86,6 +91,7 @@ func (c *Core) apply(m *pb.Message) {
 		}
 		c.out.Committed = append(c.out.Committed, entry)
 	}
+
 	for _, response := range m.GetResponses() {
 		_ = c.node.Step(response)
 	}
@@ -108,7 +114,9 @@ func (c *Core) abortReads() {
 	if c.readLeader == now {
 		return
 	}
-	c.readLeader, c.followersApplied = now, nil
+
+	c.readLeader = now
+	clear(c.followersApplied)
 	for _, request := range slices.Concat(c.reads, c.deferredReads) {
 		c.refuse(request, raft.LeaderChanged)
 	}

@@ -47,12 +47,15 @@ func (o Options) Restore(
 	if err := o.validate(&config); err != nil {
 		return nil, err
 	}
-	c := &Core{config: config, options: o, incarnation: incarnation, storage: etcd.NewMemoryStorage()}
+
+	c := &Core{config: config, options: o, incarnation: incarnation}
+	c.followersApplied = map[raft.ID]raft.Index{}
 	c.forwarded = map[raft.RequestID]bool{}
 	c.jitter.config = &c.config
 	if err := c.replay(base, tail); err != nil {
 		return nil, err
 	}
+
 	defer c.activateJitter()()
 	node, err := etcd.NewRawNode(c.etcdConfig())
 	if err != nil {
@@ -88,6 +91,7 @@ func (c *Core) etcdConfig() *etcd.Config {
 		MaxUncommittedEntriesSize: uint64(c.config.MaxUncommittedBytes),
 		DisableProposalForwarding: true, StepDownOnRemoval: c.options.LeaderRemovesItself, Logger: silentLogger,
 	}
+
 	if c.config.MaxEntries > 1 { // otherwise MaxSizePerMsg stays 0, which means one entry per message
 		config.MaxSizePerMsg = uint64(c.config.MaxMessageBytes)
 	}
@@ -103,9 +107,10 @@ func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 	if base.Lost != (raft.Position{}) {
 		return errDataLoss
 	}
-	c.snapshot, c.hard = base.Snapshot, toHardState(base.TermVote)
-	must(c.storage.ApplySnapshot(toSnapshot(&c.snapshot)))
-	must(c.storage.Append(fromEntries(base.Entries)))
+
+	c.snapshot = base.Snapshot
+	c.hard = toHardState(base.TermVote)
+	c.resetStorage(base.Entries)
 	for _, r := range tail {
 		switch r := r.(type) {
 		case raft.TermVote:
@@ -113,17 +118,16 @@ func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 		case *raft.Append:
 			must(c.storage.Append(fromEntries(r.Entries)))
 		case raft.Truncate:
-			c.truncate(r.Last.Index)
+			c.resetStorage(c.entries(c.First(), r.Last.Index)) // a MemoryStorage can only overwrite entries
 		default:
 			return errDataLoss
 		}
 	}
-	last := c.snapshot.Last.Index
-	c.hard.commit = max(c.hard.commit, last)
-	c.applied, c.commit = last, c.hard.commit
-	c.configurations = []appliedConfiguration{{index: last, Configuration: c.snapshot.Members}}
-	c.committedBy = c.snapshot.Members
-	c.log.durable, c.commits.durable = c.Last().Index, c.hard.commit
+
+	c.continueFromSnapshot()
+	c.commit = c.hard.commit
+	c.log.durable = c.Last().Index
+	c.commits.durable = c.hard.commit
 	if c.hard != (hardState{}) {
 		must(c.storage.SetHardState(&pb.HardState{
 			Term: new(uint64(c.hard.term)), Vote: new(uint64(c.hard.vote)), Commit: new(uint64(c.hard.commit)),
@@ -132,12 +136,19 @@ func (c *Core) replay(base raft.Base, tail []raft.Record) error {
 	return nil
 }
 
-// truncate removes the entries after lastIndex. MemoryStorage can only overwrite entries, so it is rebuilt.
-func (c *Core) truncate(lastIndex raft.Index) {
-	kept := c.entries(c.First(), lastIndex)
+// continueFromSnapshot makes c.snapshot the applied state.
+func (c *Core) continueFromSnapshot() {
+	c.applied = c.snapshot.Last.Index
+	c.hard.commit = max(c.hard.commit, c.applied)
+	c.configurations = []appliedConfiguration{{index: c.applied, Configuration: c.snapshot.Members}}
+	c.committedBy = c.snapshot.Members
+}
+
+// resetStorage replaces the MemoryStorage by one with c.snapshot and entries.
+func (c *Core) resetStorage(entries []raft.Entry) {
 	c.storage = etcd.NewMemoryStorage()
 	must(c.storage.ApplySnapshot(toSnapshot(&c.snapshot)))
-	must(c.storage.Append(fromEntries(kept)))
+	must(c.storage.Append(fromEntries(entries)))
 }
 
 // silentLogger discards the log output of etcd's Raft. Its Panic methods still panic.

@@ -35,6 +35,7 @@ func decodeSnapshot(b []byte) (s raft.Snapshot) {
 	word := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 	s.Last = raft.Position{Term: raft.Term(word(0)), Index: raft.Index(word(1))}
 	s.Size, s.Checksum = word(2), word(3)
+
 	var err error
 	s.Members, err = raft.DecodeConfiguration(string(b[32:]))
 	must(err)
@@ -55,6 +56,7 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 		c.out.Ignored = raft.Stale
 		return
 	}
+
 	k := c.configurationAt(in.Index)
 	c.configurations = c.configurations[k:]
 	c.snapshot = raft.Snapshot{
@@ -63,6 +65,7 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 	_, err := c.storage.CreateSnapshot(uint64(in.Index), toConfState(c.snapshot.Members), encodeSnapshot(&c.snapshot))
 	must(err)
 	c.write(c.Base())
+
 	if keep := raft.Index(c.config.KeepEntries); in.Index > keep && in.Index-keep >= c.First() {
 		must(c.storage.Compact(uint64(in.Index - keep)))
 	}
@@ -88,6 +91,7 @@ func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 		Type: pb.MsgSnap.Enum(), From: new(uint64(from)), To: new(uint64(c.config.ID)),
 		Term: new(uint64(m.Term)), Snapshot: s,
 	}
+
 	switch {
 	case m.Snapshot.Last.Index <= c.commit:
 		c.stepNode(x)
@@ -107,6 +111,7 @@ func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 		c.out.Ignored = raft.Stale
 		return
 	}
+
 	c.incoming = nil
 	if in.OK {
 		c.stepNode(x.message)
@@ -118,12 +123,10 @@ func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 func (c *Core) install(s *pb.Snapshot) {
 	must(c.storage.ApplySnapshot(s))
 	c.snapshot = decodeSnapshot(s.GetData())
+	c.continueFromSnapshot()
 	last := c.snapshot.Last.Index
-	c.hard.commit = max(c.hard.commit, last)
 	c.commit = max(c.commit, last)
-	c.applied = last
-	c.configurations = []appliedConfiguration{{index: last, Configuration: c.snapshot.Members}}
-	c.committedBy = c.snapshot.Members
+
 	c.write(c.Base())
 	c.log = durabilityTracker{pending: []pendingWrite{{c.lastWrite, last}}}
 	c.commits.addWrite(c.lastWrite, last)
@@ -140,9 +143,12 @@ func (c *Core) retrySnapshots() {
 		c.snapshotTicks = 0
 		return
 	}
-	if c.snapshotTicks++; c.snapshotTicks < snapshotRetryInterval*int(c.config.MinElectionTimeout/tick) {
+
+	c.snapshotTicks++
+	if c.snapshotTicks < snapshotRetryInterval*int(c.config.MinElectionTimeout/tick) {
 		return
 	}
+
 	c.snapshotTicks = 0
 	for _, f := range c.followers() {
 		if f.State == "snapshot" {

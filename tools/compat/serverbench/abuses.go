@@ -63,6 +63,7 @@ func (s *server) withAbuser(ctx context.Context, f func(context.Context, *abuser
 		return err
 	}
 	defer conn.Close() //nolint:errcheck // the abuse is over
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return f(ctx, &abuser{s, conn, pb.NewKVClient(conn)})
@@ -75,11 +76,16 @@ func parallel(workers, n int, f func(i int) error) error {
 	errs := make([]error, workers)
 	for w := range workers {
 		all.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n && errs[w] == nil; i = int(next.Add(1)) - 1 {
+			for errs[w] == nil {
+				i := int(next.Add(1)) - 1
+				if i >= n {
+					return
+				}
 				errs[w] = f(i)
 			}
 		})
 	}
+
 	all.Wait()
 	return cmp.Or(errs...)
 }
@@ -201,6 +207,7 @@ const successTag, nestedTxnTag = 2<<3 | 2, 4<<3 | 2
 
 // nestedTxn sends 2 MB of transactions within transactions.
 func nestedTxn(ctx context.Context, a *abuser) error {
+	// Each level is preceded by its length, so build the message backwards, from the innermost one.
 	var reversed []byte
 	for len(reversed) < 2_000_000 {
 		for _, tag := range []byte{nestedTxnTag, successTag} {
@@ -209,6 +216,7 @@ func nestedTxn(ctx context.Context, a *abuser) error {
 			reversed = append(reversed, head...)
 		}
 	}
+
 	slices.Reverse(reversed)
 	return a.sendRawTxn(ctx, reversed)
 }
@@ -225,6 +233,7 @@ func gatewayBody(ctx context.Context, a *abuser) error {
 	if err != nil {
 		return err
 	}
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil //nolint:nilerr // the server may close the connection before the body is sent
@@ -250,10 +259,12 @@ func idleConnections(ctx context.Context, a *abuser) error {
 func watchRequestsNeverRead(ctx context.Context, a *abuser) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer time.AfterFunc(3*time.Second, cancel).Stop()
+
 	stream, err := pb.NewWatchClient(a.conn).Watch(ctx)
 	for err == nil {
 		err = stream.Send(watchRequest(&pb.WatchCreateRequest{Key: []byte("b"), RangeEnd: []byte("a")}))
 	}
+
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
@@ -299,9 +310,11 @@ func manyWatchers(ctx context.Context, a *abuser) error {
 	if err != nil {
 		return err
 	}
+
 	if _, err = a.put(ctx, "popular", 1); err == nil {
 		err = receive(stream, n)
 	}
+
 	cancel()
 	return cmp.Or(err, sleep(ctx, time.Second))
 }

@@ -19,37 +19,39 @@ func measureAbuses(impl implementation, match *regexp.Regexp) error {
 		if !match.MatchString(a.name) {
 			continue
 		}
-		if err := impl.withServer("http", func(s *server) error { return a.measure(impl, s) }); err != nil {
+		if err := impl.withServer("http", a.measure); err != nil {
 			return fmt.Errorf("%s: %w", a.name, err)
 		}
 	}
 	return nil
 }
 
-func (a abuse) measure(impl implementation, s *server) error {
+func (a abuse) measure(s *server) error {
 	ctx := context.Background()
 	err := s.withAbuser(ctx, func(ctx context.Context, x *abuser) error { return x.fill(ctx, a.puts, a.keys) })
 	if err != nil {
 		return err
 	}
+
 	worst, lostLeases, err := s.withBystander(ctx, func() error { return s.withAbuser(ctx, a.run) })
 	if err != nil {
 		return err
 	}
-	impl.report(a.name, worst.Seconds(), "worst-latency-sec")
-	impl.report(a.name, float64(lostLeases), "lost-leases")
-	if err := impl.reportMemory(s, a.name, "VmHWM", "peak-MB"); err != nil {
+	s.report(a.name, worst.Seconds(), "worst-latency-sec")
+	s.report(a.name, float64(lostLeases), "lost-leases")
+	if err := s.reportMemory(a.name, "VmHWM", "peak-MB"); err != nil {
 		return err
 	}
+
 	s.kill()
-	if s.start() != nil {
-		return fmt.Errorf("no restart")
+	if err := s.start(); err != nil {
+		return fmt.Errorf("no restart: %w", err)
 	}
 	err = s.withAbuser(ctx, func(ctx context.Context, x *abuser) error {
 		_, err := x.put(ctx, "a", 1)
 		return err
 	})
-	return cmp.Or(err, impl.reportMemory(s, a.name, "VmHWM", "restart-MB"))
+	return cmp.Or(err, s.reportMemory(a.name, "VmHWM", "restart-MB"))
 }
 
 // withBystander calls f while a well-behaved client gets a key, puts one, and keeps a lease of 5 s alive. It returns
@@ -60,7 +62,10 @@ func (s *server) withBystander(ctx context.Context, f func() error) (worst time.
 		return 0, 0, err
 	}
 	defer conn.Close() //nolint:errcheck // the measurement is over
-	kv, leases, key := pb.NewKVClient(conn), pb.NewLeaseClient(conn), []byte("bystander")
+
+	kv := pb.NewKVClient(conn)
+	leases := pb.NewLeaseClient(conn)
+	key := []byte("bystander")
 	lease, err := leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 5})
 	if err != nil {
 		return 0, 0, err
@@ -69,6 +74,7 @@ func (s *server) withBystander(ctx context.Context, f func() error) (worst time.
 	if err != nil {
 		return 0, 0, err
 	}
+
 	requests := []func() error{
 		func() error { _, err := kv.Range(ctx, &pb.RangeRequest{Key: key}); return err },
 		func() error { _, err := kv.Put(ctx, &pb.PutRequest{Key: key}); return err },
@@ -81,8 +87,10 @@ func (s *server) withBystander(ctx context.Context, f func() error) (worst time.
 			return err
 		},
 	}
+
 	var done atomic.Bool
 	latencies := make([]time.Duration, len(requests))
+	// One goroutine runs f. Each of the others repeats a request, for the last time after f has returned.
 	err = parallel(len(requests)+1, len(requests)+1, func(i int) error {
 		if i == len(requests) {
 			defer done.Store(true)

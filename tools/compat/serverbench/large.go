@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -20,9 +18,9 @@ const (
 	idleTime = 30 * time.Second
 )
 
-// measureLarge writes a million keys to impl, and reports the time taken, the memory used while writing, idling and
+// measureLarge writes a million keys to s, and reports the time taken, the memory used while writing, idling and
 // sending a snapshot, and the restart time.
-func measureLarge(impl implementation, s *server) error {
+func measureLarge(s *server) error {
 	clients, err := s.connect()
 	if err != nil {
 		return err
@@ -33,11 +31,12 @@ func measureLarge(impl implementation, s *server) error {
 	if err := fill(clients); err != nil {
 		return err
 	}
-	impl.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
-	reportMemory := func(benchmark, field string) error { return impl.reportMemory(s, benchmark, field, "MB") }
+	s.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
+	reportMemory := func(benchmark, field string) error { return s.reportMemory(benchmark, field, "MB") }
 	if err := reportMemory("PeakDuringPuts", "VmHWM"); err != nil {
 		return err
 	}
+
 	time.Sleep(idleTime)
 	if err := reportMemory("Idle", "VmRSS"); err != nil {
 		return err
@@ -45,7 +44,8 @@ func measureLarge(impl implementation, s *server) error {
 	if err := reportMemory("IdleWithoutMappedFiles", "RssAnon"); err != nil {
 		return err
 	}
-	if err := resetPeakMemory(s.process.Pid); err != nil {
+
+	if err := s.resetPeakMemory(); err != nil {
 		return err
 	}
 	if err := snapshot(clients[0]); err != nil {
@@ -62,6 +62,7 @@ func measureLarge(impl implementation, s *server) error {
 	if err := s.start(); err != nil {
 		return err
 	}
+
 	restarted, err := s.connect()
 	if err != nil {
 		return err
@@ -70,36 +71,24 @@ func measureLarge(impl implementation, s *server) error {
 	if err := get(context.Background(), restarted[0], 0); err != nil {
 		return err
 	}
-	impl.report("RestartToFirstGet", time.Since(s.began).Seconds(), "sec/op")
+	s.report("RestartToFirstGet", time.Since(s.began).Seconds(), "sec/op")
 	return reportMemory("PeakDuringRestart", "VmHWM")
 }
 
 // fill writes manyKeys keys in batched transactions, using all clients concurrently.
 func fill(clients []*clientv3.Client) error {
-	var next atomic.Int64
-	var all sync.WaitGroup
-	failed := make(chan error, len(clients))
-	for _, c := range clients {
-		all.Go(func() {
-			for {
-				from := (next.Add(1) - 1) * batch
-				if from >= manyKeys {
-					return
-				}
-				var puts []clientv3.Op
-				for i := from; i < from+batch; i++ {
-					puts = append(puts, clientv3.OpPut(fmt.Sprintf("key/%08d", i), value))
-				}
-				if _, err := c.Txn(context.Background()).Then(puts...).Commit(); err != nil {
-					failed <- err
-					return
-				}
+	return parallel(len(clients), len(clients), func(client int) error {
+		for from := client * batch; from < manyKeys; from += len(clients) * batch {
+			var puts []clientv3.Op
+			for i := range batch {
+				puts = append(puts, clientv3.OpPut(fmt.Sprintf("key/%08d", from+i), value))
 			}
-		})
-	}
-	all.Wait()
-	close(failed)
-	return <-failed
+			if _, err := clients[client].Txn(context.Background()).Then(puts...).Commit(); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // snapshot downloads a snapshot through c, as etcdctl snapshot save does, and discards it.

@@ -59,9 +59,6 @@ var (
 	tlsLoads   = []load{{"PutTLS", 64, put}, {"GetTLS", 64, get}}
 )
 
-// loadResult is the throughput in operations per second, and the server's CPU time per operation in nanoseconds.
-type loadResult struct{ rate, cpu float64 }
-
 func main() {
 	castaway := flag.String("castaway", "bin/castaway", "the program to measure")
 	etcd := flag.String("etcd", "", "the etcd to compare it with")
@@ -70,11 +67,13 @@ func main() {
 	abusePattern := flag.String("abuse", "", "measure the abuses that match this regular expression instead")
 	soakTime := flag.Duration("soak", 0, "run the soak test for this long instead")
 	flag.Parse()
+
 	ours := implementation{"castaway", []string{*castaway, "serve"}}
 	if *soakTime > 0 {
 		exitOnError(ours.name, ours.withServer("http", func(s *server) error { return soak(s, *soakTime) }))
 		return
 	}
+
 	match, err := regexp.Compile(*abusePattern)
 	exitOnError("-abuse", err)
 	for _, impl := range []implementation{{"etcd", []string{*etcd}}, ours} {
@@ -83,11 +82,11 @@ func main() {
 		case *abusePattern != "":
 			err = measureAbuses(impl, match)
 		case *large:
-			err = impl.withServer("http", func(s *server) error { return measureLarge(impl, s) })
+			err = impl.withServer("http", measureLarge)
 		default:
 			err = errors.Join(
-				impl.withServer("http", func(s *server) error { return measureLoads(impl, s, plainLoads, *span) }),
-				impl.withServer("https", func(s *server) error { return measureLoads(impl, s, tlsLoads, *span) }))
+				impl.withServer("http", func(s *server) error { return measureLoads(s, plainLoads, *span) }),
+				impl.withServer("https", func(s *server) error { return measureLoads(s, tlsLoads, *span) }))
 		}
 		exitOnError(impl.name, err)
 	}
@@ -107,55 +106,54 @@ type implementation struct {
 }
 
 // report prints one measurement in Go's benchmark format.
-func (i implementation) report(benchmark string, value float64, unit string) {
-	fmt.Printf("Benchmark%s/impl=%s 1 %g %s\n", benchmark, i.name, value, unit)
+func (s *server) report(benchmark string, value float64, unit string) {
+	fmt.Printf("Benchmark%s/impl=%s 1 %g %s\n", benchmark, s.name, value, unit)
 }
 
 // reportMemory prints a field of the server's /proc/PID/status, in MB.
-func (i implementation) reportMemory(s *server, benchmark, field, unit string) error {
-	megabytes, err := memory(s.process.Pid, field)
+func (s *server) reportMemory(benchmark, field, unit string) error {
+	megabytes, err := s.memory(field)
 	if err == nil {
-		i.report(benchmark, megabytes, unit)
+		s.report(benchmark, megabytes, unit)
 	}
 	return err
 }
 
 // measureLoads runs each load for the given duration, and prints the results.
-func measureLoads(impl implementation, server *server, loads []load, duration time.Duration) error {
-	clients, err := server.connect()
+func measureLoads(s *server, loads []load, duration time.Duration) error {
+	clients, err := s.connect()
 	if err != nil {
 		return err
 	}
 	defer closeAll(clients)
+
 	if err := put(context.Background(), clients[0], 0); err != nil {
 		return err
 	}
-	scheme, _, _ := strings.Cut(server.url, ":")
-	impl.report("StartToFirstPut/scheme="+scheme, time.Since(server.began).Seconds(), "sec/op")
+	scheme, _, _ := strings.Cut(s.url, ":")
+	s.report("StartToFirstPut/scheme="+scheme, time.Since(s.began).Seconds(), "sec/op")
+
 	for _, l := range loads {
-		f, err := l.run(clients, server.process.Pid, duration)
-		if err != nil {
+		if err := l.measure(s, clients, duration); err != nil {
 			return err
 		}
-		name := fmt.Sprintf("%s/clients=%d", l.name, l.clients)
-		impl.report(name, f.rate, "ops/s")
-		impl.report(name, f.cpu, "server-cpu-ns/op")
 	}
 	return nil
 }
 
-// run sends requests from l.clients goroutines over connections for the given duration. It returns the throughput, and
-// the CPU time per request of the server process pid.
-func (l load) run(connections []*clientv3.Client, pid int, duration time.Duration) (loadResult, error) {
-	var done, next atomic.Int64
-	var all sync.WaitGroup
-	before, err := cpuTime(pid)
+// measure sends requests from l.clients goroutines over connections for the given duration. It prints the throughput,
+// and the server's CPU time per request.
+func (l load) measure(s *server, connections []*clientv3.Client, duration time.Duration) error {
+	before, err := s.cpuTime()
 	if err != nil {
-		return loadResult{}, err
+		return err
 	}
+
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
+	var done, next atomic.Int64
+	var all sync.WaitGroup
 	for i := range l.clients {
 		all.Go(func() {
 			for ctx.Err() == nil {
@@ -166,8 +164,16 @@ func (l load) run(connections []*clientv3.Client, pid int, duration time.Duratio
 		})
 	}
 	all.Wait()
+
 	took := time.Since(began)
-	after, err := cpuTime(pid)
+	after, err := s.cpuTime()
+	if err != nil {
+		return err
+	}
+
+	name := fmt.Sprintf("%s/clients=%d", l.name, l.clients)
 	n := float64(done.Load())
-	return loadResult{n / took.Seconds(), float64(after-before) / n}, err
+	s.report(name, n/took.Seconds(), "ops/s")
+	s.report(name, float64(after-before)/n, "server-cpu-ns/op")
+	return nil
 }

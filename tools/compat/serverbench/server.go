@@ -22,6 +22,7 @@ import (
 
 // server is an etcd or castaway child process, with its client URL and start time.
 type server struct {
+	name    string
 	command []string
 	url     string
 	process *os.Process
@@ -36,17 +37,20 @@ func (i implementation) withServer(scheme string, f func(*server) error) error {
 		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // best effort
+
 	address, err1 := freeAddress()
 	peerAddress, err2 := freeAddress()
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	s := &server{url: scheme + "://" + address}
+
+	s := &server{name: i.name, url: scheme + "://" + address}
 	s.command = append(slices.Clone(i.command), "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
 		"--listen-client-urls", s.url, "--advertise-client-urls", s.url, "--listen-peer-urls", "http://"+peerAddress)
 	if scheme == "https" {
 		s.command = append(s.command, "--auto-tls")
 	}
+
 	if err := s.start(); err != nil {
 		return err
 	}
@@ -57,11 +61,13 @@ func (i implementation) withServer(scheme string, f func(*server) error) error {
 // start starts the process, and waits until it accepts connections.
 func (s *server) start() error {
 	cmd := exec.Command(s.command[0], s.command[1:]...)
-	s.began, s.wait = time.Now(), cmd.Wait
+	s.began = time.Now()
+	s.wait = cmd.Wait
 	if err := cmd.Start(); err != nil {
 		return err
 	}
 	s.process = cmd.Process
+
 	if err := s.awaitListener(); err != nil {
 		s.kill()
 		return err
@@ -120,6 +126,7 @@ func (s *server) connect() (clients []*clientv3.Client, err error) {
 	if strings.HasPrefix(s.url, "https:") {
 		config.TLS = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the certificate is self-signed
 	}
+
 	for range connections {
 		c, err := clientv3.New(config)
 		if err != nil {
@@ -139,11 +146,13 @@ func closeAll(clients []*clientv3.Client) {
 }
 
 // cpuTime returns the CPU time of a process. Linux reports it in units of 10 ms.
-func cpuTime(pid int) (time.Duration, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+func (s *server) cpuTime() (time.Duration, error) {
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.process.Pid))
 	if err != nil {
 		return 0, err
 	}
+
+	// After the command's name in parentheses, these are utime and stime: see proc(5).
 	_, rest, _ := strings.Cut(string(data), ") ")
 	fields := strings.Fields(rest)
 	user, err1 := strconv.Atoi(fields[11])
@@ -152,11 +161,12 @@ func cpuTime(pid int) (time.Duration, error) {
 }
 
 // memory returns a field of /proc/PID/status, such as VmRSS, in MB.
-func memory(pid int, name string) (float64, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+func (s *server) memory(name string) (float64, error) {
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.process.Pid))
 	if err != nil {
 		return 0, err
 	}
+
 	_, rest, _ := strings.Cut(string(data), "\n"+name+":")
 	var kilobytes float64
 	_, err = fmt.Sscan(rest, &kilobytes)
@@ -164,6 +174,6 @@ func memory(pid int, name string) (float64, error) {
 }
 
 // resetPeakMemory resets VmHWM, the peak resident memory.
-func resetPeakMemory(pid int) error {
-	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
+func (s *server) resetPeakMemory() error {
+	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", s.process.Pid), []byte("5"), 0)
 }

@@ -33,11 +33,13 @@ func soak(s *server, duration time.Duration) error {
 	if err := s.withAbuser(ctx, fill); err != nil {
 		return err
 	}
+
 	var clients sync.WaitGroup
 	var h recordedHistory
 	for client := range 8 {
 		clients.Go(func() { h.runClient(ctx, s, client) })
 	}
+
 	completed := make([]int, len(abuses))
 	clients.Go(func() {
 		for i := 0; ctx.Err() == nil; i = (i + 1) % len(abuses) {
@@ -46,13 +48,16 @@ func soak(s *server, duration time.Duration) error {
 			}
 		}
 	})
+
 	err := cmp.Or(killRepeatedly(s, duration/5), checkMemory(s, duration*3/5), killRepeatedly(s, duration/5))
 	cancel()
 	clients.Wait()
+
 	fmt.Printf("each abuse was completed at least %d times\n", slices.Min(completed))
 	if i := slices.Index(completed, 0); i >= 0 {
 		err = errors.Join(err, fmt.Errorf("the abuse %s was never completed", abuses[i].name))
 	}
+
 	// The abuses use other keys, but make revisions that the history lacks.
 	verdict := kvcheck.CheckValues(h.operations, linearize.Options{Steps: 1 << 30})
 	fmt.Printf("history: %v; %d without a response\n", verdict, verdict.Operations-verdict.Completed)
@@ -67,7 +72,7 @@ func killRepeatedly(s *server, duration time.Duration) error {
 	kills := 0
 	for end := time.Now().Add(duration); time.Now().Before(end); kills++ {
 		time.Sleep(rand.N(10 * time.Second))
-		if _, err := memory(s.process.Pid, "VmRSS"); err != nil {
+		if _, err := s.memory("VmRSS"); err != nil {
 			return fmt.Errorf("the server has exited by itself: %w", err)
 		}
 		s.kill()
@@ -83,15 +88,16 @@ func killRepeatedly(s *server, duration time.Duration) error {
 func checkMemory(s *server, duration time.Duration) error {
 	var peaks [2]float64
 	for i := range peaks {
-		err := resetPeakMemory(s.process.Pid)
+		err := s.resetPeakMemory()
 		time.Sleep(duration / 2)
 		if err == nil {
-			peaks[i], err = memory(s.process.Pid, "VmHWM")
+			peaks[i], err = s.memory("VmHWM")
 		}
 		if err != nil {
 			return fmt.Errorf("the server has exited by itself: %w", err)
 		}
 	}
+
 	fmt.Printf("peak memory without restarts: %.0f MB, then %.0f MB\n", peaks[0], peaks[1])
 	if peaks[1] > maxMemoryGrowth*peaks[0] {
 		return errors.New("memory does not level off")
@@ -113,22 +119,29 @@ func (h *recordedHistory) runClient(ctx context.Context, s *server, client int) 
 		for sleep(ctx, 10*time.Millisecond) == nil {
 			op := linearize.Operation{Client: client, Call: h.clock.Add(1), Outcome: linearize.Unknown}
 			// The keys change from time to time, because the search is much faster on short histories.
-			key, value := fmt.Sprint("register/", op.Call/4000, "/", rand.N(4)), fmt.Append(nil, op.Call)
+			key := fmt.Sprint("register/", op.Call/4000, "/", rand.N(4))
+			value := fmt.Append(nil, op.Call)
 			txn := &pb.TxnRequest{Success: []*pb.RequestOp{putOp(key, value)}}
 			get := []*pb.RequestOp{rangeOp(&pb.RangeRequest{Key: []byte(key)})}
 			switch rand.N(3) {
 			case 0:
 				txn.Success = get
 			case 1:
-				txn.Failure, txn.Compare = get, []*pb.Compare{{
+				txn.Failure = get
+				txn.Compare = []*pb.Compare{{
 					Key: []byte(key), Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: seen[key]},
 				}}
 			}
+
 			response, err := a.Txn(ctx, txn)
-			op.Request, op.Return, seen[key] = api.RequestFromWire(txn), h.clock.Add(1), value
+			op.Request = api.RequestFromWire(txn)
+			op.Return = h.clock.Add(1)
+			seen[key] = value
 			if err == nil {
-				op.Outcome, op.Response = linearize.Completed, api.ResponseFromWire(response)
+				op.Outcome = linearize.Completed
+				op.Response = api.ResponseFromWire(response)
 			}
+
 			if err == nil || !kv.ReadOnly(op.Request) {
 				h.mu.Lock()
 				h.operations = append(h.operations, op)
