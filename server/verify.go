@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -49,6 +50,7 @@ func Verify(dir string) (Report, error) {
 	if err != nil {
 		return r, err
 	}
+
 	recovered, err := wal.Recover(log.Segments, wal.StandardRules())
 	if err != nil {
 		return r, asDamagedError(dir, log, err)
@@ -61,6 +63,7 @@ func Verify(dir string) (Report, error) {
 	if _, err := readIdentity(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, err
 	}
+
 	for _, segment := range log.Segments {
 		r.Bytes += int64(len(segment))
 	}
@@ -73,6 +76,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 	if log.Base == nil {
 		return nil // nothing was ever acknowledged
 	}
+
 	config := machine.DefaultConfig(1)
 	config.Quota, config.Limits = -1, unlimited
 	state := machine.New(config)
@@ -83,6 +87,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 			return &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
 		}
 	}
+
 	all := logEntries(log)
 	r.Entries = len(all)
 	for _, e := range all {
@@ -90,6 +95,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		if e.Kind != raft.Normal {
 			continue
 		}
+
 		in, err := replica.DecodeEntry(e.Data)
 		if err != nil {
 			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
@@ -99,7 +105,10 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 			_, _ = state.ApplyWithin(time.Duration(0), in.Request, new(mvcc.Budget))
 		}
 	}
-	r.Revision, r.Keys, r.AuthEnabled = state.Store().Revision(), state.Store().Len(), new(state.Auth()).Enabled()
+
+	r.Revision = state.Store().Revision()
+	r.Keys = state.Store().Len()
+	r.AuthEnabled = new(state.Auth()).Enabled()
 	return nil
 }
 
@@ -118,12 +127,7 @@ func logEntries(log *wal.Recovery) (all []raft.Entry) {
 
 // readState verifies the snapshot file called name against s, and restores it into m.
 func readState(dir, name string, s *raft.Snapshot, m *machine.Machine) error {
-	file, err := files.ReadSnapshot(dir, name)
-	if err != nil {
-		return err
-	}
-	defer file.Close() //nolint:errcheck // read-only
-	data, err := io.ReadAll(file)
+	data, err := os.ReadFile(filepath.Join(dir, "snapshot", name))
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ func (d *Dir) Backup(backupPath string) error {
 	if err := os.Mkdir(backupPath, dirMode); err != nil {
 		return err
 	}
+
 	err := filepath.WalkDir(d.path, func(path string, entry fs.DirEntry, err error) error {
 		name, err2 := filepath.Rel(d.path, path)
 		if err := errors.Join(err, err2); err != nil || name == "." {
@@ -24,6 +25,7 @@ func (d *Dir) Backup(backupPath string) error {
 	if err == nil {
 		err = syncDirs(backupPath)
 	}
+
 	if err != nil {
 		_ = os.RemoveAll(backupPath) // report the first error
 	}
@@ -41,6 +43,7 @@ func linkOrCopy(srcPath, dstPath string, entry fs.DirEntry) error {
 	case os.Link(srcPath, dstPath) == nil:
 		return nil
 	}
+
 	data, err := os.ReadFile(srcPath)
 	if err != nil && !errors.Is(err, syscall.EIO) { // keep the data before an unreadable sector
 		return err

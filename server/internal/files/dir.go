@@ -75,6 +75,7 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 			return err
 		}
 	}
+
 	var err error
 	if d.lock, err = lockDir(d.path, os.O_CREATE|os.O_RDWR, allowUnlocked); err != nil {
 		return err
@@ -82,9 +83,10 @@ func (d *Dir) prepare(allowUnlocked bool) error {
 	if err := d.removePartialSnapshots(); err != nil {
 		return err
 	}
+
 	d.restrictAccess()
 	for _, path := range []string{filepath.Dir(d.path), d.path, d.snapshotPath()} {
-		if err := d.step("sync", func() error { return syncDir(path) }); err != nil {
+		if err := d.stepOn("sync", syncDir, path); err != nil {
 			return err
 		}
 	}
@@ -100,10 +102,11 @@ func (d *Dir) restrictAccess() {
 	for _, e := range entries {
 		switch strings.TrimSuffix(e.Name(), partSuffix) {
 		case "log", "snapshot", "lock", IdentityFile, SyncMarkerFile, "lost+found":
-		default:
+		default: // something else uses the directory
 			roots = []string{d.logPath(), d.snapshotPath()}
 		}
 	}
+
 	for _, root := range roots {
 		_ = filepath.WalkDir(root+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
 			if err != nil || e.Type() == fs.ModeSymlink {
@@ -159,6 +162,11 @@ func (d *Dir) step(opName string, op func() error) error {
 	return op()
 }
 
+// stepOn is step for an operation on one path.
+func (d *Dir) stepOn(opName string, op func(path string) error, path string) error {
+	return d.step(opName, func() error { return op(path) })
+}
+
 // Close syncs the log and unlocks the directory.
 func (d *Dir) Close() error {
 	d.mu.Lock()
@@ -166,6 +174,7 @@ func (d *Dir) Close() error {
 	if errors.Is(d.err, ErrClosed) {
 		return ErrClosed
 	}
+
 	err := errors.Join(d.log.close(), d.lock.Close())
 	d.err = ErrClosed
 	return err
@@ -185,13 +194,13 @@ func (d *Dir) WriteFile(name string, data []byte) error {
 
 // publish syncs the file at path, renames it to finalPath, and syncs the directory.
 func (d *Dir) publish(path, finalPath string) error {
-	if err := d.step("sync file", func() error { return syncFile(path) }); err != nil {
+	if err := d.stepOn("sync file", syncFile, path); err != nil {
 		return err
 	}
 	if err := d.step("rename", func() error { return os.Rename(path, finalPath) }); err != nil {
 		return err
 	}
-	return d.step("sync name", func() error { return syncDir(filepath.Dir(finalPath)) })
+	return d.stepOn("sync name", syncDir, filepath.Dir(finalPath))
 }
 
 // syncDir makes the entries of a directory durable, except on Windows, which can't sync directories.

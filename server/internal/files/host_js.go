@@ -35,10 +35,12 @@ func lockFile(path string, openFlags int) (io.Closer, error) {
 	if hostProcess.Get("getBuiltinModule").IsUndefined() { // not Node, or older than 20.16
 		return nil, ErrNoLock
 	}
+
 	lock, err := openLocked(path, openFlags)
 	if err != nil {
 		return nil, err
 	}
+
 	second, err := openLocked(path, openFlags)
 	if errors.Is(err, ErrLocked) {
 		return lock, nil
@@ -56,6 +58,7 @@ func openLocked(path string, openFlags int) (descriptor, error) {
 	if openFlags&os.O_CREATE != 0 {
 		flags |= constants.Get("O_CREAT").Int() | constants.Get("O_RDWR").Int()
 	}
+
 	fd, err := call(hostFS, "openSync", path, flags, fileMode)
 	if e, failed := errors.AsType[js.Error](err); failed {
 		switch e.Get("code").String() {
@@ -66,6 +69,7 @@ func openLocked(path string, openFlags int) (descriptor, error) {
 		}
 		return 0, &os.PathError{Op: "open", Path: path, Err: err}
 	}
+
 	d := descriptor(fd.Int())
 	if exclusiveOpenFlags[platform] == 0 {
 		if err := d.flock(); err != nil {
@@ -92,6 +96,7 @@ func (d descriptor) flock() error {
 	result, err := call(processes, "spawnSync", "flock", []any{"-n", "3"}, map[string]any{
 		"stdio": []any{"ignore", "ignore", "pipe", int(d)}, "encoding": "utf8", "env": map[string]any{"PATH": path},
 	})
+
 	switch {
 	case err != nil: // Node's permission model forbids it
 		return fmt.Errorf("the program flock can't be run (%w), so %w", err, ErrNoLock)
@@ -117,6 +122,7 @@ func (d *Dir) Free() int64 {
 	if !hasStatfs {
 		return math.MaxInt64
 	}
+
 	s, err := call(hostFS, "statfsSync", d.path)
 	if err != nil || s.Get("blocks").Float() == 0 {
 		return math.MaxInt64

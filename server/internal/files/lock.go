@@ -49,7 +49,10 @@ func (l *dirLock) check() error {
 	if l.file == nil {
 		return nil
 	}
-	if now, err := os.Stat(l.path); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(now, l.file) {
+
+	now, err := os.Stat(l.path)
+	isReplaced := err == nil && !os.SameFile(now, l.file)
+	if isReplaced || errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s was removed or replaced while the directory was open", l.path)
 	}
 	return nil

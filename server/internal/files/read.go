@@ -36,6 +36,7 @@ func readLog(path string) (l Log, firstErr error) {
 	if errors.Is(firstErr, fs.ErrNotExist) {
 		return l, nil
 	}
+
 	for _, volume := range volumes {
 		names, err := listNumbered(filepath.Join(path, volume))
 		firstErr = cmp.Or(firstErr, err)
@@ -43,16 +44,9 @@ func readLog(path string) (l Log, firstErr error) {
 			file := filepath.Join(path, volume, name)
 			data, err := os.ReadFile(file) // returns partial data on error
 			firstErr = cmp.Or(firstErr, err)
-			l.Files, l.Segments = append(l.Files, file), append(l.Segments, data)
+			l.Files = append(l.Files, file)
+			l.Segments = append(l.Segments, data)
 		}
 	}
 	return l, firstErr
-}
-
-// ReadSnapshot opens a snapshot of a directory. The error matches fs.ErrNotExist if there is none of that name.
-func ReadSnapshot(path, name string) (*os.File, error) {
-	if name != filepath.Base(name) {
-		return nil, fs.ErrNotExist
-	}
-	return os.Open(filepath.Join(path, "snapshot", name))
 }

@@ -26,6 +26,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	if err != nil {
 		return err
 	}
+
 	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)
 	name, err := d.writeSnapshot(path, save)
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
@@ -35,6 +36,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		_ = os.Remove(path) // if this fails, the next snapshot overwrites it
 		return err
 	}
+
 	return d.mutate("saving a snapshot", func() error {
 		if err != nil {
 			return err
@@ -55,6 +57,7 @@ func (d *Dir) writeSnapshot(path string, saveFn func(w io.Writer) (string, error
 		return "", err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
+
 	err = d.step("save", func() (err error) {
 		w := bufio.NewWriterSize(&syncingWriter{file: f}, 1<<16)
 		if name, err = saveFn(w); err != nil {
@@ -76,7 +79,8 @@ type syncingWriter struct {
 
 func (w *syncingWriter) Write(b []byte) (int, error) {
 	const syncEvery = 8 << 20
-	if w.unsynced += len(b); w.unsynced > syncEvery {
+	w.unsynced += len(b)
+	if w.unsynced > syncEvery {
 		if err := fsync(w.file); err != nil {
 			return 0, err
 		}
@@ -87,8 +91,8 @@ func (w *syncingWriter) Write(b []byte) (int, error) {
 
 // snapshotFile returns the path of the snapshot called name, or an error if name is not valid.
 func (d *Dir) snapshotFile(name string) (string, error) {
-	if name == "" || name != filepath.Base(name) ||
-		strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
+	isFileName := name != "" && name == filepath.Base(name)
+	if !isFileName || strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
 		return "", fmt.Errorf("%q can't be the name of a snapshot: it must be letters and digits", name)
 	}
 	return filepath.Join(d.snapshotPath(), name), nil
@@ -124,10 +128,11 @@ func (d *Dir) removeSnapshotsIf(match func(name string) bool) error {
 	if err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		if match(e.Name()) {
 			path := filepath.Join(d.snapshotPath(), e.Name())
-			if err := d.step("remove", func() error { return os.Remove(path) }); err != nil {
+			if err := d.stepOn("remove", os.Remove, path); err != nil {
 				return err
 			}
 		}

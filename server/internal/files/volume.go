@@ -65,22 +65,25 @@ func (d *Dir) Load() (l Log, err error) {
 			return err
 		}
 		d.log.loaded = l.Files
+
 		if n := len(l.Files); n > 0 {
 			if err := d.step("rewrite", func() error { return rewrite(l.Files[n-1], l.Segments[n-1]) }); err != nil {
 				return err
 			}
 		}
+
 		volumes := []string{d.logPath()}
 		for _, file := range l.Files {
-			if err := d.step("sync", func() error { return syncFile(file) }); err != nil {
+			if err := d.stepOn("sync", syncFile, file); err != nil {
 				return err
 			}
 			if volume := filepath.Dir(file); volume != volumes[len(volumes)-1] {
 				volumes = append(volumes, volume)
 			}
 		}
+
 		for _, volume := range slices.Backward(volumes) {
-			if err := d.step("sync", func() error { return syncDir(volume) }); err != nil {
+			if err := d.stepOn("sync", syncDir, volume); err != nil {
 				return err
 			}
 		}
@@ -126,28 +129,31 @@ func (d *Dir) Truncate(c wal.LogEnd) error {
 				}
 				continue
 			}
+
 			if err := d.step("truncate", func() error { return os.Truncate(files[i], c.Size) }); err != nil {
 				return err
 			}
-			if err := d.step("sync", func() error { return syncFile(files[i]) }); err != nil {
+			if err := d.stepOn("sync", syncFile, files[i]); err != nil {
 				return err
 			}
 		}
+
 		d.log.loaded = files[:min(len(files), c.Segment+1)]
-		return d.step("sync", func() error { return syncDir(d.logPath()) })
+		return d.stepOn("sync", syncDir, d.logPath())
 	})
 }
 
 // remove deletes a WAL file, and also its directory if no WAL files remain there.
 func (d *Dir) remove(file string) error {
 	volume := filepath.Dir(file)
-	if err := d.step("remove", func() error { return os.Remove(file) }); err != nil {
+	if err := d.stepOn("remove", os.Remove, file); err != nil {
 		return err
 	}
+
 	if files, err := listNumbered(volume); err != nil || len(files) > 0 {
-		return errors.Join(err, d.step("sync", func() error { return syncDir(volume) }))
+		return errors.Join(err, d.stepOn("sync", syncDir, volume))
 	}
-	return d.step("remove", func() error { return os.RemoveAll(volume) })
+	return d.stepOn("remove", os.RemoveAll, volume)
 }
 
 // Append writes records to the WAL. They are durable after the next Sync. It starts a new WAL directory (volume) after
@@ -162,6 +168,7 @@ func (d *Dir) Append(records []wal.Encoded) error {
 				}
 				n = max(1, d.log.countAppendable(records))
 			}
+
 			if err := d.write(records[:n]); err != nil {
 				return err
 			}
@@ -177,9 +184,12 @@ func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	if v.current == nil {
 		return 0
 	}
+
 	for i := range records {
 		r := &records[i]
-		if r.Number != v.next+uint64(i) || r.Base && r.Number != v.first() {
+		isConsecutive := r.Number == v.next+uint64(i)
+		isLaterCheckpoint := r.Base && r.Number != v.first()
+		if !isConsecutive || isLaterCheckpoint {
 			return i
 		}
 	}
@@ -202,6 +212,7 @@ func (d *Dir) write(records []wal.Encoded) error {
 		size += len(records[i].Data)
 	}
 	v.next += uint64(len(records))
+
 	err := d.step("write", func() error { return v.current.WriteBatch(&v.batch) })
 	if err != nil {
 		v.newestName = "" // the sizes of the files are unknown, so they must not be truncated
@@ -216,8 +227,11 @@ func (d *Dir) write(records []wal.Encoded) error {
 // file, so that Sync knows when to sync the directory.
 func (v *volumeLog) trackSize(r *wal.Encoded) {
 	var prefix [binary.MaxVarintLen64]byte
-	if v.size += binary.PutUvarint(prefix[:], uint64(len(r.Data))) + len(r.Data); v.size >= SegmentSize {
-		v.numFiles, v.size, v.newestName = v.numFiles+1, 0, volumeName(r.Number+1)
+	v.size += binary.PutUvarint(prefix[:], uint64(len(r.Data))) + len(r.Data)
+	if v.size >= SegmentSize {
+		v.numFiles++
+		v.size = 0
+		v.newestName = volumeName(r.Number + 1)
 	}
 }
 
@@ -228,6 +242,7 @@ func (d *Dir) startVolume(number uint64) error {
 	if err := d.step("close", v.close); err != nil {
 		return err
 	}
+
 	v.path = filepath.Join(d.logPath(), volumeName(number))
 	for _, s := range []struct {
 		name string
@@ -242,6 +257,7 @@ func (d *Dir) startVolume(number uint64) error {
 			return err
 		}
 	}
+
 	log, err := tidwall.Open(v.path, &tidwall.Options{
 		NoSync: true, AllowEmpty: true, SegmentSize: SegmentSize, SegmentCacheSize: 1, NoCopy: true,
 		DirPerms: dirMode, FilePerms: fileMode,
@@ -249,7 +265,13 @@ func (d *Dir) startVolume(number uint64) error {
 	if err != nil {
 		return err
 	}
-	v.current, v.next, v.numFiles, v.numDurable, v.size, v.newestName = log, number, 1, -1, 0, volumeName(number)
+
+	v.current = log
+	v.next = number
+	v.numFiles = 1
+	v.numDurable = -1
+	v.size = 0
+	v.newestName = volumeName(number)
 	return nil
 }
 
@@ -258,6 +280,7 @@ func (v *volumeLog) close() error {
 	if v.current == nil {
 		return nil
 	}
+
 	log := v.current
 	v.current = nil
 	return errors.Join(v.releaseAllocated(), log.Close())
@@ -269,6 +292,7 @@ func (v *volumeLog) allocateNewest() (err error) {
 	if err := v.releaseAllocated(); err != nil {
 		return err
 	}
+
 	if v.allocated, err = os.OpenFile(filepath.Join(v.path, v.newestName), os.O_WRONLY, 0); err == nil {
 		allocate(v.allocated, SegmentSize)
 	}
@@ -281,6 +305,7 @@ func (v *volumeLog) releaseAllocated() (err error) {
 	if f == nil {
 		return nil
 	}
+
 	v.allocated = nil
 	if filepath.Base(f.Name()) == v.newestName {
 		err = f.Truncate(int64(v.size))
@@ -298,6 +323,7 @@ func (d *Dir) Sync() error {
 		if v.numFiles == v.numDurable {
 			return d.step("sync", func() error { return syncData(v.allocated) })
 		}
+
 		if err := d.step("allocate", v.allocateNewest); err != nil {
 			return err
 		}
@@ -305,11 +331,11 @@ func (d *Dir) Sync() error {
 			return err
 		}
 		// tidwall/wal does not sync the directory after it creates a file.
-		if err := d.step("sync", func() error { return syncDir(v.path) }); err != nil {
+		if err := d.stepOn("sync", syncDir, v.path); err != nil {
 			return err
 		}
 		if v.numDurable < 0 {
-			if err := d.step("sync", func() error { return syncDir(d.logPath()) }); err != nil {
+			if err := d.stepOn("sync", syncDir, d.logPath()); err != nil {
 				return err
 			}
 		}
@@ -326,13 +352,15 @@ func (d *Dir) Trim(recordNumber uint64) error {
 		if err != nil {
 			return err
 		}
-		next, _ := slices.BinarySearch(names, volumeName(recordNumber))
-		if next < len(names) && names[next] == volumeName(recordNumber) {
-			next++
+
+		// Keep the volume that holds the record, and all later ones.
+		firstKept, beginsVolume := slices.BinarySearch(names, volumeName(recordNumber))
+		if !beginsVolume {
+			firstKept = max(0, firstKept-1)
 		}
-		for i := range max(0, next-1) {
-			volume := filepath.Join(d.logPath(), names[i])
-			if err := d.step("remove", func() error { return os.RemoveAll(volume) }); err != nil {
+		for _, name := range names[:firstKept] {
+			volume := filepath.Join(d.logPath(), name)
+			if err := d.stepOn("remove", os.RemoveAll, volume); err != nil {
 				return err
 			}
 		}
