@@ -46,6 +46,7 @@ func create(t testing.TB, name string, issuer *Certificate, isAuthority bool) *C
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	check(t, err)
+
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		NotBefore: time.Unix(0, 0), NotAfter: time.Now().AddDate(1, 0, 0),
@@ -54,11 +55,14 @@ func create(t testing.TB, name string, issuer *Certificate, isAuthority bool) *C
 	if isAuthority {
 		template.KeyUsage |= x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	}
+
 	signer := &Certificate{Certificate: template, Key: key}
 	if issuer != nil {
 		issuer.issued++
-		signer, template.SerialNumber = issuer, big.NewInt(issuer.issued)
+		signer = issuer
+		template.SerialNumber = big.NewInt(issuer.issued)
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, signer.Certificate, key.Public(), signer.Key)
 	check(t, err)
 	parsed, err := x509.ParseCertificate(der)
@@ -77,6 +81,7 @@ func (c *Certificate) Revoke(t testing.TB, template x509.RevocationList, revoked
 		template.RevokedCertificateEntries = append(template.RevokedCertificateEntries,
 			x509.RevocationListEntry{SerialNumber: r.SerialNumber, RevocationTime: time.Now()})
 	}
+
 	der, err := x509.CreateRevocationList(rand.Reader, &template, c.Certificate, c.Key)
 	check(t, err)
 	return der
@@ -140,6 +145,7 @@ func GetState(url string, config *tls.Config) (*tls.ConnectionState, error) {
 		return nil, err
 	}
 	defer response.Body.Close() //nolint:errcheck // read-only
+
 	if body, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s: %s", url, response.Status, body)
 	}

@@ -30,15 +30,18 @@ func main() {
 	// WebAssembly has 4 GiB of memory at most. Below the limit, fewer collections are worth the space.
 	debug.SetGCPercent(200)
 	debug.SetMemoryLimit(2 << 30)
+
 	var o options
 	if err := json.Unmarshal([]byte(os.Args[1]), &o); err != nil {
 		send(lifecycleID, nodewire.Reply{Err: &nodewire.Error{Text: "invalid options: " + err.Error()}})
 		return
 	}
+
 	s := open(o, send)
 	if s == nil {
 		return
 	}
+
 	js.Global().Set("wake", js.FuncOf(func(js.Value, []js.Value) any {
 		receive(s)
 		return nil
@@ -53,11 +56,13 @@ var input, output []byte
 func receive(s *session) {
 	input = append(input[:0], make([]byte, inputSize())...)
 	readInput(unsafe.Pointer(unsafe.SliceData(input))) //nolint:gosec // the host writes inputSize bytes
+
 	for rest := input; len(rest) > 0; {
 		id, size := binary.LittleEndian.Uint32(rest), binary.LittleEndian.Uint32(rest[4:])
 		s.receive(id, rest[8:][:size])
 		rest = rest[8+size:]
 	}
+
 	if cap(input) > maxKeptBuffer {
 		input = nil
 	}
@@ -68,9 +73,11 @@ func receive(s *session) {
 func send(id uint32, r nodewire.Reply) {
 	b := output[:0]
 	output = nil
+
 	b = nodewire.AppendReply(b, r)
 	writeReply(id, unsafe.Pointer(&b[0]), uint32(len(b))) //nolint:gosec // the host copies the bytes
 	runtime.KeepAlive(b)
+
 	if cap(b) <= maxKeptBuffer {
 		output = b
 	}

@@ -47,24 +47,34 @@ func (p *pool) wakeSpare() {
 	case p.hasSpare || !p.canStart():
 	case last >= 0:
 		p.idle[last] <- struct{}{}
-		p.idle, p.hasSpare = p.idle[:last], true
+		p.idle = p.idle[:last]
+		p.hasSpare = true
 	case p.workers < maxWorkers:
-		p.workers, p.hasSpare = p.workers+1, true
+		p.workers++
+		p.hasSpare = true
 		go p.work()
 	}
 }
 
 func (p *pool) work() {
 	startNext := p.startNext
-	for wake := make(chan struct{}, 1); ; <-wake {
+	wake := make(chan struct{}, 1)
+	for {
 		p.mu.Lock()
-		for p.hasSpare = false; p.canStart(); p.mu.Lock() {
+		p.hasSpare = false
+		for p.canStart() {
 			j := p.jobs[0]
-			p.jobs[0], p.jobs, p.isStarting = nil, p.jobs[1:], true
+			p.jobs[0] = nil
+			p.jobs = p.jobs[1:]
+			p.isStarting = true
+
 			p.mu.Unlock()
 			j(startNext)
+			p.mu.Lock()
 		}
+
 		p.idle = append(p.idle, wake)
 		p.mu.Unlock()
+		<-wake
 	}
 }

@@ -108,6 +108,7 @@ func (s *session) execute(id uint32, request kv.Request, admitted func()) {
 	if _, isCompaction := request.(kv.CompactRequest); isCompaction {
 		s.requestProgress()
 	}
+
 	response, err := s.node.DoInOrder(context.Background(), request, admitted)
 	isWrite := !replica.IsRead(request)
 	s.reply(id, response, err, isWrite)
@@ -146,6 +147,7 @@ func (s *session) reclaim() error {
 	if err := s.node.Defragment(ctx); err != nil {
 		return err
 	}
+
 	for _, a := range s.node.Status().Alarms {
 		if a.Alarm == kv.NoSpace {
 			disarm := kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}
@@ -171,6 +173,7 @@ func (s *session) reply(id uint32, response kv.Response, err error, isWrite bool
 		s.send(id, nodewire.Reply{Response: response})
 		return
 	}
+
 	e := &nodewire.Error{Code: nodewire.Refused, Text: err.Error()}
 	switch {
 	case errors.Is(err, server.ErrStopped):
@@ -196,6 +199,7 @@ func lifecycleError(err error) *nodewire.Error {
 	if err == nil {
 		return nil
 	}
+
 	e := &nodewire.Error{Code: nodewire.Unavailable, Text: err.Error()}
 	if _, isDamaged := errors.AsType[*server.DamagedError](err); isDamaged {
 		e.Code = nodewire.Damaged

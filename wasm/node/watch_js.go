@@ -30,6 +30,7 @@ func (s *session) startWatch(id uint32, request watch.CreateRequest) {
 	s.mu.Lock()
 	s.watches[id] = w
 	s.mu.Unlock()
+
 	w.stream.Create(request)
 	go func() {
 		err := s.forward(id, w)
@@ -47,6 +48,7 @@ func (s *session) forward(id uint32, w *activeWatch) error {
 		case <-w.canceled:
 			return nil
 		}
+
 		select {
 		case r, ok := <-w.stream.Responses():
 			switch {
@@ -85,6 +87,7 @@ func (s *session) requestProgress() {
 	s.mu.Lock()
 	watches := slices.Collect(maps.Values(s.watches))
 	s.mu.Unlock()
+
 	for _, w := range watches {
 		w.stream.RequestProgress()
 	}

@@ -66,6 +66,7 @@ func Main(root *cobra.Command) {
 			debug.SetTraceback("crash")
 		}
 	}
+
 	exitOnSignal(cancel, out)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
 }
@@ -78,6 +79,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
+
 	err := executeAndRecover(ctx, root)
 	if status, ok := errors.AsType[ExitStatus](err); ok {
 		return int(status)
@@ -90,6 +92,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	case errors.Is(err, ErrUndecided):
 		return StatusUndecided
 	}
+
 	fmt.Fprintln(stderr, err) //nolint:errcheck // nowhere to report it
 	if IsFailure(err) {
 		return StatusFailed

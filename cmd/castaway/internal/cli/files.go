@@ -27,10 +27,12 @@ func ReadLongScenario(fileName string, stdin io.Reader) (*scenario.Scenario, err
 		} else if err != nil {
 			return nil, err
 		}
+
 		// Reject an endless input, such as /dev/zero, for its length. A saved run soon has its first action.
 		if !strings.HasPrefix(text.String(), "castaway ") || !strings.Contains(text.String(), "\nat ") {
 			return scenario.Parse(text.String())
 		}
+
 		if _, err := io.Copy(&text, in); err != nil {
 			return nil, err
 		}
@@ -51,6 +53,7 @@ func readScenario(
 		defer file.Close() //nolint:errcheck // read-only
 		in = file
 	}
+
 	s, err := read(in)
 	if err != nil {
 		return nil, FileError(fileName, err)
@@ -61,15 +64,14 @@ func readScenario(
 // FileError prefixes an error with the file's name and, if known, the line and column.
 func FileError(name string, err error) error {
 	name = DisplayName(name)
-	var problem *scenario.Error
-	if errors.As(err, &problem) && problem.Column == 0 {
-		return fmt.Errorf("%s:%d: %s", name, problem.Line, problem.Text)
-	}
-	if problem != nil {
+	if problem, ok := errors.AsType[*scenario.Error](err); ok {
+		if problem.Column == 0 {
+			return fmt.Errorf("%s:%d: %s", name, problem.Line, problem.Text)
+		}
 		return fmt.Errorf("%s:%d:%d: %s", name, problem.Line, problem.Column, problem.Text)
 	}
-	var path *fs.PathError
-	if errors.As(err, &path) {
+
+	if path, ok := errors.AsType[*fs.PathError](err); ok {
 		err = path.Err
 	}
 	return fmt.Errorf("%s: %w", name, err)
@@ -94,10 +96,12 @@ func WriteFile(name string, data []byte, perm fs.FileMode) error {
 func WriteFileAtomic(name string, data []byte) error {
 	exitMu.RLock()
 	defer exitMu.RUnlock()
+
 	file, err := os.CreateTemp(filepath.Dir(name), "."+strings.TrimPrefix(filepath.Base(name), ".")+"-*")
 	if err != nil {
 		return fmt.Errorf("can't write %s: %w", name, err)
 	}
+
 	_, err = file.Write(data)
 	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
 	if err == nil {
@@ -107,6 +111,7 @@ func WriteFileAtomic(name string, data []byte) error {
 		os.Remove(file.Name()) //nolint:errcheck // the first error is returned
 		return fmt.Errorf("can't write %s: %w", name, err)
 	}
+
 	if dir, err := os.Open(filepath.Dir(name)); err == nil {
 		dir.Sync()  //nolint:errcheck // not supported by every file system
 		dir.Close() //nolint:errcheck // read-only

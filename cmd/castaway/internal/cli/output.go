@@ -33,6 +33,7 @@ func Buffered(w io.Writer) *Output {
 func (o *Output) Write(b []byte) (int, error) {
 	exitMu.RLock()
 	defer exitMu.RUnlock()
+
 	for line := range bytes.Lines(b) {
 		if len(o.buffer)+len(line) > maxAtomicWrite {
 			o.writeLines()
@@ -42,6 +43,7 @@ func (o *Output) Write(b []byte) (int, error) {
 	if !o.buffered {
 		o.write(len(o.buffer))
 	}
+
 	if o.err != nil {
 		return 0, o.err
 	}

@@ -64,6 +64,7 @@ func (p *Progress) set(phase string, n, total int64) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
 	}
+
 	if p.phase != phase {
 		p.Clear()
 		p.phase = phase
@@ -80,6 +81,7 @@ func (p *Progress) ShowStatus(text string) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
 	}
+
 	if p.phase != "status" {
 		p.Clear()
 		p.phase = "status"
@@ -103,6 +105,7 @@ func (p *Progress) Clear() {
 	if p.bar == nil {
 		return
 	}
+
 	p.bar.Clear()           //nolint:errcheck // without a terminal there is nothing to show
 	fmt.Fprint(p.out, "\r") //nolint:errcheck // progress output is best effort
 	p.bar, p.phase = nil, ""

@@ -42,12 +42,14 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}
+
 	go func() {
 		s := <-signals
 		if gracefulShutdown.Load() {
 			cancel(errors.Join(context.Canceled, ExitStatus(statusSignal+s.(syscall.Signal))))
 			s = nextSignal(signals)
 		}
+
 		status := statusSignal + int(s.(syscall.Signal))
 		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
 		exitMu.Lock()

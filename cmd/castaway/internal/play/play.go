@@ -64,15 +64,18 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 					return err
 				}
 			}
+
 			var built bool
 			if p.assets, built = web.Page(); !built {
 				return cli.Failure(errNoPlayground)
 			}
+
 			p.out = cmd.OutOrStdout()
 			cli.SetGracefulShutdown(true)
 			return p.play(cmd.Context())
 		},
 	}
+
 	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`")
 	cmd.Flags().Uint16Var(&p.port, "port", DefaultPort, "listen on this `port`; 0 selects a free one")
 	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "do not open a browser")
@@ -85,6 +88,7 @@ func (p *playgroundServer) play(ctx context.Context) error {
 	if err != nil {
 		return cli.Failure(fmt.Errorf("the playground in this binary can't be read: %w", err))
 	}
+
 	listener, err := p.listen(ctx)
 	if err != nil {
 		return cli.Failure(err)
@@ -93,6 +97,7 @@ func (p *playgroundServer) play(ctx context.Context) error {
 	if address.IP.IsLoopback() {
 		handler = RequireLocalHost(handler)
 	}
+
 	url := "http://" + address.String() + "/"
 	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // nowhere to report it
 	if p.run != nil {
@@ -122,17 +127,12 @@ func (p *playgroundServer) listen(ctx context.Context) (net.Listener, error) {
 // browsers keep idle ones.
 func Serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(listener) }()
-	select {
-	case err := <-ended:
-		return cli.Failure(fmt.Errorf("castaway: %w", err))
-	case <-ctx.Done():
-	}
-	if err := server.Close(); err != nil {
-		return cli.Failure(fmt.Errorf("castaway: %w", err))
-	}
-	if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
+	stop := context.AfterFunc(ctx, func() { _ = listener.Close() }) // that ends Serve
+	defer stop()
+	defer server.Close() //nolint:errcheck // the listener is closed by then, so it only closes connections
+
+	err := server.Serve(listener)
+	if ctx.Err() == nil {
 		return cli.Failure(fmt.Errorf("castaway: %w", err))
 	}
 	return nil
@@ -152,6 +152,7 @@ func OpenBrowser(url string) {
 	default:
 		return
 	}
+
 	if cmd.Start() == nil {
 		go cmd.Wait() //nolint:errcheck // only reaps the child process
 	}

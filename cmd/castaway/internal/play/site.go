@@ -103,11 +103,13 @@ func (s *staticSite) add(assets fs.FS, fileName string) error {
 			}
 		}
 	}
+
 	for _, e := range encodings {
 		if body, err := fs.ReadFile(assets, fileName+e.suffix); err == nil {
 			s.variants[fileName] = append(s.variants[fileName], newEncodedFile(e.name, body))
 		}
 	}
+
 	body, err := fs.ReadFile(assets, fileName)
 	s.variants[fileName] = append(s.variants[fileName], newEncodedFile("", body))
 	return err
@@ -127,6 +129,7 @@ func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "only GET and HEAD", http.StatusMethodNotAllowed)
 		return
 	}
+
 	name := strings.TrimPrefix(r.URL.Path, "/")
 	if name == "" {
 		name = "index.html"
@@ -136,6 +139,7 @@ func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this page does not exist: the playground is at /", http.StatusNotFound)
 		return
 	}
+
 	v := negotiateEncoding(variants, r.Header.Get("Accept-Encoding"))
 	if v.encoding != "" {
 		h.Set("Content-Encoding", v.encoding)
@@ -151,6 +155,7 @@ func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set("Cache-Control", cacheControl(name))
 	h.Set("ETag", v.etag)
+
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(v.body))
 }
 
@@ -183,6 +188,7 @@ func acceptsEncoding(accept, encoding string) bool {
 		if !strings.EqualFold(strings.TrimSpace(name), encoding) {
 			continue
 		}
+
 		q, weighted := strings.CutPrefix(strings.ReplaceAll(weight, " ", ""), "q=")
 		return !weighted || strings.Trim(q, "0.") != ""
 	}
@@ -207,6 +213,7 @@ func isLocal(host string) bool {
 	if err != nil {
 		name = strings.Trim(host, "[]")
 	}
+
 	if strings.EqualFold(name, "localhost") {
 		return true
 	}
