@@ -3,9 +3,7 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"strconv"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -19,38 +17,19 @@ type Compaction struct {
 	Revisions int64
 }
 
-// ParseCompaction reads the values of etcd's flags --auto-compaction-mode and --auto-compaction-retention.
-func ParseCompaction(mode, retention string) (c Compaction, err error) {
-	number, notNumber := strconv.ParseInt(retention, 10, 64)
-	switch mode {
-	case "revision":
-		c.Revisions, err = number, notNumber
-	case "periodic":
-		c.Age = time.Duration(number) * time.Hour
-		if notNumber != nil {
-			c.Age, err = time.ParseDuration(retention)
-		}
-	default:
-		return c, fmt.Errorf("--auto-compaction-mode: %q is neither periodic nor revision", mode)
-	}
-	if err != nil || c.Age < 0 || c.Revisions < 0 {
-		return c, fmt.Errorf("--auto-compaction-retention: %q is not an amount of history for the mode %s",
-			retention, mode)
-	}
-	return c, nil
-}
-
 // Run compacts the history of a backend until the context ends.
 func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 	if c == (Compaction{}) {
 		return
 	}
+
 	interval := 5 * time.Minute
 	if c.Age > 0 {
 		interval = min(time.Hour, c.Age) / 10
 	}
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
+
 	// seen holds the store's revision at each tick within the retention period, oldest first.
 	var seen []kv.Revision
 	for {
@@ -59,6 +38,7 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 			return
 		case <-tick.C:
 		}
+
 		now := b.Status().Revision
 		target := now - kv.Revision(c.Revisions)
 		if c.Age > 0 {
@@ -71,6 +51,7 @@ func (c Compaction) Run(ctx context.Context, b Backend, log *slog.Logger) {
 		if target <= max(1, b.Status().Compacted) {
 			continue
 		}
+
 		_, err := b.Do(WithFullAccess(ctx), kv.CompactRequest{Revision: target})
 		if err != nil && !errors.Is(err, context.Canceled) {
 			log.Warn("the history can't be compacted", "revision", target, "error", err)

@@ -24,7 +24,7 @@ func (e *DamagedError) Error() string {
 // asDamagedError converts err to a *DamagedError if it says that the WAL's checkpoint record is lost. It returns other
 // errors unchanged.
 func asDamagedError(dir string, log files.Log, err error) error {
-	if x := (*wal.NoBaseError)(nil); errors.As(err, &x) {
+	if x, ok := errors.AsType[*wal.NoBaseError](err); ok {
 		return &DamagedError{dir, fmt.Sprintf(
 			"the records of the log before record %d are damaged or missing: see %s before byte %d",
 			x.First, log.Files[x.Segment], x.Offset)}
@@ -42,6 +42,7 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if found.SnapshotErr != nil {
 		return &DamagedError{dir, fmt.Sprintf("the snapshot on which the log depends: %v", found.SnapshotErr)}
 	}
+
 	synced, err := readSyncMarker(dir)
 	if err != nil {
 		return err

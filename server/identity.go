@@ -35,18 +35,13 @@ func (i Identity) checksum() uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%x %x", i.Cluster, i.Member))
 }
 
+func (s savedIdentity) isIntact() bool { return s.Checksum == s.checksum() }
+
 // readIdentity reads the identity of a data directory. The error matches fs.ErrNotExist if it has none yet.
 func readIdentity(dir string) (Identity, error) {
-	path := filepath.Join(dir, files.IdentityFile)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return Identity{}, err
-	}
 	var saved savedIdentity
-	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
-		return Identity{}, &DamagedError{dir, path + ", which holds the cluster and member IDs, can't be read"}
-	}
-	return saved.Identity, nil
+	err := readChecked(dir, files.IdentityFile, "holds the cluster and member IDs", &saved)
+	return saved.Identity, err
 }
 
 // loadIdentity reads the cluster and member IDs stored in dir. If there are none, it generates them and writes them to
@@ -56,15 +51,34 @@ func loadIdentity(dir string, dst storage) (Identity, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return i, err
 	}
+
 	i = newIdentity()
 	return i, writeIdentity(dst, i)
 }
 
 // writeIdentity persists the cluster and member IDs, with a checksum, in the data directory's identity.json.
 func writeIdentity(to storage, i Identity) error {
-	data, err := json.Marshal(savedIdentity{i, i.checksum()})
+	return writeJSON(to, files.IdentityFile, savedIdentity{i, i.checksum()})
+}
+
+// readChecked reads a JSON file with a checksum. purpose describes the file in a *DamagedError.
+func readChecked(dir, name, purpose string, content interface{ isIntact() bool }) error {
+	path := filepath.Join(dir, name)
+	data, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	return to.WriteFile(files.IdentityFile, append(data, '\n'))
+
+	if json.Unmarshal(data, content) != nil || !content.isIntact() {
+		return &DamagedError{dir, fmt.Sprintf("%s, which %s, can't be read", path, purpose)}
+	}
+	return nil
+}
+
+func writeJSON(to storage, name string, content any) error {
+	data, err := json.Marshal(content)
+	if err != nil {
+		return err
+	}
+	return to.WriteFile(name, append(data, '\n'))
 }

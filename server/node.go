@@ -102,6 +102,7 @@ func Open(config Config) (*Node, error) {
 		ready:     make(chan struct{}),
 		stopped:   make(chan struct{}),
 	}
+
 	logFiles, err := n.open()
 	if err != nil {
 		if n.storage != nil {
@@ -109,9 +110,12 @@ func Open(config Config) (*Node, error) {
 		}
 		return nil, err
 	}
-	n.timer, n.wakeAt = time.NewTimer(maxSleep), maxSleep
+
+	n.timer = time.NewTimer(maxSleep)
+	n.wakeAt = maxSleep
 	n.workers.Go(n.runStorage)
 	n.workers.Go(n.runTimer)
+
 	if err := cmp.Or(n.campaign(), n.mergeLogFiles(logFiles)); err != nil {
 		_ = n.Close() // report the first error
 		return nil, err
@@ -125,11 +129,13 @@ func (n *Node) open() (logFiles int, err error) {
 	if n.storage, err = n.openStorage(); err != nil {
 		return 0, err
 	}
+
 	if n.config.Dir == "" {
 		n.identity = newIdentity()
 	} else if n.identity, err = loadIdentity(n.config.Dir, n.storage); err != nil {
 		return 0, err
 	}
+
 	log, err := n.storage.Load()
 	if err != nil {
 		return 0, err
@@ -146,11 +152,13 @@ func (n *Node) openReplica(log files.Log) error {
 	if err := findDamage(n.config.Dir, log, report); err != nil {
 		return err
 	}
+
 	if report.Torn {
 		if err := n.storage.Truncate(report.End); err != nil {
 			return err
 		}
 	}
+
 	for _, segment := range log.Segments {
 		n.logBytes += int64(len(segment))
 	}
@@ -168,6 +176,7 @@ func (n *Node) mergeLogFiles(logFiles int) error {
 	if logFiles <= maxFiles {
 		return nil
 	}
+
 	if err := n.Defragment(context.Background()); errors.Is(err, ErrStopped) {
 		return n.err
 	}
@@ -182,6 +191,7 @@ func (n *Node) openStorage() (storage, error) {
 	case n.config.Dir == "":
 		return nopStorage{}, nil
 	}
+
 	dir, err := files.OpenWith(n.config.Dir, files.Options{AllowUnlocked: n.config.AllowUnlocked})
 	if err != nil {
 		return nil, err // a nil *files.Dir is not a nil storage
@@ -202,6 +212,7 @@ func (n *Node) replicaConfig() replica.Config {
 	c.DeferReads = true    // Do finishes them; during replay nobody does
 	c.RenewAtOnce = true   // no other member can have become leader
 	c.LeaseIDPrefix = LeaseIDPrefix
+
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits
@@ -248,6 +259,7 @@ func (n *Node) Close() error {
 	n.fail(nil)
 	n.mu.Unlock()
 	n.workers.Wait()
+
 	err := n.err
 	if err == nil {
 		err = n.updateSyncMarker()

@@ -43,6 +43,7 @@ func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error)
 	if err != nil {
 		return nil, err
 	}
+
 	size, err := truncatePartialLine(file)
 	if err == nil {
 		err = file.Chmod(0o600) // the file holds every value, and may have existed with a wider mode
@@ -58,6 +59,7 @@ func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
+
 	return &Recorder{
 		Backend:      b,
 		onError:      onError,
@@ -74,18 +76,21 @@ func truncatePartialLine(file *os.File) (size int64, err error) {
 	if size, err = file.Seek(0, io.SeekEnd); err != nil {
 		return 0, err
 	}
+
 	for size > 0 {
 		from := max(0, size-piece)
 		text := make([]byte, size-from)
 		if _, err := file.ReadAt(text, from); err != nil {
 			return 0, err
 		}
+
 		end := bytes.LastIndexByte(text, '\n') + 1
 		size = from + int64(end)
 		if end > 0 {
 			break
 		}
 	}
+
 	if err := file.Truncate(size); err != nil {
 		return 0, err
 	}
@@ -102,8 +107,10 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	if err := new(r.Status().Auth).RequireUser(Caller(ctx)); err != nil {
 		return nil, err // not recorded, so that strangers can't fill the disk
 	}
+
 	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)
+
 	outcome := linearize.Completed
 	switch {
 	case MayHaveApplied(err):
@@ -120,12 +127,14 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 func (r *Recorder) recordCall(request kv.Request) (client string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if n := len(r.idleClients); n > 0 {
 		client, r.idleClients = r.idleClients[n-1], r.idleClients[:n-1]
 	} else {
 		r.numClients++
 		client = fmt.Sprint(r.clientPrefix, "-", r.numClients)
 	}
+
 	r.writeUnlessFailed(func() error { return r.out.Call(client, request) })
 	return client
 }

@@ -43,6 +43,7 @@ func PlanRepair(path string) (*RepairPlan, error) {
 	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
 		return nil, err
 	}
+
 	var err error
 	if r.dir, err = files.Open(path); err != nil {
 		return nil, err
@@ -63,7 +64,9 @@ func (r *RepairPlan) plan(path string) error {
 	if err != nil && !errors.Is(err, syscall.EIO) {
 		return err
 	}
+
 	number, _ := readSyncMarker(path) // if it is unreadable, rely on the record numbers in the log
+	// A file of the log is named after the number of its first record.
 	if n := len(log.Files); n > 0 {
 		first, err := strconv.ParseUint(filepath.Base(log.Files[n-1]), 10, 64)
 		if err != nil {
@@ -71,6 +74,7 @@ func (r *RepairPlan) plan(path string) error {
 		}
 		number = max(number, first)
 	}
+
 	salvage, err := wal.ReadDamaged(log.Segments, number)
 	if err != nil {
 		return err
@@ -79,9 +83,11 @@ func (r *RepairPlan) plan(path string) error {
 	if err != nil {
 		return err
 	}
+
 	r.writer = salvage.Writer
 	r.base = longestPrefix(snapshots, salvage.Entries)
 	r.base.TermVote = salvage.TermVote
+
 	end := r.base.Snapshot.Last
 	if n := len(r.base.Entries); n > 0 {
 		end = r.base.Entries[n-1].Position()
@@ -92,11 +98,14 @@ func (r *RepairPlan) plan(path string) error {
 	if salvage.Last.Index > end.Index {
 		r.First, r.Last = end.Index+1, salvage.Last.Index
 	}
+
 	var report Report
 	if err := report.replay(path, &wal.Recovery{Base: &r.base}); err != nil {
 		return err
 	}
-	r.Revision, r.Keys, r.AuthEnabled = report.Revision, report.Keys, report.AuthEnabled
+	r.Revision = report.Revision
+	r.Keys = report.Keys
+	r.AuthEnabled = report.AuthEnabled
 	return nil
 }
 
@@ -106,7 +115,8 @@ func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.B
 	var end raft.Index
 	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {
 		s.Members = raft.Configuration{Voters: []raft.ID{memberID}}
-		next, last := raft.Base{Snapshot: s}, s.Last.Index
+		next := raft.Base{Snapshot: s}
+		last := s.Last.Index
 		for _, e := range entries {
 			if e.Index == last+1 {
 				next.Entries = append(next.Entries, e)
@@ -131,6 +141,7 @@ func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
 		if _, err := fmt.Sscanf(entry.Name(), "%x-%x-%x", &s.Last.Index, &s.Last.Term, &s.Checksum); err != nil {
 			continue
 		}
+
 		data, err := os.ReadFile(filepath.Join(path, "snapshot", entry.Name()))
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			return nil, err
@@ -149,6 +160,7 @@ func unusedBackupPath(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	for i := 1; ; i++ {
 		name := fmt.Sprintf("%s.damaged-%d", path, i)
 		if _, err := os.Lstat(name); errors.Is(err, fs.ErrNotExist) {
@@ -164,6 +176,7 @@ func (r *RepairPlan) Apply() error {
 	if err := r.dir.Backup(r.Backup); err != nil {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
 	}
+
 	base := r.writer.Append(r.base)
 	if err := r.dir.Append([]wal.Encoded{base}); err != nil {
 		return err
@@ -171,6 +184,7 @@ func (r *RepairPlan) Apply() error {
 	if err := r.dir.Sync(); err != nil {
 		return err
 	}
+
 	if err := writeSyncMarker(r.dir, base.Number); err != nil {
 		return err
 	}
@@ -179,6 +193,7 @@ func (r *RepairPlan) Apply() error {
 			return err
 		}
 	}
+
 	return r.dir.Trim(base.Number)
 }
 

@@ -50,12 +50,14 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 		admitted()
 		return nil, err
 	}
+
 	reply := n.execute(ctx, request, admitted)
 	if reply.Err != nil {
 		return nil, reply.Err
 	}
+
 	limit := n.status.Load().Size + extraResponseBytes
-	response, err := mvcc.Finisher{MaxBytes: limit, Run: func(read func()) error {
+	runLongRead := func(read func()) error {
 		select {
 		case n.longReads <- struct{}{}:
 			defer func() { <-n.longReads }()
@@ -66,7 +68,8 @@ func (n *Node) DoInOrder(ctx context.Context, request kv.Request, admitted func(
 		case <-n.stopped:
 			return ErrStopped
 		}
-	}}.Finish(reply.Response)
+	}
+	response, err := mvcc.Finisher{MaxBytes: limit, Run: runLongRead}.Finish(reply.Response)
 	if errors.Is(err, kv.ErrResponseTooLarge) && !replica.IsRead(request) {
 		err = kv.ErrResponseLost
 	}
@@ -84,10 +87,12 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		}
 		return n.stepAndUnlock(ctx, in, load{})
 	}
+
 	w := write{request: request, bytes: int64(kv.MaxEncodedSize(request) + len(in.Caller.User))}
 	if n.freeBytes.Load() < minFreeToGrow+maxUnsyncedBytes+w.bytes {
 		n.measureFreeSpace() // somebody may have made space
 	}
+
 	var refusal error
 	err := n.lockWhen(ctx, func() bool {
 		// A request that is denied now must neither cost time nor take up space in the log.
@@ -95,12 +100,17 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 			return true
 		}
 		// The cost takes time to compute, and changes while the write waits.
-		return n.hasCapacity(&w) && (!n.updateCost(&w) || n.hasCapacity(&w))
+		if !n.hasCapacity(&w) {
+			return false
+		}
+		isTooExpensive := !n.updateCost(&w) // then it is refused below, and need not wait
+		return isTooExpensive || n.hasCapacity(&w)
 	})
 	admitted()
 	if err != nil {
 		return replica.Reply{Err: err}
 	}
+
 	// A request that an alarm forbids would also fail when it is applied, but it would take up space in the log.
 	refusal = cmp.Or(refusal, n.replica.Machine().CheckAlarms(request))
 	switch alarm, isAlarm := request.(kv.AlarmRequest); {
@@ -113,7 +123,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 		keys := n.maxKeys(&w)
 		n.snapshot.replayCost += keys
 		if keys > machine.DefaultBudget {
-			n.costlyTicket = n.lastTicket + 1
+			n.costlyTicket = n.lastTicket + 1 // the ticket that it is about to get
 		}
 		return n.stepAndUnlock(ctx, in, load{w.puts, w.bytes, n.maxGrowth(&w)})
 	case kv.Grows(request) && n.hasSpace(&write{request: n.noSpaceAlarm()}):
@@ -122,6 +132,7 @@ func (n *Node) execute(ctx context.Context, request kv.Request, admitted func())
 	default:
 		refusal = kv.ErrNoSpace
 	}
+
 	n.mu.Unlock()
 	return replica.Reply{Err: refusal}
 }
@@ -146,7 +157,10 @@ func (n *Node) updateCost(w *write) bool {
 	c := n.replica.Store().WriteCost(w.request, int(n.maxScanKeys()))
 	// The write after a clone copies a part of the index. That only matters in transactions beyond the usual size.
 	const keysPerClone = 2048
-	w.keys, w.ranges, w.puts = c.Keys+c.Ranges*c.Puts+max(0, c.Clones-kv.MaxTxnOps)*keysPerClone, c.Ranges, c.Puts
+	cloneKeys := max(0, c.Clones-kv.MaxTxnOps) * keysPerClone
+
+	w.keys = c.Keys + c.Ranges*c.Puts + cloneKeys
+	w.ranges, w.puts = c.Ranges, c.Puts
 	w.growth, w.copies = n.replica.Machine().Growth(w.request)
 	return w.keys <= n.maxScanKeys()
 }
@@ -191,6 +205,7 @@ func (n *Node) lockWhen(ctx context.Context, ready func() bool) error {
 		if ready() {
 			return nil
 		}
+
 		if n.progress == nil {
 			n.progress = make(chan struct{})
 		}
@@ -231,16 +246,19 @@ func (n *Node) stepAndUnlock(ctx context.Context, in replica.Request, l load) re
 	n.lastTicket++
 	ticket := n.lastTicket
 	in.Ticket = ticket
+
 	for _, reply := range n.step(in).Replies {
 		if reply.Ticket == ticket {
 			n.mu.Unlock()
 			return reply
 		}
 	}
+
 	replies := make(chan replica.Reply, 1)
 	n.waiting[ticket] = waiter{replies, l}
 	n.ahead.add(l, 1)
 	n.mu.Unlock()
+
 	reply, err := receive(ctx, n, replies)
 	if err != nil {
 		reply.Err = err
@@ -258,6 +276,7 @@ func receive[T any](ctx context.Context, n *Node, c <-chan T) (value T, err erro
 	}
 	defer n.idleTimers.Put(timeout)
 	defer timeout.Stop()
+
 	select {
 	case value = <-c:
 		return value, nil

@@ -31,6 +31,7 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
 		return fmt.Errorf("%s: %w", path, ErrNotEmpty)
 	}
+
 	dir, err := files.Open(path)
 	if err != nil {
 		return err
@@ -47,12 +48,14 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 	if _, err := dst.Load(); err != nil {
 		return err
 	}
+
 	// Record in synced.json that the WAL has two records before writing them, so that an interrupted restore leaves a
 	// directory that looks damaged rather than empty.
 	const records = 2
 	if err := writeSyncMarker(dst, records); err != nil {
 		return err
 	}
+
 	backup := replica.Backup{
 		Last:    raft.Position{Term: 1, Index: 1},
 		Members: raft.Configuration{Voters: []raft.ID{memberID}},
@@ -65,6 +68,7 @@ func restore(dst storage, state *machine.Machine, revisionBump kv.Revision) erro
 	}); err != nil {
 		return err
 	}
+
 	// Lease IDs embed the restart count (incarnation). Start from a high random one, so that new IDs don't collide
 	// with those that clients got from the original node.
 	incarnation := raft.Incarnation(1<<14 + rand.N(1<<15))

@@ -48,7 +48,8 @@ func (n *Node) noSpaceAlarm() kv.Request {
 // must not hold n.mu.
 func (n *Node) measureFreeSpace() {
 	free := n.storage.Free()
-	if before := n.freeBytes.Swap(free); (before < minFreeToShrink) != (free < minFreeToShrink) {
+	before := n.freeBytes.Swap(free)
+	if wasFull, isFull := before < minFreeToShrink, free < minFreeToShrink; wasFull != isFull {
 		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
 	}
 }
@@ -96,11 +97,14 @@ func (n *Node) Defragment(ctx context.Context) error {
 		n.mu.Unlock()
 		return kv.ErrNoSpace
 	}
-	index, aborted := n.replica.Applied(), n.snapshot.aborted
+
+	index := n.replica.Applied()
+	aborted := n.snapshot.aborted
 	if n.replica.Node().Snapshot().Last.Index < index {
 		n.step(replica.TakeSnapshot{})
 	}
 	n.mu.Unlock()
+
 	isDone := func() bool { return n.snapshot.trimmed >= index }
 	if err := n.lockWhen(ctx, func() bool { return isDone() || n.snapshot.aborted > aborted }); err != nil {
 		return err
@@ -114,7 +118,11 @@ func (n *Node) Defragment(ctx context.Context) error {
 
 // saveSnapshot writes a snapshot in the background.
 func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
-	n.snapshot.saving, n.snapshot.written, n.snapshot.replayCost, n.logBytes = true, 0, 0, 0
+	n.snapshot.saving = true
+	n.snapshot.written = 0
+	n.snapshot.replayCost = 0
+	n.logBytes = 0
+
 	n.workers.Go(func() {
 		var taken raft.Snapshot
 		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
@@ -122,6 +130,7 @@ func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
+
 		n.measureFreeSpace()
 		if lacksSpace(err) {
 			n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
@@ -140,6 +149,7 @@ func lacksSpace(err error) bool {
 func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 	n.snapshot.saving = false
 	n.reportProgress()
+
 	switch {
 	case err == nil:
 		n.snapshot.size = int64(taken.Size) //nolint:gosec // no file is that large
@@ -166,7 +176,8 @@ type snapshotWriter struct {
 
 func (w *snapshotWriter) Write(b []byte) (int, error) {
 	const checkEvery = 1 << 20
-	if w.unchecked += int64(len(b)); w.unchecked >= checkEvery {
+	w.unchecked += int64(len(b))
+	if w.unchecked >= checkEvery {
 		if err := w.check(); err != nil {
 			return 0, err
 		}
@@ -177,7 +188,8 @@ func (w *snapshotWriter) Write(b []byte) (int, error) {
 
 // check reports the writer's progress, and returns an error if it must not continue.
 func (w *snapshotWriter) check() error {
-	n, need := w.node, w.unchecked+minFreeToSnapshot
+	n := w.node
+	need := w.unchecked + minFreeToSnapshot
 	if !n.locked(func() {
 		n.snapshot.written += w.unchecked
 		n.reportProgress()
@@ -185,6 +197,7 @@ func (w *snapshotWriter) check() error {
 	}) {
 		return fmt.Errorf("%w: %w", files.ErrAborted, ErrStopped)
 	}
+
 	if free := n.storage.Free(); free < need {
 		return fmt.Errorf("%w: only %d bytes are free", files.ErrAborted, free)
 	}

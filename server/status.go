@@ -51,14 +51,15 @@ func (n *Node) publishStatus() {
 	core, state := n.replica.Node(), n.replica.Machine()
 	if last := n.status.Load(); last != nil {
 		if last.Index == core.Last().Index && last.Applied == n.replica.Applied() {
-			return
+			return // nothing has changed
 		}
 	} else {
 		if core.Role() != raft.Leader || n.replica.Applied() < core.Last().Index {
 			return
 		}
-		defer close(n.ready)
+		defer close(n.ready) // after the first status is stored
 	}
+
 	n.status.Store(&Status{
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),
 		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),

@@ -23,6 +23,7 @@ func (n *Node) locked(f func()) bool {
 	if n.isStopped() {
 		return false
 	}
+
 	f()
 	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
 		n.step(replica.TakeSnapshot{})
@@ -49,6 +50,7 @@ func (n *Node) runTimer() {
 			return
 		case <-n.timer.C:
 		}
+
 		n.locked(func() {
 			n.wakeAt = raft.Never
 			n.step(replica.Wake{})
@@ -74,7 +76,8 @@ func (n *Node) hasLeases() bool { return n.replica.Machine().Leases().Len() > 0 
 func (n *Node) advanceClock() time.Duration {
 	now := time.Since(n.startTime) - n.stalled
 	if excess := now - n.clock - maxClockStep; excess > 0 && n.hasLeases() {
-		n.stalled, now = n.stalled+excess, now-excess
+		n.stalled += excess
+		now -= excess
 	}
 	n.clock = now
 	return now
@@ -87,6 +90,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	e := n.replica.Step(now, in)
 	n.wakeBy(now, e.Wake)
 	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
+
 	for i := range e.Write {
 		n.logBytes += int64(len(e.Write[i].Data))
 		n.unsyncedBytes += int64(len(e.Write[i].Data))
@@ -102,6 +106,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	if e.Save != nil {
 		n.saveSnapshot(e.Save)
 	}
+
 	for i := range e.Replies {
 		if w, ok := n.waiting[e.Replies[i].Ticket]; ok {
 			w.replies <- e.Replies[i]
@@ -117,6 +122,7 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 	if len(e.Applied) > 0 {
 		n.reportProgress()
 	}
+
 	if e.Violation != nil {
 		n.fail(fmt.Errorf("server: a bug, please report it: %w", e.Violation))
 	}

@@ -65,6 +65,7 @@ func recoverReplica(c replica.Config, log files.Log, s storage) (*replica.Replic
 			_ = file.Close() // read-only
 		}
 	}()
+
 	openSnapshot := func(name raft.Snapshot) (io.Reader, error) {
 		file, err := s.OpenSnapshot(snapshotName(&name))
 		if err != nil {
@@ -100,11 +101,13 @@ func (n *Node) runStorage() {
 		n.config.Log.Error("the disk does not respond: writes will time out until it does",
 			"data-dir", n.config.Dir, "waiting", n.stallTime().String())
 	})
-	watchdog.Stop()
+	watchdog.Stop() // supervise starts it for each job
+
 	var markerTimer, spaceTicker <-chan time.Time
 	if n.config.Dir != "" { // other programs can fill the disk too
 		spaceTicker = time.Tick(250 * time.Millisecond)
 	}
+
 	for {
 		select {
 		case <-n.stopped:
@@ -134,18 +137,24 @@ func (n *Node) addLaterRecords(j *storageJob) {
 	if !n.config.singleThreaded || len(j.records) == 0 {
 		return
 	}
+
 	runtime.Gosched()
-	n.locked(func() { j.records, n.unwritten = append(j.records, n.unwritten...), nil })
+	n.locked(func() {
+		j.records = append(j.records, n.unwritten...)
+		n.unwritten = nil
+	})
 }
 
 // supervise runs job, and reports whether it succeeded. If it fails, the node stops. If it stalls, watchdog fires.
 func (n *Node) supervise(watchdog *time.Timer, job func() error) bool {
-	began := max(1, time.Since(n.startTime))
+	began := max(1, time.Since(n.startTime)) // 0 would mean idle
 	n.storageBusySince.Store(int64(began))
 	watchdog.Reset(n.stallTime())
+
 	err := job()
 	watchdog.Stop()
 	n.storageBusySince.Store(0)
+
 	if took := time.Since(n.startTime) - began; took >= slowJobTime {
 		n.config.Log.Warn("slow disk", "data-dir", n.config.Dir, "took", took.String())
 	}
@@ -168,12 +177,14 @@ func (n *Node) perform(j storageJob) error {
 		}
 		return n.storage.RemoveSnapshots(j.keep[0], j.keep[1:]...)
 	}
+
 	if len(j.records) == 0 { // see addLaterRecords
 		return nil
 	}
 	if err := n.storage.Append(j.records); err != nil {
 		return err
 	}
+
 	if !n.config.NoSync {
 		began := time.Now()
 		if err := n.storage.Sync(); err != nil {
@@ -194,6 +205,7 @@ func (n *Node) complete(j storageJob) {
 		n.snapshot.trimmed = j.snapshot
 		return
 	}
+
 	for i := range j.records {
 		n.unsyncedBytes -= int64(len(j.records[i].Data))
 	}

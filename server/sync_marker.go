@@ -1,13 +1,10 @@
 package server
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -28,22 +25,18 @@ type syncMarker struct {
 // checksum returns the CRC-32 of the WAL record number in s.
 func (s syncMarker) checksum() uint32 { return crc32.ChecksumIEEE(fmt.Append(nil, s.Record)) }
 
+func (s syncMarker) isIntact() bool { return s.Checksum == s.checksum() }
+
 // readSyncMarker returns the record number in a directory's files.SyncMarkerFile, or 0 if there is no such file.
 func readSyncMarker(dir string) (uint64, error) {
 	if dir == "" {
 		return 0, nil
 	}
-	path := filepath.Join(dir, files.SyncMarkerFile)
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, err
-	}
+
 	var s syncMarker
-	if json.Unmarshal(data, &s) != nil || s.Checksum != s.checksum() {
-		return 0, &DamagedError{dir, fmt.Sprintf("%s, which records where the log ended, can't be read", path)}
+	err := readChecked(dir, files.SyncMarkerFile, "records where the log ended", &s)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return 0, err
 	}
 	return s.Record, nil
 }
@@ -53,6 +46,7 @@ func (n *Node) updateSyncMarker() error {
 	if n.lastMarked == n.lastSynced || n.isDiskFull() { // an older marker is still a lower bound
 		return nil
 	}
+
 	if err := n.storage.Sync(); err != nil { // with Config.NoSync, the records are not on disk yet
 		return err
 	}
@@ -64,9 +58,5 @@ func (n *Node) updateSyncMarker() error {
 func writeSyncMarker(to storage, record uint64) error {
 	s := syncMarker{Record: record}
 	s.Checksum = s.checksum()
-	data, err := json.Marshal(s)
-	if err != nil {
-		return err
-	}
-	return to.WriteFile(files.SyncMarkerFile, append(data, '\n'))
+	return writeJSON(to, files.SyncMarkerFile, s)
 }

@@ -22,12 +22,14 @@ func Update(
 	if err != nil {
 		return 0, err
 	}
+
 	for {
 		var current kv.KeyValue // a missing key compares as mod revision 0
 		found := response.(kv.RangeResponse).KVs
 		if len(found) > 0 {
 			current = found[0]
 		}
+
 		value, err := change(current.Value, len(found) > 0)
 		if err != nil {
 			return 0, err
@@ -35,6 +37,7 @@ func Update(
 		if err := ctx.Err(); err != nil {
 			return 0, err
 		}
+
 		response, err = b.Do(ctx, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: key, Target: kv.TargetMod, Number: int64(current.ModRevision)}},
 			Success: []kv.Request{kv.PutRequest{Key: key, Value: value, Lease: current.Lease}},
@@ -43,6 +46,7 @@ func Update(
 		if err != nil {
 			return 0, err
 		}
+
 		txn := response.(kv.TxnResponse)
 		if txn.Succeeded {
 			return txn.Revision, nil

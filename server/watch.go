@@ -42,6 +42,7 @@ func (n *Node) Watch(ctx context.Context) WatchStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen), credited: make(chan struct{}, 1)}
 	s.ctx = ctx
 	s.client, _ = ctx.Value(clientIDKey{}).(watch.ClientID)
+
 	if !n.locked(func() {
 		n.lastStream++
 		s.number = n.lastStream
@@ -75,6 +76,7 @@ func (s *nodeStream) Next() {
 	if len(s.responses) > 0 {
 		return
 	}
+
 	s.step(replica.WatchCredit{Stream: s.number, N: int(s.numSent.Swap(0))})
 	s.signalCredit()
 }
@@ -94,6 +96,7 @@ func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
 		if !congested {
 			return nil
 		}
+
 		select {
 		case <-s.credited:
 		case <-s.node.stopped:
@@ -111,6 +114,7 @@ func (s *nodeStream) Create(r watch.CreateRequest) {
 		if s.node.streams[s.number] == nil {
 			return // the replica would open the closed stream again, and nobody would close it
 		}
+
 		s.node.step(replica.WatchCreate{Stream: s.number, Client: s.client, Create: r, Caller: caller})
 		if !s.open {
 			s.open = true // the replica has just created the stream

@@ -23,7 +23,6 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/internal/certtest"
-	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/embed"
@@ -31,7 +30,7 @@ import (
 
 const alicePassword = "down-the-rabbit-hole"
 
-var cheapHashes = authn.Config{BcryptCost: 4}
+var cheapHashes = embed.Auth{BcryptCost: 4}
 
 func errOf[T any](_ T, err error) error { return err }
 
@@ -195,7 +194,7 @@ func TestDelayedSnapshotRequest(t *testing.T) {
 
 // While one connection floods the server with logins, another one logs in after only a few of them.
 func TestLoginFloodIsFair(t *testing.T) {
-	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: authn.Config{BcryptCost: 7}})
+	s := start(t, embed.Config{ClientURLs: []string{freePort}, Auth: embed.Auth{BcryptCost: 7}})
 	enableForAlice(t, s.Client())
 	const logins = 2000
 	ctx, stop := context.WithCancel(t.Context())

@@ -48,7 +48,7 @@ type Config struct {
 	// TLS applies to all https and unixs URLs.
 	TLS TLS
 	// Auth configures tokens and the hashing of passwords. Clients enable authentication through the API, as in etcd.
-	Auth authn.Config
+	Auth Auth
 
 	// Origins lists the web origins that may use the HTTP endpoints (--cors). As in etcd, empty or * means all.
 	Origins []string
@@ -77,6 +77,17 @@ type Config struct {
 	Log *slog.Logger
 }
 
+// Auth configures how a Server authenticates its clients. The zero value selects etcd's defaults.
+type Auth struct {
+	// Token is the kind of token (--auth-token): "simple", which is the default, or "jwt" with options, such as
+	// "jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m".
+	Token string
+	// TTL is how long a simple token may stay unused (--auth-token-ttl). 0 means 5 minutes.
+	TTL time.Duration
+	// BcryptCost is the cost of hashing a new password (--bcrypt-cost), from 4 to 31. 0 means 10.
+	BcryptCost int
+}
+
 // Validate returns an error if a setting is invalid, or if a protection can't take effect as configured. It reads no
 // files. Start calls it too.
 func (c *Config) Validate() error {
@@ -86,6 +97,7 @@ func (c *Config) Validate() error {
 	if err := cmp.Or(errClients, errMetrics, errAdvertise); err != nil {
 		return err
 	}
+
 	for _, setting := range []struct {
 		name  string
 		value int64
@@ -104,10 +116,11 @@ func (c *Config) Validate() error {
 			return fmt.Errorf("%s must not be negative", setting.name)
 		}
 	}
+
 	if age := c.Compaction.Age; age > 0 && age < time.Millisecond {
 		return errors.New("--auto-compaction-retention must be at least 1ms")
 	}
-	return cmp.Or(c.Auth.Validate(), c.TLS.validate(clients, metrics))
+	return cmp.Or(authn.Config(c.Auth).Validate(), c.TLS.validate(clients, metrics))
 }
 
 // requestTimeout returns how long a request may wait for the node, by etcd's formula.

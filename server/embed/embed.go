@@ -36,8 +36,7 @@ type Server struct {
 	stop    context.CancelCauseFunc
 	// workers counts the goroutines that this package starts.
 	workers   sync.WaitGroup
-	closeOnce sync.Once
-	closeErr  error
+	closeOnce func() error
 }
 
 // Start opens the data directory and the listeners, and returns when the server is ready. The caller must close it.
@@ -47,9 +46,12 @@ func Start(config Config) (*Server, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	config.Name, config.Log = cmp.Or(config.Name, "default"), cmp.Or(config.Log, slog.Default())
+	config.Name = cmp.Or(config.Name, "default")
+	config.Log = cmp.Or(config.Log, slog.Default())
+
 	s := &Server{config: config}
 	s.running, s.stop = context.WithCancelCause(context.Background())
+	s.closeOnce = sync.OnceValue(s.close)
 	if err := s.start(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -63,15 +65,17 @@ func (s *Server) start() (err error) {
 	if err := rejectEtcdDir(c.Dir); err != nil {
 		return err
 	}
+
 	tlsConfig, err := c.TLS.load(c.Log)
 	if err != nil {
 		return err
 	}
-	authenticator, err := authn.New(c.Auth)
+	authenticator, err := authn.New(authn.Config(c.Auth))
 	if err != nil {
 		return err
 	}
 	authenticator.CommonName = c.TLS.ClientCertAuth
+
 	if s.clientListeners, err = listenAll("--listen-client-urls", c.ClientURLs); err != nil {
 		return err
 	}
@@ -79,12 +83,14 @@ func (s *Server) start() (err error) {
 		return err
 	}
 	c.TLS.warnAboutPlaintext(s.clientListeners, c.Log)
+
 	if len(c.AdvertiseURLs) == 0 {
 		c.AdvertiseURLs = s.ClientURLs()
 	}
 	if len(c.AdvertiseURLs) == 0 { // Client.Sync replaces the client's endpoints by these
 		c.AdvertiseURLs = []string{inProcessURL}
 	}
+
 	syncs := api.NewSyncHistogram()
 	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
 		return err
@@ -92,6 +98,7 @@ func (s *Server) start() (err error) {
 	if err := s.startRecorder(); err != nil {
 		return err
 	}
+
 	apiConfig := c.apiConfig(syncs)
 	apiConfig.Authenticator = authenticator
 	if c.V2 {
@@ -103,6 +110,7 @@ func (s *Server) start() (err error) {
 	if s.client, err = newClient(s.api); err != nil {
 		return err
 	}
+
 	s.serve(s.clientListeners, s.api.Serve, tlsConfig)
 	s.serve(s.metricsListeners, s.api.ServeStatus, tlsConfig)
 	s.workers.Go(func() { c.Compaction.Run(s.running, s.Backend(), c.Log) })
@@ -128,6 +136,7 @@ func (s *Server) startRecorder() (err error) {
 	if c.Record == "" {
 		return nil
 	}
+
 	s.recorder, err = server.NewRecorder(s.node, c.Record, func(err error) {
 		c.Log.Error("requests are no longer recorded: the history ends here", "file", c.Record, "error", err)
 	})
@@ -144,6 +153,7 @@ func (s *Server) startV2() *apiv2.Handler {
 		c.Log.Warn("clients of v2 never compact, so the history grows until the quota is used up: " +
 			"set --auto-compaction-retention")
 	}
+
 	h := apiv2.New(s.Backend(), c.Name, c.AdvertiseURLs)
 	s.workers.Go(func() { h.Run(s.running) })
 	return h
@@ -189,10 +199,7 @@ func (s *Server) Done() <-chan struct{} { return s.running.Done() }
 // Close responds to the requests in progress, ends all watchers and connections, and releases the data directory. It
 // waits for those requests a little longer than the request timeout, but for a hung disk without limit. It returns the
 // failure that stopped the server, if there was one. Further calls return the same result.
-func (s *Server) Close() error {
-	s.closeOnce.Do(func() { s.closeErr = s.close() })
-	return s.closeErr
-}
+func (s *Server) Close() error { return s.closeOnce() }
 
 // close stops the parts that have started, from the outside in, so that each can finish its work with the next.
 func (s *Server) close() error {
@@ -201,6 +208,7 @@ func (s *Server) close() error {
 	if cause := context.Cause(s.running); !errors.Is(cause, context.Canceled) {
 		errs = append(errs, cause)
 	}
+
 	if s.api != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), s.config.requestTimeout()+time.Second)
 		defer cancel()
@@ -211,10 +219,12 @@ func (s *Server) close() error {
 			errs = append(errs, err)
 		}
 	}
+
 	closeAll(slices.Concat(s.clientListeners, s.metricsListeners))
 	if s.client != nil {
 		_ = s.client.Close() // fails only if the program has closed it already
 	}
+
 	if s.node != nil {
 		errs = append(errs, s.node.Close())
 	}

@@ -30,7 +30,9 @@ func (e endpoint) isValid() bool {
 	case e.isUnix():
 		return e.Host+e.Path != ""
 	}
-	return (e.Scheme == "http" || e.Scheme == "https") && e.Port() != "" && (e.Path == "" || e.Path == "/")
+	isHTTP := e.Scheme == "http" || e.Scheme == "https"
+	hasPath := e.Path != "" && e.Path != "/"
+	return isHTTP && e.Port() != "" && !hasPath
 }
 
 // parseEndpoints parses rawURLs. setting names them in errors.
@@ -58,6 +60,7 @@ func listenAll(setting string, rawURLs []string) (all []listener, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for i, e := range endpoints {
 		if slices.Contains(rawURLs[:i], rawURLs[i]) {
 			continue
@@ -77,6 +80,7 @@ func (e endpoint) listen() (net.Listener, error) {
 	if !e.isUnix() {
 		return net.Listen("tcp", e.Host)
 	}
+
 	path := e.Host + e.Path
 	removeStaleSocket(path)
 	config := net.ListenConfig{Control: restrictSocket}
@@ -95,6 +99,7 @@ func removeStaleSocket(path string) {
 	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSocket {
 		return
 	}
+
 	if c, err := net.Dial("unix", path); err == nil {
 		_ = c.Close() // another server is listening, so keep its socket
 	} else if errors.Is(err, syscall.ECONNREFUSED) {

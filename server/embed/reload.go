@@ -33,14 +33,17 @@ type reloader[T any] struct {
 func (r *reloader[T]) load() (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	contents, err := readFiles(r.paths)
 	if err == nil && slices.EqualFunc(contents, r.contents, bytes.Equal) {
 		return r.value, r.err
 	}
+
 	var value T
 	if err == nil {
 		value, err = r.parse(contents)
 	}
+
 	switch {
 	case !r.hasValue: // the first load, whose error fails the start
 	case err == nil:
@@ -48,6 +51,7 @@ func (r *reloader[T]) load() (T, error) {
 	case r.err == nil || r.err.Error() != err.Error():
 		r.log.Error(r.failureMessage, "files", r.paths, "error", err)
 	}
+
 	r.contents, r.err = contents, err
 	if err == nil {
 		r.value, r.hasValue = value, true

@@ -65,6 +65,9 @@ func (t *TLS) Load(log *slog.Logger) (*tls.Config, error) {
 func (t *TLS) validate(clients, metrics []endpoint) error {
 	endpoints := slices.Concat(clients, metrics)
 	firstTLS := slices.IndexFunc(endpoints, endpoint.usesTLS)
+
+	// Client URLs come first. Without any, those of the metrics count.
+	lacksTLS := firstTLS < 0 || len(clients) > 0 && firstTLS >= len(clients)
 	switch {
 	case (t.CertFile == "") != (t.KeyFile == ""):
 		return errors.New("--cert-file and --key-file must be set together")
@@ -80,7 +83,7 @@ func (t *TLS) validate(clients, metrics []endpoint) error {
 	case t.CAFile == "" && len(t.AllowedHostnames) > 0:
 		return errors.New("--client-cert-allowed-hostname needs --trusted-ca-file: " +
 			"without it, clients need no certificate")
-	case t.CAFile != "" && len(endpoints) > 0 && (firstTLS < 0 || len(clients) > 0 && firstTLS >= len(clients)):
+	case t.CAFile != "" && len(endpoints) > 0 && lacksTLS:
 		return fmt.Errorf("--trusted-ca-file requires certificates from clients, but no client URL uses TLS, so %v "+
 			"would admit everyone: use https or unixs in --listen-client-urls", endpoints[0])
 	}
@@ -98,6 +101,7 @@ func (t *TLS) validateProtocol() error {
 	case t.MinVersion == tls.VersionTLS13 && len(t.CipherSuites) > 0:
 		return errors.New("--cipher-suites applies only to TLS 1.2, which --tls-min-version excludes: remove one")
 	}
+
 	known := slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites())
 	for _, id := range t.CipherSuites {
 		if !slices.ContainsFunc(known, func(s *tls.CipherSuite) bool { return s.ID == id }) {
@@ -115,6 +119,7 @@ func (t *TLS) load(log *slog.Logger) (config *tls.Config, err error) {
 		CipherSuites: append([]uint16(nil), t.CipherSuites...), // an empty list that is not nil would allow no suite
 	}
 	t.warnAboutCipherSuites(log)
+
 	switch {
 	case t.CertFile != "":
 		if t.Auto {
@@ -125,6 +130,7 @@ func (t *TLS) load(log *slog.Logger) (config *tls.Config, err error) {
 		config.Certificates = make([]tls.Certificate, 1)
 		config.Certificates[0], err = selfSignedCertificate(cmp.Or(t.AutoValidity, 365*24*time.Hour))
 	}
+
 	if err != nil || t.CAFile == "" {
 		return config, err
 	}
@@ -147,12 +153,13 @@ func (t *TLS) warnAboutCipherSuites(log *slog.Logger) {
 // warnAboutPlaintext logs each client URL that the TLS settings do not protect. As in etcd, such a URL is served. One
 // that bypasses client certificates is logged as an error, so that no log level hides it.
 func (t *TLS) warnAboutPlaintext(listeners []listener, log *slog.Logger) {
+	isConfigured := t.hasCertificate() || t.MinVersion != 0 || t.MaxVersion != 0 || len(t.CipherSuites) > 0
 	for i, url := range boundURLs(listeners) {
 		switch {
 		case listeners[i].usesTLS():
 		case t.CAFile != "":
 			log.Error("this URL does not use TLS: its clients can read and write without a certificate", "url", url)
-		case t.hasCertificate() || t.MinVersion != 0 || t.MaxVersion != 0 || len(t.CipherSuites) > 0:
+		case isConfigured:
 			log.Warn("this URL does not use TLS: the TLS settings have no effect on it", "url", url)
 		}
 	}
@@ -173,6 +180,7 @@ func reloadCertificate(
 	if _, err := pair.load(); err != nil {
 		return nil, fmt.Errorf("--cert-file %s and --key-file %s: %w", certFile, keyFile, err)
 	}
+
 	return func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		certificate, _ := pair.load() // the error has been logged, and certificate is the last valid one
 		return certificate, nil
@@ -185,6 +193,7 @@ func selfSignedCertificate(validity time.Duration) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
+
 	template := &x509.Certificate{
 		Subject:   pkix.Name{Organization: []string{"castaway"}},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(validity),

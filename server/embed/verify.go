@@ -25,11 +25,13 @@ func (t *TLS) requireClientCertificates(config *tls.Config, log *slog.Logger) er
 	if t.CRLFile != "" {
 		files.paths = append(files.paths, t.CRLFile)
 	}
+
 	v, err := files.load()
 	if err != nil {
 		return fmt.Errorf("client certificates can't be checked: %w", err)
 	}
 	v.warnIfOutdated(log)
+
 	config.ClientAuth = tls.RequireAndVerifyClientCert
 	base := config.Clone()
 	config.ClientCAs = x509.NewCertPool() // never used, but nil would mean the system's authorities
@@ -39,6 +41,7 @@ func (t *TLS) requireClientCertificates(config *tls.Config, log *slog.Logger) er
 			return nil, err
 		}
 		v.warnIfOutdated(log)
+
 		current := base.Clone()
 		current.ClientCAs = v.pool
 		current.VerifyConnection = v.verify // unlike VerifyPeerCertificate, it also runs when a session is resumed
@@ -66,6 +69,7 @@ func (t *TLS) newClientVerifier(contents [][]byte) (v *clientVerifier, err error
 	for _, authority := range v.authorities {
 		v.pool.AddCert(authority)
 	}
+
 	if t.CRLFile != "" {
 		if v.revocations, err = parseRevocations(contents[1], v.authorities); err != nil {
 			return nil, fmt.Errorf("--client-crl-file %s: %w", t.CRLFile, err)
@@ -83,11 +87,13 @@ func (v *clientVerifier) verify(state tls.ConnectionState) error {
 	if !slices.ContainsFunc(state.VerifiedChains, isTrusted) {
 		return errors.New("the client has no certificate from an authority in --trusted-ca-file")
 	}
+
 	leaf := state.VerifiedChains[0][0]
 	isValidFor := func(name string) bool { return leaf.VerifyHostname(name) == nil }
 	if len(v.hostnames) > 0 && !slices.ContainsFunc(v.hostnames, isValidFor) {
 		return fmt.Errorf("the certificate of %q has no name in --client-cert-allowed-hostname", leaf.Subject)
 	}
+
 	for _, c := range slices.Concat(state.VerifiedChains...) {
 		if v.revoked[certificateID{string(c.RawIssuer), c.SerialNumber.String()}] {
 			return fmt.Errorf("the certificate of %q with the serial number %x is revoked", c.Subject, c.SerialNumber)
@@ -127,6 +133,7 @@ func parseRevocations(data []byte, authorities []*x509.Certificate) (revocations
 	if len(lists) == 0 {
 		lists = [][]byte{data}
 	}
+
 	r := revocations{revoked: map[certificateID]bool{}}
 	for _, der := range lists {
 		if err := r.add(der, authorities); err != nil {
@@ -144,10 +151,12 @@ func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
 	if err != nil {
 		return errors.New("it is not a certificate revocation list in DER or PEM format")
 	}
-	contents, isSigned := &list.TBSCertList, false
+	contents := &list.TBSCertList
 	if err := rejectCriticalExtensions(contents.Extensions, contents.RevokedCertificates); err != nil {
 		return err
 	}
+
+	isSigned := false
 	for _, authority := range authorities {
 		if authority.CheckCRLSignature(list) != nil {
 			continue
@@ -162,6 +171,7 @@ func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
 	if !isSigned {
 		return fmt.Errorf("the list of %q is not signed by an authority in --trusted-ca-file", contents.Issuer)
 	}
+
 	if next := contents.NextUpdate; !next.IsZero() && (r.nextUpdate.IsZero() || next.Before(r.nextUpdate)) {
 		r.nextUpdate = next
 	}
@@ -176,6 +186,7 @@ func rejectCriticalExtensions(ofList []pkix.Extension, entries []pkix.RevokedCer
 	for _, entry := range entries {
 		extensions = append(extensions, entry.Extensions...)
 	}
+
 	for _, e := range extensions {
 		if e.Critical && !e.Id.Equal(issuingDistributionPoint) {
 			return fmt.Errorf("the critical extension %v is not supported: use a complete list of one authority", e.Id)
@@ -205,6 +216,7 @@ func decodePEM(data []byte, blockType string) (blocks [][]byte, err error) {
 		}
 		blocks = append(blocks, block.Bytes)
 	}
+
 	if len(blocks) != max(bytes.Count(data, []byte("-----BEGIN")), bytes.Count(data, []byte("-----END"))) {
 		return nil, errors.New("a PEM block is damaged or incomplete")
 	}

@@ -10,11 +10,11 @@ import (
 	"golang.org/x/crypto/bcrypt"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/server"
 )
 
 const password = "correct-horse"
@@ -38,7 +38,7 @@ func (c testCluster) login(member raft.ID, user, password string) (token string,
 func (c testCluster) doWithToken(member raft.ID, token string, r kv.Request) error {
 	m := c.Member(member)
 	ctx := metadata.NewIncomingContext(c.t.Context(), metadata.Pairs("token", token))
-	return m.Intercept(ctx, server.Call{}, func(ctx context.Context) error {
+	return m.Intercept(ctx, api.Call{}, func(ctx context.Context) error {
 		_, err := m.Do(m.Authenticator().Identify(ctx), r)
 		return err
 	})

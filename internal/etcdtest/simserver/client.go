@@ -12,12 +12,12 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // clientSlots maps a real client to simulated ones. A real client has many requests and watches in flight, but a
@@ -202,7 +202,7 @@ const LabelKey = "castaway-label"
 // identifyClient returns the name of the client that sent a gRPC request. label is a sort key that orders the client's
 // simultaneous requests deterministically.
 func identifyClient(ctx context.Context) (client, label string) {
-	client = metadataValue(ctx, server.ClientKey)
+	client = metadataValue(ctx, api.ClientKey)
 	if p, ok := peer.FromContext(ctx); ok && client == "" {
 		client = p.Addr.String()
 	}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -72,7 +73,7 @@ func (c testCluster) execute(text string) {
 
 // clientContext returns the context of a request from c1.
 func (c testCluster) clientContext() context.Context {
-	return metadata.NewIncomingContext(c.t.Context(), metadata.Pairs(server.ClientKey, "c1"))
+	return metadata.NewIncomingContext(c.t.Context(), metadata.Pairs(api.ClientKey, "c1"))
 }
 
 func (c testCluster) put(member raft.ID, key string) error {

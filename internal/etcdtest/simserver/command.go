@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -166,7 +167,7 @@ func (c *Cluster) Operate(request kv.Request) (err error) {
 	for range maxOperatorAttempts {
 		var leader raft.ID
 		c.Observe(func(w *raftsim.World) { leader = max(1, w.Leader()) })
-		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(server.ClientKey, operator))
+		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs(api.ClientKey, operator))
 		ctx, cancel := context.WithTimeout(server.WithFullAccess(ctx), operatorTimeout)
 		_, err = c.Member(leader).Do(ctx, request)
 

@@ -7,12 +7,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/server"
 )
 
 const (
@@ -55,10 +55,10 @@ func (d directory) Commit(config raft.Configuration) {
 }
 
 // Describe returns the members of a configuration as clients know them.
-func (d directory) Describe(config raft.Configuration) (list []server.Member) {
+func (d directory) Describe(config raft.Configuration) (list []api.Member) {
 	for _, id := range config.Members() {
 		e := d.Entry(id)
-		m := server.Member{ID: uint64(id), PeerURLs: e.PeerURLs, Learner: !config.IsVoter(id)}
+		m := api.Member{ID: uint64(id), PeerURLs: e.PeerURLs, Learner: !config.IsVoter(id)}
 		if e.Published {
 			m.Name, m.ClientURLs = raft.Name(id), e.ClientURLs
 		}

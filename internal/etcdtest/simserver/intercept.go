@@ -4,16 +4,17 @@ import (
 	"context"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Intercept implements server.ClusterBackend. As in etcd, a learner refuses most calls, and so does a member without a
+// Intercept implements api.ClusterBackend. As in etcd, a learner refuses most calls, and so does a member without a
 // leader if the client requires one. A stream that requires a leader ends after three election timeouts without one.
 //
 // A call that never enters the simulation still takes a round trip. Otherwise a client that retries without a pause
 // would keep virtual time from advancing.
-func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(context.Context) error) error {
+func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(context.Context) error) error {
 	began := time.Now()
 	defer func() {
 		if time.Since(began) < time.Duration(2*m.cluster.config.Network.Latency.Min) {
@@ -44,7 +45,7 @@ func (m *Member) Intercept(ctx context.Context, call server.Call, handle func(co
 
 // admit returns an error if the member refuses a call. For a stream that needs a leader, it returns a context that ends
 // when the stream must.
-func (m *Member) admit(call server.Call, needsLeader bool) (leaderless context.Context, err error) {
+func (m *Member) admit(call api.Call, needsLeader bool) (leaderless context.Context, err error) {
 	// The call may arrive in the instant of an event. It must see the state after it, whichever goroutine runs first.
 	m.cluster.catchUp()
 	m.cluster.mu.Lock()

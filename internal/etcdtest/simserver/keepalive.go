@@ -26,7 +26,7 @@ type renewalQueue struct {
 	err error
 }
 
-// KeepAlive implements server.ClusterBackend.
+// KeepAlive implements api.ClusterBackend.
 //
 // A simulated renewal takes milliseconds, many times as long as etcd's, so a stream renews all its waiting leases at
 // once. It responds when the last is done, in the order of the requests. That also makes the time of each response

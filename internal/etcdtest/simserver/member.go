@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -17,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Member is one simulated member. It implements server.ClusterBackend, so that etcd's API can be served from it. It
+// Member is one simulated member. It implements api.ClusterBackend, so that etcd's API can be served from it. It
 // adds what an etcd server does around its Raft node and store, as far as clients can tell.
 type Member struct {
 	cluster *Cluster
@@ -35,7 +36,7 @@ type Member struct {
 	process
 }
 
-var _ server.ClusterBackend = (*Member)(nil)
+var _ api.ClusterBackend = (*Member)(nil)
 
 // process is the part of a member's state that is lost when it stops.
 type process struct {

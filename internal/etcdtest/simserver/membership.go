@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -25,8 +26,8 @@ func (m *Member) view() memberView {
 	return memberView{directory: c.roster.directory, Config: config, IsConnected: m.isConnected}
 }
 
-// Members implements server.ClusterBackend. It lists the members as far as m has applied their changes.
-func (m *Member) Members(ctx context.Context, linearizable bool) (list []server.Member, err error) {
+// Members implements api.ClusterBackend. It lists the members as far as m has applied their changes.
+func (m *Member) Members(ctx context.Context, linearizable bool) (list []api.Member, err error) {
 	if linearizable {
 		if err := m.confirmState(ctx); err != nil {
 			return nil, err
@@ -52,8 +53,8 @@ func memberID(id uint64) raft.ID {
 	return raft.ID(id)
 }
 
-// AddMember implements server.ClusterBackend. Unlike in etcd, the new member starts by itself.
-func (m *Member) AddMember(ctx context.Context, peerURLs []string, learner bool) (uint64, []server.Member, error) {
+// AddMember implements api.ClusterBackend. Unlike in etcd, the new member starts by itself.
+func (m *Member) AddMember(ctx context.Context, peerURLs []string, learner bool) (uint64, []api.Member, error) {
 	urls, err := types.NewURLs(peerURLs)
 	if err != nil {
 		return 0, nil, rpctypes.ErrGRPCMemberBadURLs
@@ -75,8 +76,8 @@ func (m *Member) AddMember(ctx context.Context, peerURLs []string, learner bool)
 	return uint64(id), list, nil
 }
 
-// RemoveMember implements server.ClusterBackend.
-func (m *Member) RemoveMember(ctx context.Context, member uint64) ([]server.Member, error) {
+// RemoveMember implements api.ClusterBackend.
+func (m *Member) RemoveMember(ctx context.Context, member uint64) ([]api.Member, error) {
 	id := memberID(member)
 	return m.changeMembers(ctx, memberChange{
 		name:     fmt.Sprint("remove ", id),
@@ -86,8 +87,8 @@ func (m *Member) RemoveMember(ctx context.Context, member uint64) ([]server.Memb
 	})
 }
 
-// PromoteMember implements server.ClusterBackend.
-func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]server.Member, error) {
+// PromoteMember implements api.ClusterBackend.
+func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]api.Member, error) {
 	c, id := m.cluster, memberID(member)
 	return m.changeMembers(ctx, memberChange{
 		name: fmt.Sprint("promote ", id),
@@ -102,8 +103,8 @@ func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]server.Mem
 	})
 }
 
-// UpdateMember implements server.ClusterBackend.
-func (m *Member) UpdateMember(ctx context.Context, member uint64, peerURLs []string) ([]server.Member, error) {
+// UpdateMember implements api.ClusterBackend.
+func (m *Member) UpdateMember(ctx context.Context, member uint64, peerURLs []string) ([]api.Member, error) {
 	return m.changeMembers(ctx, memberChange{
 		name:   fmt.Sprint("update ", member, peerURLs),
 		plan:   func(v memberView) (action.Action, error) { return nil, v.Update(memberID(member), peerURLs) },
@@ -124,7 +125,7 @@ type memberChange struct {
 }
 
 // changeMembers executes a change, and returns the members after it. As in etcd, only ctx limits its time.
-func (m *Member) changeMembers(ctx context.Context, change memberChange) (list []server.Member, err error) {
+func (m *Member) changeMembers(ctx context.Context, change memberChange) (list []api.Member, err error) {
 	if change.precheck != nil {
 		err = m.act(ctx, change.name, func(v memberView) (action.Action, error) { return nil, change.precheck(v) })
 		if err != nil {
@@ -148,7 +149,7 @@ func (m *Member) changeMembers(ctx context.Context, change memberChange) (list [
 		return nil, err
 	}
 
-	var members []server.Member // ctx may end while it is being set
+	var members []api.Member // ctx may end while it is being set
 	err = m.await(ctx, func(r *replica.Replica) bool {
 		if r != nil {
 			config = r.Members()
@@ -167,7 +168,7 @@ func (m *Member) changeMembers(ctx context.Context, change memberChange) (list [
 	return members, nil
 }
 
-// MoveLeader implements server.ClusterBackend. It transfers leadership from m to another member, and waits until m
+// MoveLeader implements api.ClusterBackend. It transfers leadership from m to another member, and waits until m
 // knows that member as its leader. As in etcd, only ctx limits the time.
 func (m *Member) MoveLeader(ctx context.Context, member uint64) error {
 	id := memberID(member)

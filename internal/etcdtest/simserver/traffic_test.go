@@ -11,12 +11,12 @@ import (
 
 	"google.golang.org/grpc/metadata"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // traffic generates whatever a client can send.
@@ -158,7 +158,7 @@ func runScenario(t *testing.T, lines string, test func(t *testing.T, c *Cluster)
 
 // as returns the context of a request from the named client.
 func as(ctx context.Context, client string) context.Context {
-	return metadata.NewIncomingContext(ctx, metadata.Pairs(server.ClientKey, client))
+	return metadata.NewIncomingContext(ctx, metadata.Pairs(api.ClientKey, client))
 }
 
 // inject executes an action of the scenario language.

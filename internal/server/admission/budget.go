@@ -98,12 +98,15 @@ func (b *Budget) TryAcquire(c *Conn, amount int64) (Grant, bool) {
 	if b == nil || c == nil {
 		return Grant{}, true
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	a := b.account(c)
 	if a.queue.Len() > 0 || !a.fits(amount) {
 		return Grant{}, false
 	}
+
 	a.add(amount)
 	return Grant{account: a, amount: amount}, true
 }
@@ -123,23 +126,26 @@ func (b *Budget) acquire(ctx context.Context, c *Conn, amount int64, committed b
 	if g, ok := b.TryAcquire(c, amount); ok {
 		return g, nil
 	}
+
 	w := &waiter{amount, committed, make(chan error, 1)}
 	b.mu.Lock()
 	a := b.account(c)
 	place := a.enqueue(w)
 	b.mu.Unlock()
+
 	var err error
 	select {
 	case err = <-w.result:
 	case <-ctx.Done():
 		b.mu.Lock()
-		if len(w.result) == 0 {
+		if len(w.result) == 0 { // otherwise it was resolved in the meantime, and that result stands
 			a.resolve(place, ctx.Err())
 			b.wake()
 		}
 		b.mu.Unlock()
 		err = <-w.result
 	}
+
 	if err != nil {
 		return Grant{}, err
 	}
@@ -153,6 +159,7 @@ func (b *Budget) Stop() {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.stopping = true
 	if b.timer != nil {
 		b.timer.Stop()
@@ -196,7 +203,9 @@ func (a *account) add(amount int64) {
 // fits reports whether the limits allow a further amount.
 func (a *account) fits(amount int64) bool {
 	l := a.budget.limits
-	return a.held+amount <= l.Guaranteed || a.budget.used < l.Total && (a.held == 0 || a.held+amount <= l.Share)
+	isGuaranteed := a.held+amount <= l.Guaranteed
+	isWithinShare := a.held == 0 || a.held+amount <= l.Share
+	return isGuaranteed || isWithinShare && a.budget.used < l.Total
 }
 
 // enqueue adds a waiter, which may be resolved at once.
@@ -206,6 +215,7 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	a.wanted += w.amount
 	b.waiters++
 	b.waitersHold += min(w.amount, b.limits.WaiterHolds)
+
 	switch {
 	case a.queue.Len() == 1:
 		b.waiting = append(b.waiting, a)
@@ -215,6 +225,7 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	if a.closed {
 		a.close()
 	}
+
 	b.wake()
 	if b.timer == nil && b.waiters > 0 {
 		b.startInterval()
@@ -224,10 +235,12 @@ func (a *account) enqueue(w *waiter) *list.Element {
 
 // resolve removes a waiter, and grants its amount if err is nil.
 func (a *account) resolve(place *list.Element, err error) {
-	b, w := a.budget, a.queue.Remove(place).(*waiter)
+	b := a.budget
+	w := a.queue.Remove(place).(*waiter)
 	a.wanted -= w.amount
 	b.waiters--
 	b.waitersHold -= min(w.amount, b.limits.WaiterHolds)
+
 	if a.queue.Len() == 0 {
 		i := slices.Index(b.waiting, a)
 		b.waiting = slices.Delete(b.waiting, i, i+1)
@@ -241,6 +254,7 @@ func (a *account) resolve(place *list.Element, err error) {
 // wake resolves all waiters that need not wait any longer.
 func (b *Budget) wake() {
 	for {
+		// Of the accounts whose first waiter is ready, take the one that wants the least.
 		var next *account
 		for _, a := range b.waiting {
 			ready := b.stopping || a.fits(a.queue.Front().Value.(*waiter).amount)
@@ -251,6 +265,7 @@ func (b *Budget) wake() {
 		if next == nil {
 			return
 		}
+
 		first := next.queue.Front()
 		if w := first.Value.(*waiter); w.committed || next.fits(w.amount) {
 			next.resolve(first, nil)
@@ -263,11 +278,13 @@ func (b *Budget) wake() {
 // startInterval begins a measurement of progress.
 func (b *Budget) startInterval() {
 	for _, a := range b.accounts {
-		a.lastPending, a.progress = a.pending, 0
+		a.lastPending = a.pending
+		a.progress = 0
 		if b.timer == nil {
 			a.stalledChecks = 0
 		}
 	}
+
 	b.timer = time.AfterFunc(CheckInterval, func() {
 		b.mu.Lock()
 		victims := b.check()
@@ -277,6 +294,7 @@ func (b *Budget) startInterval() {
 			b.timer = nil
 		}
 		b.mu.Unlock()
+
 		for _, c := range victims {
 			c.gate.warn("closed a connection that had stalled in the middle of large requests or responses", c)
 			c.abort()
@@ -296,20 +314,24 @@ func (b *Budget) check() (victims []*Conn) {
 			a.stalledChecks = 0
 		}
 	}
+
 	var needed int64 // by connections that have not stalled
 	for _, a := range b.waiting {
 		if a.stalledChecks == 0 && b.used >= b.limits.Total {
 			needed += min(a.wanted, b.limits.Share)
 		}
 	}
+
 	slices.SortFunc(stalled, func(x, y *account) int { return cmp.Compare(y.pending, x.pending) })
 	for _, a := range stalled {
 		inTheWay := needed > 0 && b.used+needed > b.limits.Total
-		if inTheWay || a.stalledChecks >= MaxStalledChecks && !a.failWaiters() {
+		hasTimedOut := a.stalledChecks >= MaxStalledChecks
+		if inTheWay || hasTimedOut && !a.failWaiters() {
 			a.close()
 			victims = append(victims, a.conn)
 		}
 	}
+
 	b.wake()
 	return victims
 }
@@ -332,8 +354,10 @@ func (g *Grant) SetPending(pending bool) {
 	if a == nil {
 		return
 	}
+
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
+
 	switch {
 	case g.pending == pending:
 	case !a.closed && pending:
@@ -364,8 +388,10 @@ func (g *Grant) Release() {
 	if a == nil {
 		return
 	}
+
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
+
 	if !g.pending || !a.closed {
 		a.add(-g.amount)
 		if g.pending {

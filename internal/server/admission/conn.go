@@ -73,15 +73,19 @@ func ConnAt(addr net.Addr) *Conn {
 func (c *Conn) Read(p []byte) (int, error) {
 	for len(c.unread) == 0 && c.readAck.active && len(p) > 0 {
 		n, err := c.Conn.Read(p)
-		if c.unread = c.readAck.filter(p[:n]); err != nil && len(c.unread) == 0 {
+		c.unread = c.readAck.filter(p[:n])
+		if err != nil && len(c.unread) == 0 {
 			return 0, err
 		}
 	}
+
 	if len(c.unread) == 0 {
 		return c.Conn.Read(p)
 	}
+
 	n := copy(p, c.unread)
-	if c.unread = c.unread[n:]; len(c.unread) == 0 {
+	c.unread = c.unread[n:]
+	if len(c.unread) == 0 {
 		c.unread = nil
 	}
 	return n, nil
@@ -95,6 +99,7 @@ func (c *Conn) Write(p []byte) (int, error) {
 		}
 		return len(p), nil
 	}
+
 	n, err := c.Conn.Write(p)
 	c.activity.Add(int64(n))
 	return n, err
@@ -126,9 +131,11 @@ func (c *Conn) SetIdle(idle bool) {
 	if !idle && c.spare.Load() == nil {
 		return
 	}
+
 	g := c.gate
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	c.setSpare(nil)
 	if _, open := g.conns[c]; open && idle {
 		c.setSpare(&g.idle)

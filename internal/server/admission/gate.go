@@ -77,6 +77,7 @@ func (g *Gate) Serve(l net.Listener, tlsConfig *tls.Config) error {
 	g.running.Add(1)
 	g.mu.Unlock()
 	defer g.running.Done()
+
 	tlsConfig = withALPN(tlsConfig)
 	for {
 		raw, err := l.Accept()
@@ -106,6 +107,7 @@ func (g *Gate) isStopped() bool {
 func (g *Gate) admit(raw net.Conn) *Conn {
 	c := &Conn{Conn: raw, ID: lastConnID.Add(1), raw: raw, gate: g}
 	c.closed, c.markClosed = context.WithCancel(context.Background())
+
 	g.mu.Lock()
 	g.conns[c] = struct{}{}
 	var victim *Conn
@@ -126,6 +128,7 @@ func (g *Gate) admit(raw net.Conn) *Conn {
 	}
 	stopped := g.stopped
 	g.mu.Unlock()
+
 	if victim != nil {
 		victim.abort()
 		if !stopped {
@@ -142,6 +145,7 @@ func (g *Gate) admit(raw net.Conn) *Conn {
 // dispatch passes c to the server for its protocol.
 func (g *Gate) dispatch(c *Conn, tlsConfig *tls.Config) {
 	_ = c.raw.SetDeadline(time.Now().Add(HandshakeTimeout)) // if c is closed, reading fails too
+
 	if tlsConfig != nil {
 		secure := tls.Server(c.raw, tlsConfig)
 		if err := secure.Handshake(); err != nil {
@@ -152,13 +156,17 @@ func (g *Gate) dispatch(c *Conn, tlsConfig *tls.Config) {
 			return
 		}
 		state := secure.ConnectionState()
-		c.Conn, c.TLS = secure, &state
+		c.Conn = secure
+		c.TLS = &state
 	}
-	isGRPC, err := false, error(nil)
+
+	var isGRPC bool
+	var err error
 	if g.config.GRPC != nil {
 		isGRPC, err = c.speaksGRPC(g.config.MaxStreams)
 	}
 	_ = c.raw.SetDeadline(time.Time{}) // the servers have their own timeouts
+
 	queue := g.config.HTTP
 	if isGRPC {
 		queue = g.config.GRPC
@@ -174,6 +182,7 @@ func (g *Gate) remove(c *Conn) {
 	delete(g.conns, c)
 	c.setSpare(nil)
 	g.mu.Unlock()
+
 	c.markClosed()
 	select {
 	case g.removed <- struct{}{}:
@@ -189,6 +198,7 @@ func (g *Gate) Warn(message string, args ...any) {
 		g.lastWarning[message] = time.Now()
 	}
 	g.mu.Unlock()
+
 	if !recent {
 		g.config.Log.Warn(message, args...)
 	}
@@ -201,9 +211,12 @@ func (g *Gate) warn(message string, c *Conn, args ...any) {
 // stopAccepting closes the listeners, and returns the connections.
 func (g *Gate) stopAccepting() []*Conn {
 	g.mu.Lock()
-	listeners, conns := g.listeners, slices.Collect(maps.Keys(g.conns))
-	g.stopped, g.listeners = true, nil
+	listeners := g.listeners
+	conns := slices.Collect(maps.Keys(g.conns))
+	g.stopped = true
+	g.listeners = nil
 	g.mu.Unlock()
+
 	for _, l := range listeners {
 		_ = l.Close() // its owner may have closed it
 	}
@@ -221,6 +234,7 @@ func (g *Gate) Drain(ctx context.Context) error {
 			c.abort()
 		}
 	}
+
 	tick := time.NewTicker(DrainInterval)
 	defer tick.Stop()
 	for g.count() > 0 {
@@ -229,7 +243,8 @@ func (g *Gate) Drain(ctx context.Context) error {
 		case <-tick.C:
 			for c, before := range activity {
 				working := c.working.Load() > 0
-				if activity[c] = c.activity.Load(); !working && activity[c]-before < minDrainBytes {
+				activity[c] = c.activity.Load()
+				if !working && activity[c]-before < minDrainBytes {
 					c.abort()
 					delete(activity, c)
 				}

@@ -27,6 +27,7 @@ func withALPN(c *tls.Config) *tls.Config {
 	if c == nil {
 		return nil
 	}
+
 	c = c.Clone()
 	c.NextProtos = []string{"h2", "http/1.1"}
 	if forClient := c.GetConfigForClient; forClient != nil {
@@ -43,6 +44,7 @@ func withALPN(c *tls.Config) *tls.Config {
 func (c *Conn) speaksGRPC(maxStreams uint32) (bool, error) {
 	r := &prelude{conn: c}
 	defer func() { c.unread = append(r.bytes, c.unread...) }()
+
 	for buffer := make([]byte, len(http2.ClientPreface)); len(r.bytes) < len(buffer); {
 		if _, err := r.Read(buffer[len(r.bytes):]); err != nil {
 			return false, err
@@ -51,6 +53,7 @@ func (c *Conn) speaksGRPC(maxStreams uint32) (bool, error) {
 			return false, nil
 		}
 	}
+
 	if c.TLS == nil {
 		return true, nil
 	}
@@ -68,6 +71,7 @@ func (c *Conn) firstContentType(r *prelude, maxStreams uint32) (string, error) {
 	framer.ReadMetaHeaders = hpack.NewDecoder(headerTableBytes, nil)
 	framer.MaxHeaderListSize = maxPreludeBytes
 	framer.SetMaxReadFrameSize(maxFrameBytes)
+
 	c.readAck.active = true
 	err := framer.WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams})
 	for err == nil {
@@ -81,7 +85,7 @@ func (c *Conn) firstContentType(r *prelude, maxStreams uint32) (string, error) {
 				err = errors.Join(framer.WriteSettingsAck(), c.raw.SetDeadline(time.Time{}))
 			}
 		case *http2.PingFrame:
-			r.bytes = r.bytes[:start]
+			r.bytes = r.bytes[:start] // the real server must not answer it again
 			if !f.IsAck() {
 				err = framer.WritePing(true, f.Data)
 			}
@@ -107,6 +111,7 @@ func (r *prelude) Read(p []byte) (int, error) {
 	if len(r.bytes) > maxPreludeBytes {
 		return 0, errors.New("admission: too much data before the first request")
 	}
+
 	n, err := r.conn.Read(p)
 	r.bytes = append(r.bytes, p[:n]...)
 	return n, err
@@ -124,17 +129,26 @@ type ackFilter struct {
 // filter takes the next bytes of the sequence, and returns those to pass on.
 func (f *ackFilter) filter(in []byte) (out []byte) {
 	for f.active && len(in) > 0 {
+		// Pass on the rest of the current frame.
 		n := min(f.payload, len(in))
-		out, in, f.payload = append(out, in[:n]...), in[n:], f.payload-n
+		out = append(out, in[:n]...)
+		in = in[n:]
+		f.payload -= n
+
+		// Collect the header of the next one.
 		n = min(frameHeaderBytes-len(f.header), len(in))
-		if f.header, in = append(f.header, in[:n]...), in[n:]; len(f.header) < frameHeaderBytes {
+		f.header = append(f.header, in[:n]...)
+		in = in[n:]
+		if len(f.header) < frameHeaderBytes {
 			break
 		}
+
 		h, _ := http2.ReadFrameHeader(bytes.NewReader(f.header)) // it only fails for lack of bytes
 		if h.Type == http2.FrameSettings && h.Flags.Has(http2.FlagSettingsAck) && h.Length == 0 {
 			f.active = false
 		} else {
-			out, f.payload = append(out, f.header...), int(h.Length)
+			out = append(out, f.header...)
+			f.payload = int(h.Length)
 		}
 		f.header = f.header[:0]
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -83,12 +84,14 @@ func (c Config) withDefaults() Config {
 	orDefault(&c.KeepAliveMinTime, 5*time.Second)
 	orDefault(&c.KeepAliveInterval, 2*time.Hour)
 	orDefault(&c.KeepAliveTimeout, 20*time.Second)
+
 	if c.Unlimited {
 		orDefault(&c.MaxConnections, math.MaxInt)
 		orDefault(&c.MaxConcurrentStreams, math.MaxInt32)
 	}
 	orDefault(&c.MaxConnections, admission.DefaultMaxConns())
 	orDefault(&c.MaxConcurrentStreams, 2*maxCallsPerConn)
+
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c
 }
@@ -116,29 +119,33 @@ func (c *Config) bodyTooLarge() error {
 		"castaway: the request has more than %d bytes; send less, or raise --max-request-bytes", c.maxBodyBytes())
 }
 
-// service holds the dependencies that all gRPC services share.
+// service implements the methods of etcd's gRPC services.
 type service struct {
 	config  Config
 	backend server.Backend
 	// cluster is the backend if that is a member of a cluster, and otherwise nil.
-	cluster server.ClusterBackend
+	cluster ClusterBackend
 	// stopping ends when the server takes no more requests.
 	stopping context.Context
 	budgets  *budgets
+	// watchEncoding is the mutex of all watchResponses.
+	watchEncoding sync.Mutex
 }
 
-func newService(stopping context.Context, b server.Backend, c Config, budgets *budgets) service {
-	cluster, _ := b.(server.ClusterBackend)
+func newService(stopping context.Context, b server.Backend, c Config, budgets *budgets) *service {
+	cluster, _ := b.(ClusterBackend)
 	if c.Authenticator == nil {
 		c.Authenticator, _ = authn.New(authn.Config{}) // the defaults are valid
 	}
-	return service{c, b, cluster, stopping, budgets}
+	return &service{config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets}
 }
 
 // fillHeader adds the cluster ID, member ID and term to a response header.
 func (s *service) fillHeader(h *pb.ResponseHeader) *pb.ResponseHeader {
 	id := s.backend.Identity()
-	h.ClusterId, h.MemberId, h.RaftTerm = id.Cluster, id.Member, uint64(s.backend.Status().Term)
+	h.ClusterId = id.Cluster
+	h.MemberId = id.Member
+	h.RaftTerm = uint64(s.backend.Status().Term)
 	return h
 }
 
@@ -147,16 +154,18 @@ func (s *service) newHeader() *pb.ResponseHeader {
 	return s.fillHeader(&pb.ResponseHeader{Revision: int64(s.backend.Status().Revision)})
 }
 
-// wireResponse is an etcdserverpb response that has a header.
-type wireResponse interface{ GetHeader() *pb.ResponseHeader }
-
-// execute runs an etcdserverpb request on the backend and converts the response.
-func execute[R wireResponse](ctx context.Context, s *service, request any) (r R, err error) {
-	resp, err := s.backend.Do(ctx, RequestFromWire(request))
+// execute runs an etcdserverpb request on the backend, and returns the etcdserverpb response.
+func (s *service) execute(ctx context.Context, request any) (any, error) {
+	response, err := s.backend.Do(ctx, RequestFromWire(request))
 	if err != nil {
-		return r, err
+		return nil, err
 	}
-	r = ResponseToWire(resp).(R)
-	s.fillHeader(r.GetHeader())
-	return r, nil
+	return s.toWire(response), nil
+}
+
+// toWire is ResponseToWire with a complete header.
+func (s *service) toWire(response kv.Response) any {
+	message := ResponseToWire(response)
+	s.fillHeader(message.(interface{ GetHeader() *pb.ResponseHeader }).GetHeader())
+	return message
 }

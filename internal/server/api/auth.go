@@ -13,7 +13,7 @@ import (
 type audience uint8
 
 const (
-	// rootOnly is the zero value, so that a new method is denied until it is classified.
+	// rootOnly admits only users with the role root.
 	rootOnly audience = iota
 	// anyUser admits every authenticated caller.
 	anyUser
@@ -21,20 +21,13 @@ const (
 	anybody
 )
 
-// openTo returns methods with another audience than rootOnly.
-func openTo(a audience, methods ...method) []method {
-	for i := range methods {
-		methods[i].audience = a
-	}
-	return methods
-}
-
 // admit identifies the caller of a method with the audience a. It returns the context for the method's requests.
 func (s *service) admit(ctx context.Context, a audience) (context.Context, error) {
 	ctx = s.config.Authenticator.Identify(ctx)
 	if a == anybody {
 		return ctx, nil
 	}
+
 	state := s.backend.Status().Auth
 	if a == rootOnly {
 		return ctx, state.RequireRoot(server.Caller(ctx))
@@ -43,9 +36,10 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 }
 
 // guard returns m with each call passed through admit, and with a status code for each error of its handler.
-func (s *service) guard(m method) method {
+func (s *service) guard(m method, a audience) method {
 	unary, stream := m.unary, m.stream
-	m.admit = func(ctx context.Context) (context.Context, error) { return s.admit(ctx, m.audience) }
+	m.admit = func(ctx context.Context) (context.Context, error) { return s.admit(ctx, a) }
+
 	if unary != nil {
 		m.unary = func(ctx context.Context, request any) (response any, err error) {
 			if ctx, err = m.admit(ctx); err == nil {
@@ -55,6 +49,7 @@ func (s *service) guard(m method) method {
 		}
 		return m
 	}
+
 	m.stream = func(call grpc.ServerStream) error {
 		ctx, err := m.admit(call.Context())
 		if err == nil {

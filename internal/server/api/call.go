@@ -17,7 +17,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
 	"github.com/castaway-kv/castaway/internal/server/coordination"
-	"github.com/castaway-kv/castaway/internal/server/shape"
 )
 
 // call is a gRPC call on a Server. It is the stream that the method's handler sees, and takes a grant from the server's
@@ -70,11 +69,13 @@ func (c *call) serve(forGateway bool) error {
 	defer c.release()
 	ctx := c.ServerStream.Context()
 	c.transport, _ = grpc.ServerTransportStreamFromContext(ctx).(transportStream)
+
 	if forGateway {
 		var err error
 		if c.gateway, err = c.server.exchangeFor(ctx); err != nil {
 			return err
-		} else if c.gateway != nil {
+		}
+		if c.gateway != nil {
 			c.conn = c.gateway.conn
 		}
 	} else if p, ok := peer.FromContext(ctx); ok {
@@ -84,10 +85,12 @@ func (c *call) serve(forGateway bool) error {
 			return rpctypes.ErrGRPCRequestTooManyRequests
 		}
 	}
+
 	if c.method.is(blocking) {
 		ctx = coordination.WithRelease(ctx, c.releaseRequest)
 	}
 	c.ctx = withConn(ctx, c.conn)
+
 	if c.method.unary != nil {
 		return c.serveUnary()
 	}
@@ -127,10 +130,13 @@ func (c *call) endWork() {
 
 // serveUnary receives a request, executes it, and sends the response once there is memory for it.
 func (c *call) serveUnary() error {
-	ctx, b, request := c.Context(), &c.server.budgets, c.method.newRequest()
+	ctx := c.Context()
+	b := &c.server.budgets
+	request := c.method.newRequest()
 	if err := c.RecvMsg(request); err != nil {
 		return err
 	}
+
 	execute := func() (response, int64, error) {
 		message, err := c.method.unary(ctx, request)
 		if err != nil {
@@ -139,6 +145,7 @@ func (c *call) serveUnary() error {
 		r := newResponse(message)
 		return r, c.memoryFor(r), nil
 	}
+
 	d := estimate(request)
 	if d.scans && !d.writes {
 		c.request.SetPending(true) // it can wait for long, behind the connection's other scans
@@ -148,6 +155,7 @@ func (c *call) serveUnary() error {
 		}
 		return c.send(r, grant)
 	}
+
 	var err error
 	if d.keys > maxFewKeys {
 		c.slot, err = acquire(ctx, b.results, c.conn, slotBytes)
@@ -157,13 +165,16 @@ func (c *call) serveUnary() error {
 	if err != nil {
 		return err
 	}
+
 	r, bytes, err := execute()
 	if err != nil {
 		return err
 	}
-	if d.keys <= maxFewKeys && d.scans || c.method.is(usesPassword) { // the memory's holders may wait for this slot
+	holdsScanSlot := d.keys <= maxFewKeys && d.scans
+	if holdsScanSlot || c.method.is(usesPassword) { // the memory's holders may wait for this slot
 		c.slot.Release()
 	}
+
 	wait := (*admission.Budget).Acquire
 	if d.writes {
 		wait = (*admission.Budget).AcquireCommitted
@@ -188,6 +199,7 @@ func (c *call) RecvMsg(message any) error {
 		}
 		return err
 	}
+
 	// A request that the client can make the server keep for any length of time must be subject to eviction.
 	c.request = grant
 	c.request.SetPending(c.method.is(blocking | endless | clones | usesPassword))
@@ -195,6 +207,7 @@ func (c *call) RecvMsg(message any) error {
 		c.working = true
 		c.conn.BeginWork()
 	}
+
 	if c.method.is(clones | usesPassword) { // a call that is denied must not wait for one of their few slots
 		_, err = c.method.admit(c.Context())
 	}
@@ -218,10 +231,12 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 		err = c.ServerStream.RecvMsg(&whole)
 		return whole, grant, err
 	}
+
 	var header [5]byte // a flag for compression, and the size
 	if err := c.transport.ReadMessageHeader(header[:]); err != nil {
 		return nil, grant, err
 	}
+
 	size := int64(binary.BigEndian.Uint32(header[1:]))
 	switch limit := c.server.config.maxMessageBytes(); {
 	case size > int64(limit): // the text is that of gRPC, on which clients depend
@@ -232,12 +247,14 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 		grant, err = acquire(c.Context(), c.server.budgets.requests, c.conn, size)
 		grant.SetPending(true)
 	}
+
 	for size > 0 && err == nil {
 		var chunk mem.BufferSlice
 		n := min(size, chunkBytes)
 		if chunk, err = c.transport.Read(int(n)); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			err = status.Error(codes.Internal, io.ErrUnexpectedEOF.Error())
 		}
+
 		size -= n
 		if data == nil {
 			data = chunk
@@ -247,6 +264,7 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 		grant.Progress(n)
 	}
 	grant.SetPending(false)
+
 	if err != nil {
 		data.Free()
 		return nil, grant, err
@@ -259,13 +277,14 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 	whole := contiguous(data)
 	defer whole.Free()
 	c.server.calls.received.Add(float64(whole.Len()))
+
 	switch message.(type) {
 	case *pb.MemberAddRequest, *pb.MemberUpdateRequest:
-		if err := shape.CheckURLs(whole.ReadOnlyData()); err != nil {
+		if err := checkURLs(whole.ReadOnlyData()); err != nil {
 			return err
 		}
 	case *pb.TxnRequest:
-		elements, err := shape.CheckTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
+		elements, err := checkTxn(whole.ReadOnlyData(), c.server.config.TxnOps)
 		if err == nil && elements > freeElements && c.gateway == nil {
 			c.decoded, err = acquire(c.Context(), c.server.budgets.decoded, c.conn, int64(elements)*elementBytes)
 		}
@@ -273,8 +292,9 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 			return wireError(err)
 		}
 	}
+
 	if err := unmarshal(whole.ReadOnlyData(), message); err != nil {
-		return shape.Malformed(err)
+		return malformedRequest(err)
 	}
 	return nil
 }
@@ -284,8 +304,10 @@ func (c *call) SendMsg(message any) error {
 	c.endWork()
 	c.slot.SetPending(true)
 	defer c.slot.SetPending(false)
+
 	r := newResponse(message)
 	defer c.slot.Progress(int64(r.size))
+
 	var grant admission.Grant
 	// gRPC's own limit of 64 KiB for each stream suffices for small messages.
 	if !mem.IsBelowBufferPoolingThreshold(r.size) {
@@ -314,10 +336,12 @@ func (c *call) send(r response, grant admission.Grant) error {
 		c.gateway.expect(grant)
 		grant = admission.Grant{}
 	}
+
 	data, out, err := r.encode(grant)
 	if err != nil {
 		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
 	}
+
 	c.server.calls.sent.Add(float64(r.size))
 	err = c.ServerStream.SendMsg(data)
 	if out != nil && c.Context().Err() != nil {

@@ -51,6 +51,7 @@ func (c *callCounter) forMethod(m *method) *methodCounter {
 	case m.stream != nil:
 		kind = "server_stream"
 	}
+
 	service, name := path.Split(m.name)
 	service = strings.Trim(service, "/")
 	counter := &methodCounter{started: c.started.WithLabelValues(kind, service, name)}

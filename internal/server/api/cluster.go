@@ -8,23 +8,15 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-
-	"github.com/castaway-kv/castaway/server"
 )
 
-// errSingleMember is returned for every membership change, unless the backend is a server.ClusterBackend.
-var errSingleMember = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
+// errSingleMember is returned for every membership change, unless the backend is a ClusterBackend.
+var errSingleMember = status.Error(codes.FailedPrecondition, ErrSingleMember.Error())
 
-// clusterService implements etcd's Cluster gRPC service.
-type clusterService struct {
-	pb.UnimplementedClusterServer
-	service
-}
+// clusterHeader returns the header of the Cluster service's responses, which has no revision.
+func (s *service) clusterHeader() *pb.ResponseHeader { return s.fillHeader(&pb.ResponseHeader{}) }
 
-// header returns the header of the service's responses, which has no revision.
-func (s *clusterService) header() *pb.ResponseHeader { return s.fillHeader(&pb.ResponseHeader{}) }
-
-func membersToWire(members []server.Member) (list []*pb.Member) {
+func membersToWire(members []Member) (list []*pb.Member) {
 	for _, m := range members {
 		list = append(list, &pb.Member{
 			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: m.PeerURLs, IsLearner: m.Learner,
@@ -33,68 +25,69 @@ func membersToWire(members []server.Member) (list []*pb.Member) {
 	return list
 }
 
-func (s *clusterService) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.MemberListResponse, error) {
-	list := []server.Member{{
+func (s *service) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.MemberListResponse, error) {
+	list := []Member{{
 		ID: s.backend.Identity().Member, Name: s.config.Name,
-		ClientURLs: s.config.ClientURLs, PeerURLs: []string{server.PeerURL},
+		ClientURLs: s.config.ClientURLs, PeerURLs: []string{PeerURL},
 	}}
 	var err error
 	if s.cluster != nil {
 		list, err = s.cluster.Members(ctx, r.Linearizable)
 	}
-	return &pb.MemberListResponse{Header: s.header(), Members: membersToWire(list)}, err
+	return &pb.MemberListResponse{Header: s.clusterHeader(), Members: membersToWire(list)}, err
 }
 
-func (s *clusterService) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
+func (s *service) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
 	if s.cluster == nil {
 		return nil, errSingleMember
 	}
+
 	id, list, err := s.cluster.AddMember(ctx, r.PeerURLs, r.IsLearner)
-	resp := &pb.MemberAddResponse{Header: s.header(), Members: membersToWire(list)}
-	if i := slices.IndexFunc(list, func(m server.Member) bool { return m.ID == id }); i >= 0 {
+	resp := &pb.MemberAddResponse{Header: s.clusterHeader(), Members: membersToWire(list)}
+	if i := slices.IndexFunc(list, func(m Member) bool { return m.ID == id }); i >= 0 {
 		resp.Member = &pb.Member{ID: id, PeerURLs: list[i].PeerURLs, IsLearner: r.IsLearner}
 	}
 	return resp, err
 }
 
-func (s *clusterService) MemberRemove(
+func (s *service) MemberRemove(
 	ctx context.Context, r *pb.MemberRemoveRequest,
 ) (*pb.MemberRemoveResponse, error) {
 	if s.cluster == nil {
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.RemoveMember(ctx, r.ID)
-	return &pb.MemberRemoveResponse{Header: s.header(), Members: membersToWire(list)}, err
+	return &pb.MemberRemoveResponse{Header: s.clusterHeader(), Members: membersToWire(list)}, err
 }
 
-func (s *clusterService) MemberUpdate(
+func (s *service) MemberUpdate(
 	ctx context.Context, r *pb.MemberUpdateRequest,
 ) (*pb.MemberUpdateResponse, error) {
 	if s.cluster == nil {
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.UpdateMember(ctx, r.ID, r.PeerURLs)
-	return &pb.MemberUpdateResponse{Header: s.header(), Members: membersToWire(list)}, err
+	return &pb.MemberUpdateResponse{Header: s.clusterHeader(), Members: membersToWire(list)}, err
 }
 
-func (s *clusterService) MemberPromote(
+func (s *service) MemberPromote(
 	ctx context.Context, r *pb.MemberPromoteRequest,
 ) (*pb.MemberPromoteResponse, error) {
 	if s.cluster == nil {
 		return nil, errSingleMember
 	}
 	list, err := s.cluster.PromoteMember(ctx, r.ID)
-	return &pb.MemberPromoteResponse{Header: s.header(), Members: membersToWire(list)}, err
+	return &pb.MemberPromoteResponse{Header: s.clusterHeader(), Members: membersToWire(list)}, err
 }
 
 // interceptedBy returns m with each call passed through b.Intercept.
-func (m method) interceptedBy(b server.ClusterBackend) method {
+func (m method) interceptedBy(b ClusterBackend) method {
 	unary, stream := m.unary, m.stream
 	if unary != nil {
 		m.unary = func(ctx context.Context, request any) (response any, err error) {
 			_, isStatus := request.(*pb.StatusRequest)
 			read, _ := request.(*pb.RangeRequest)
-			call := server.Call{ServedByLearner: isStatus || read.GetSerializable()}
+			call := Call{ServedByLearner: isStatus || read.GetSerializable()}
 			err = b.Intercept(ctx, call, func(ctx context.Context) (err error) {
 				response, err = unary(ctx, request)
 				return err
@@ -103,7 +96,8 @@ func (m method) interceptedBy(b server.ClusterBackend) method {
 		}
 		return m
 	}
-	call := server.Call{Stream: true, ServedByLearner: m.name == "Snapshot"}
+
+	call := Call{Stream: true, ServedByLearner: m.name == "Snapshot"}
 	m.stream = func(s grpc.ServerStream) error {
 		return wireError(b.Intercept(s.Context(), call, func(ctx context.Context) error {
 			return stream(withContext(s, ctx))

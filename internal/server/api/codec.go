@@ -44,6 +44,7 @@ func contiguous(data mem.BufferSlice) mem.Buffer {
 	if len(data) == 1 {
 		return data[0]
 	}
+
 	defer data.Free()
 	if data.Len() > maxBufferBytes {
 		return mem.SliceBuffer(data.Materialize())
@@ -81,6 +82,12 @@ func (r response) marshalTo(data []byte) (err error) {
 	return err
 }
 
+// appendTo appends the encoding of r to dst.
+func (r response) appendTo(dst []byte) ([]byte, error) {
+	dst = append(dst, make([]byte, r.size)...)
+	return dst, r.marshalTo(dst[len(dst)-r.size:])
+}
+
 // encode returns r in buffers that release the grant once gRPC has written or dropped them, and their pool, which
 // is nil if they need none.
 func (r response) encode(grant admission.Grant) (mem.BufferSlice, *outgoing, error) {
@@ -88,12 +95,14 @@ func (r response) encode(grant admission.Grant) (mem.BufferSlice, *outgoing, err
 		data := make([]byte, r.size)
 		return mem.BufferSlice{mem.SliceBuffer(data)}, nil, r.marshalTo(data)
 	}
+
 	out := &outgoing{grant: &grant, pooled: r.size <= maxBufferBytes}
 	data := out.Get(r.size)
 	if err := r.marshalTo(*data); err != nil {
 		out.grant.Release()
 		return nil, nil, err
 	}
+
 	out.grant.SetPending(true)
 	chunks := make(mem.BufferSlice, max(1, r.size/chunkBytes))
 	out.unsent.Store(int32(len(chunks)))
@@ -117,6 +126,7 @@ func (o *outgoing) Get(size int) *[]byte {
 	if !o.pooled {
 		return new(make([]byte, size))
 	}
+
 	data := mem.DefaultBufferPool().Get(max(size, minBufferBytes))
 	*data = (*data)[:size]
 	return data
@@ -128,6 +138,7 @@ func (o *outgoing) Put(chunk *[]byte) {
 		o.grant.Progress(chunkBytes)
 		return
 	}
+
 	o.grant.Release()
 	if o.pooled {
 		mem.DefaultBufferPool().Put(chunk)

@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
-	"github.com/castaway-kv/castaway/internal/server/shape"
 )
 
 const (
@@ -58,6 +57,7 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 			panic(http.ErrAbortHandler) // the connection is already closed
 		}
 		defer s.running.Done()
+
 		x := &exchange{ResponseWriter: w, server: s, conn: admission.FromContext(r.Context())}
 		x.ctx, x.cancel = context.WithCancelCause(r.Context())
 		defer x.release()
@@ -68,6 +68,7 @@ func (s *Server) limit(next http.Handler, precheck func(http.ResponseWriter, *ht
 		if r.ContentLength != 0 { // net/http also reads the body of a request that was rejected
 			x.setReadDeadline(time.Now().Add(bodyTimeout))
 		}
+
 		if precheck != nil && !precheck(w, r) {
 			return
 		}
@@ -84,11 +85,13 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 		x.Header().Set("Connection", "close")
 		return status.Error(codes.Unavailable, "castaway: gRPC needs a connection of its own")
 	}
+
 	place, ok := x.server.budgets.calls.TryAcquire(x.conn, 1+headerBytes(r)/freeRequestBytes)
 	if !ok {
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}
 	x.hold(place)
+
 	isStream := (r.URL.Path == watchPath || r.URL.Path == keepAlivePath) && !x.server.config.NoGateway
 	switch {
 	case isStream && isWebSocket(r):
@@ -111,6 +114,7 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 			r.Body = &streamBody{ReadCloser: r.Body, exchange: x, granted: true}
 		}
 	}
+
 	x.working = true
 	x.conn.BeginWork()
 	if x.server.stopping.Err() != nil {
@@ -149,16 +153,19 @@ func (x *exchange) bufferBody(r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	x.setReadDeadline(time.Time{})
 	x.body.Reset(body)
 	r.Body = io.NopCloser(&x.body)
+
+	if strings.HasPrefix(r.URL.Path, "/v3/cluster/") {
+		return checkJSONURLs(body)
+	}
 	if r.URL.Path != txnPath {
-		if strings.HasPrefix(r.URL.Path, "/v3/cluster/") {
-			return shape.CheckJSONURLs(body)
-		}
 		return nil
 	}
-	elements, err := shape.CheckJSONTxn(body, x.server.config.TxnOps)
+
+	elements, err := checkJSONTxn(body, x.server.config.TxnOps)
 	if err == nil && elements > freeElements {
 		grant, err = acquire(x.ctx, x.server.budgets.decoded, x.conn, int64(elements)*elementBytes*2) // decoded twice
 		x.hold(grant)
@@ -187,6 +194,8 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 	if r.ContentLength > limit {
 		return nil, grant, x.server.config.bodyTooLarge()
 	}
+
+	// A small body needs no grant, and ends this read with io.EOF.
 	var buffer bytes.Buffer
 	_, err = io.CopyN(&buffer, r.Body, freeRequestBytes+1)
 	if err == nil {
@@ -198,10 +207,12 @@ func (x *exchange) readBody(r *http.Request) (body []byte, grant admission.Grant
 		x.setReadDeadline(time.Now().Add(bodyTimeout)) // the wait was not the client's fault
 		buffer.Grow(int(max(r.ContentLength, 0)) + bytes.MinRead)
 	}
+
 	for err == nil && int64(buffer.Len()) <= limit {
 		_, err = io.CopyN(&buffer, r.Body, chunkBytes)
 		grant.Progress(chunkBytes * jsonCopies)
 	}
+
 	switch failure, _ := errors.AsType[net.Error](err); {
 	case int64(buffer.Len()) > limit:
 		return nil, grant, x.server.config.bodyTooLarge()
@@ -231,10 +242,12 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 			x.cancel(err)
 		}
 	}()
+
 	limit := x.server.config.maxBodyBytes()
 	if b.messageBytes > limit {
 		return 0, x.server.config.bodyTooLarge()
 	}
+
 	if b.messageBytes > streamWindowBytes && !b.granted {
 		grant, err := x.acquireBody(limit)
 		if err != nil {
@@ -244,6 +257,7 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 		x.hold(grant)
 		b.granted = true
 	}
+
 	n, err = b.ReadCloser.Read(p[:min(len(p), streamWindowBytes)])
 	b.messageBytes += int64(n)
 	return n, err
@@ -279,6 +293,7 @@ func (x *exchange) withResponse(use func(*admission.Grant)) bool {
 // request.
 func (x *exchange) Write(p []byte) (int, error) {
 	x.endWork()
+
 	markPending := func(g *admission.Grant) { g.SetPending(true) }
 	if !x.withResponse(markPending) && len(p) > maxSmallResponseBytes {
 		// An event of v2 was encoded without a grant. Waiting for one would keep it in memory all the same.
@@ -289,6 +304,7 @@ func (x *exchange) Write(p []byte) (int, error) {
 		markPending(&grant)
 		x.expect(grant)
 	}
+
 	for chunk := range slices.Chunk(p, chunkBytes) {
 		if _, err := x.ResponseWriter.Write(chunk); err != nil {
 			x.cancel(err)
@@ -305,6 +321,7 @@ func (x *exchange) FlushError() error {
 	if err := http.NewResponseController(x.ResponseWriter).Flush(); err != nil {
 		x.cancel(err)
 	}
+
 	x.withResponse(func(g *admission.Grant) {
 		g.Release()
 		x.responses = x.responses[1:]
@@ -328,6 +345,7 @@ func (x *exchange) release() {
 	x.cancel(nil)
 	x.endWork()
 	x.bodyGrant.Release()
+
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.done = true

@@ -54,7 +54,7 @@ func FuzzGRPC(f *testing.F) {
 		"Election/Proclaim":     &coordination.ProclaimRequest{Leader: leader, Value: end},
 		"Election/Observe":      &coordination.LeaderRequest{Name: key},
 	}
-	methods := service{}.methods()
+	methods := (&service{}).methods()
 	for i, m := range methods {
 		var data []byte
 		if seed := seeds[m.name[strings.LastIndex(m.name, ".")+1:]]; seed != nil {

@@ -17,7 +17,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/internal/server/coordination"
-	"github.com/castaway-kv/castaway/server"
 )
 
 // exchangeIDKey is the gRPC metadata key under which the gateway names the HTTP request that a call serves.
@@ -38,6 +37,7 @@ func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 	if !isStream {
 		return decoder
 	}
+
 	return runtime.DecoderFunc(func(v any) error {
 		body.messageBytes = 0
 		if decoder.Decode(v) != nil {
@@ -51,7 +51,7 @@ func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 func (s *Server) newGateway() (http.Handler, error) {
 	mux := runtime.NewServeMux(runtime.WithMarshalerOption(runtime.MIMEWildcard, marshaler),
 		runtime.WithMetadata(func(ctx context.Context, r *http.Request) metadata.MD {
-			return metadata.Pairs(server.ClientKey, r.RemoteAddr, exchangeIDKey, ctx.Value(exchangeID{}).(string))
+			return metadata.Pairs(ClientKey, r.RemoteAddr, exchangeIDKey, ctx.Value(exchangeID{}).(string))
 		}),
 		runtime.WithErrorHandler(func(
 			ctx context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request,
@@ -62,6 +62,7 @@ func (s *Server) newGateway() (http.Handler, error) {
 		runtime.WithStreamErrorHandler(func(ctx context.Context, err error) *status.Status {
 			return status.Convert(causeOf(ctx, err))
 		}))
+
 	for _, register := range []func(context.Context, *runtime.ServeMux, *grpc.ClientConn) error{
 		gw.RegisterKVHandler, gw.RegisterWatchHandler, gw.RegisterLeaseHandler, gw.RegisterClusterHandler,
 		gw.RegisterMaintenanceHandler, gw.RegisterAuthHandler, registerCoordination,
@@ -70,10 +71,12 @@ func (s *Server) newGateway() (http.Handler, error) {
 			return nil, err
 		}
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := strconv.FormatUint(s.lastExchange.Add(1), 10)
 		s.exchanges.Store(id, w.(*exchange))
 		defer s.exchanges.Delete(id)
+
 		r.Header.Del("Content-Type") // every body is JSON, and the gateway would print an error for an invalid type
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), exchangeID{}, id)))
 	}), nil
@@ -88,6 +91,7 @@ func (s *Server) exchangeFor(ctx context.Context) (*exchange, error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
+
 	x, ok := s.exchanges.Load(ids[len(ids)-1]) // any others come from the client's headers
 	if !ok {
 		return nil, wireError(context.Canceled)
@@ -114,8 +118,10 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 // registerCoordination adds the JSON endpoints of the Lock and Election services, as generated code would.
 func registerCoordination(_ context.Context, mux *runtime.ServeMux, conn *grpc.ClientConn) (err error) {
 	const lock, election = "/" + coordination.LockService + "/", "/" + coordination.ElectionService + "/"
-	elected, leader, done := &coordination.CampaignResponse{}, &coordination.LeaderResponse{},
-		&coordination.DoneResponse{}
+	elected := &coordination.CampaignResponse{}
+	leader := &coordination.LeaderResponse{}
+	done := &coordination.DoneResponse{}
+
 	for path, route := range map[string]struct {
 		method            string
 		request, response proto.Message
@@ -134,11 +140,14 @@ func registerCoordination(_ context.Context, mux *runtime.ServeMux, conn *grpc.C
 				response := proto.Clone(route.response)
 				return response, stream.RecvMsg(response)
 			}
-			var response proto.Message
+
 			if err == nil && path == observePath {
 				runtime.ForwardResponseStream(ctx, mux, marshaler, w, r, receive)
 				return
-			} else if err == nil {
+			}
+
+			var response proto.Message
+			if err == nil {
 				response, err = receive()
 			}
 			if err != nil {
@@ -159,10 +168,12 @@ func forward(
 	if err := marshaler.NewDecoder(r.Body).Decode(request); err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
+
 	ctx, err := runtime.AnnotateContext(r.Context(), mux, r, method)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	// A copy for retries would stay in memory while the call waits for its turn.
 	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: streams}, method, grpc.MaxRetryRPCBufferSize(0))
 	if err == nil {

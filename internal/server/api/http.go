@@ -15,7 +15,6 @@ import (
 
 	"google.golang.org/grpc/metadata"
 
-	"github.com/castaway-kv/castaway/internal/server/monitor"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -34,6 +33,7 @@ const (
 func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
 	mux := http.NewServeMux()
 	mux.Handle("/", status)
+
 	if !s.config.NoGateway {
 		gateway, err := s.newGateway()
 		if err != nil {
@@ -51,6 +51,7 @@ func (s *Server) newHTTPHandler(status http.Handler) (http.Handler, error) {
 		mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 		mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	}
+
 	return s.limit(mux, s.checkAccess), nil
 }
 
@@ -61,6 +62,7 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 			r.URL.Path = "/v3/" + rest
 		}
 	}
+
 	host, _, err := net.SplitHostPort(r.Host)
 	if err != nil {
 		host = r.Host
@@ -73,6 +75,7 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 			"rebinding (CVE-2018-5702); add it there, or use TLS", host), http.StatusMisdirectedRequest)
 		return false
 	}
+
 	origin := "*"
 	if !allows(s.config.Origins, origin) {
 		origin = r.Header.Get("Origin")
@@ -96,7 +99,9 @@ func (s *Server) serveV2(w http.ResponseWriter, r *http.Request) {
 	if isWatch {
 		defer w.(*exchange).endOnShutdown()()
 	}
-	if isWatch || r.Method != http.MethodGet && r.Method != http.MethodHead {
+
+	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+	if isWatch || !isRead {
 		s.config.V2.ServeHTTP(w, r)
 		return
 	}
@@ -115,6 +120,7 @@ func (s *Server) serveScan(read http.Handler, w http.ResponseWriter, r *http.Req
 		writeError(w, r, err)
 		return
 	}
+
 	x.expect(grant)
 	maps.Copy(w.Header(), response.header)
 	w.WriteHeader(response.code)
@@ -131,7 +137,8 @@ type bufferedResponse struct {
 }
 
 func (b *bufferedResponse) Write(p []byte) (int, error) {
-	b.parts, b.size = append(b.parts, bytes.Clone(p)), b.size+len(p)
+	b.parts = append(b.parts, bytes.Clone(p))
+	b.size = b.size + len(p)
 	return len(p), nil
 }
 
@@ -142,20 +149,21 @@ func (b *bufferedResponse) WriteHeader(code int) { b.code = code }
 func (s *Server) newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) { s.serveScan(metrics, w, r) })
-	monitor.HandleHealth(mux, b)
+	handleHealth(mux, b)
 	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		versions := versionResponse{Version, storageVersion, storageVersion}
 		_ = json.NewEncoder(w).Encode(versions) // fails only if the client has disconnected
 	})
-	cluster, ok := b.(server.ClusterBackend)
+
+	cluster, ok := b.(ClusterBackend)
 	if !ok {
 		return mux
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A member knows its clients by their address.
-		ctx := metadata.NewIncomingContext(r.Context(), metadata.Pairs(server.ClientKey, r.RemoteAddr))
-		if err := cluster.Intercept(ctx, server.Call{ServedByLearner: true}, func(ctx context.Context) error {
+		ctx := metadata.NewIncomingContext(r.Context(), metadata.Pairs(ClientKey, r.RemoteAddr))
+		if err := cluster.Intercept(ctx, Call{ServedByLearner: true}, func(ctx context.Context) error {
 			mux.ServeHTTP(w, r.WithContext(ctx))
 			return nil
 		}); err != nil {

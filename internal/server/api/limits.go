@@ -152,6 +152,7 @@ func scan[R any](
 		defer slot.Release()
 		return read()
 	}
+
 	var none R
 	var grant admission.Grant
 	for granted := int64(0); ; {
@@ -159,10 +160,12 @@ func scan[R any](
 		if err == nil && bytes <= 2*granted { // the result may have grown a little in the meantime
 			return result, grant, nil
 		}
+
 		grant.Release()
 		if err != nil {
 			return none, grant, err
 		}
+
 		if grant, ok := b.forResponse(bytes).TryAcquire(c, bytes); ok {
 			return result, grant, nil
 		}
@@ -204,7 +207,7 @@ func estimate(request any) (d demand) {
 			d.keys = min(cmp.Or(max(r.Limit, 0), unbounded), unbounded)
 		}
 	case *pb.DeleteRangeRequest:
-		d = (demand{keys: 1, writes: true})
+		d = demand{keys: 1, writes: true}
 		if len(r.GetRangeEnd()) > 0 && r.PrevKv {
 			d.keys = unbounded
 		}
@@ -215,8 +218,11 @@ func estimate(request any) (d demand) {
 				d = demand{d.keys + x.keys, d.scans || x.scans, d.writes || x.writes}
 			}
 		}
+
 		comparesRange := func(c *pb.Compare) bool { return len(c.GetRangeEnd()) > 0 }
-		d.scans = d.scans || !d.writes && slices.ContainsFunc(r.GetCompare(), comparesRange)
+		if !d.writes && slices.ContainsFunc(r.GetCompare(), comparesRange) {
+			d.scans = true
+		}
 	case *pb.LeaseLeasesRequest:
 		d.scans = true
 	case *pb.LeaseTimeToLiveRequest:

@@ -28,7 +28,6 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
-	"github.com/castaway-kv/castaway/internal/server/shape"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -78,8 +77,8 @@ func nestedTxn(levels int) (data []byte, json string) {
 
 func TestTxnShape(t *testing.T) {
 	const million = 1_000_000
-	deepest, deepestJSON := nestedTxn(shape.MaxTxnDepth)
-	tooDeep, tooDeepJSON := nestedTxn(shape.MaxTxnDepth + 1)
+	deepest, deepestJSON := nestedTxn(maxTxnDepth)
+	tooDeep, tooDeepJSON := nestedTxn(maxTxnDepth + 1)
 	compares := bytes.Repeat(field(compareField, field(3, []byte("k"))), 64)
 	widest := bytes.Repeat(field(failureField, field(nestedTxnField, compares)), 64)
 	widestJSON := list("failure", `{"request_txn":`+list("compare", `{"key":"aw=="}`, 64)+"}", 64)
@@ -106,7 +105,7 @@ func TestTxnShape(t *testing.T) {
 			f.expect(name, drain(f.request(conn, "KV/Txn", encoded(data))), rpctypes.ErrGRPCTooManyOps)
 		}
 		urls := encoded(bytes.Repeat(field(1, nil), million))
-		f.expect("URLs", drain(f.request(conn, "Cluster/MemberAdd", urls)), shape.ErrTooManyURLs)
+		f.expect("URLs", drain(f.request(conn, "Cluster/MemberAdd", urls)), errTooManyURLs)
 		f.expectHTTP("POST /v3/cluster/member/add", list("peerURLs", `""`, million), 429)
 		for _, json := range []string{tooDeepJSON, list("compare", "{}", million), strings.Repeat("[", million)} {
 			f.expectHTTP("POST /v3beta/kv/txn", json, 400, kv.ErrTooManyOps.Error())

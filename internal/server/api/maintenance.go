@@ -14,17 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// maintenanceService implements etcd's Maintenance gRPC service.
-type maintenanceService struct {
-	pb.UnimplementedMaintenanceServer
-	service
-}
-
-func (s *maintenanceService) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
-	return execute[*pb.AlarmResponse](ctx, &s.service, r)
-}
-
-func (s *maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
+func (s *service) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	now := s.backend.Status()
 	size := max(1, now.Size) // never 0, because etcdctl divides by the size
 	resp := &pb.StatusResponse{
@@ -33,6 +23,7 @@ func (s *maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.Sta
 		RaftTerm: uint64(now.Term), RaftIndex: uint64(now.Index), RaftAppliedIndex: uint64(now.Applied),
 		IsLearner: now.Learner, DowngradeInfo: &pb.DowngradeInfo{},
 	}
+
 	if now.Leader == 0 {
 		resp.Errors = append(resp.Errors, kv.ErrNoLeader.Error())
 	}
@@ -48,21 +39,18 @@ func formatAlarm(a kv.MemberAlarm) string {
 }
 
 // Downgrade always fails, because no other version can read the data directory.
-func (*maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
+func (*service) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
 	return nil, status.Error(codes.FailedPrecondition, "castaway: this server does not support downgrades")
 }
 
 // Defragment frees the disk space of deleted and compacted data.
-func (s *maintenanceService) Defragment(ctx context.Context, _ *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
-	if err := s.backend.Defragment(ctx); err != nil {
-		return nil, err
-	}
-	return &pb.DefragmentResponse{}, nil
+func (s *service) Defragment(ctx context.Context, _ *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
+	return &pb.DefragmentResponse{}, s.backend.Defragment(ctx)
 }
 
 // stateForRoot returns a clone of the state, if that authorizes the caller. A client can delay its request for any
 // length of time after the call has been admitted.
-func (s *maintenanceService) stateForRoot(ctx context.Context) (*machine.Machine, error) {
+func (s *service) stateForRoot(ctx context.Context) (*machine.Machine, error) {
 	state, err := s.backend.State(ctx)
 	if err == nil {
 		err = new(state.Auth()).RequireRoot(server.Caller(ctx))
@@ -71,7 +59,7 @@ func (s *maintenanceService) stateForRoot(ctx context.Context) (*machine.Machine
 }
 
 // Hash returns a hash of all replicated state, including leases and alarms.
-func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.HashResponse, error) {
+func (s *service) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.HashResponse, error) {
 	state, err := s.stateForRoot(ctx)
 	if err != nil {
 		return nil, err
@@ -80,16 +68,18 @@ func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.H
 }
 
 // HashKV returns etcd's hash of the key history up to r.Revision, or up to the current revision if that is 0.
-func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
+func (s *service) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	state, err := s.stateForRoot(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	store := state.Store()
 	at := kv.Revision(r.Revision)
 	if at == 0 {
 		at = store.Revision()
 	}
+
 	hash, err := etcddb.Hash(store, at)
 	if err != nil {
 		return nil, err
@@ -103,7 +93,7 @@ func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*
 func foldHash(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
 
 // MoveLeader transfers leadership. In a single-member cluster, the only valid target is the member itself.
-func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
+func (s *service) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
 	if s.cluster != nil {
 		if err := s.cluster.MoveLeader(ctx, r.TargetID); err != nil {
 			return nil, err
@@ -115,11 +105,12 @@ func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderReq
 }
 
 // Snapshot streams the state in etcd's snapshot format.
-func (s *maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
+func (s *service) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	state, err := s.stateForRoot(stream.Context())
 	if err != nil {
 		return err
 	}
+
 	send := func(blob []byte, remaining int64) error {
 		return stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(remaining), Blob: blob, Version: storageVersion})
 	}

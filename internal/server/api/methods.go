@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"path"
-	"slices"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -13,9 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"github.com/castaway-kv/castaway/internal/server/authservice"
 	"github.com/castaway-kv/castaway/internal/server/coordination"
-	"github.com/castaway-kv/castaway/internal/server/watchwire"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -23,9 +20,8 @@ import (
 // that code reads and decodes a request before any limit can be applied.
 type method struct {
 	// name is the full name, such as /etcdserverpb.KV/Range.
-	name     string
-	traits   trait
-	audience audience
+	name   string
+	traits trait
 	// admit checks the audience. The handlers call it too.
 	admit func(context.Context) (context.Context, error)
 	// A unary method has newRequest and unary, and a streaming method has stream.
@@ -63,10 +59,13 @@ func (m *method) wireError(err error) error {
 }
 
 // methods returns all methods of etcd's gRPC services and of the gRPC health service.
-func (s service) methods() (all []method) {
-	add := func(service string, traits trait, methods ...[]method) {
-		for _, m := range slices.Concat(methods...) {
-			m = s.guard(m.with(traits))
+func (s *service) methods() (all []method) {
+	add := func(service string, a audience, methods ...method) {
+		for _, m := range methods {
+			if service == coordination.LockService || service == coordination.ElectionService {
+				m = m.with(uncodedErrors)
+			}
+			m = s.guard(m, a)
 			if s.cluster != nil {
 				m = m.interceptedBy(s.cluster)
 			}
@@ -74,49 +73,61 @@ func (s service) methods() (all []method) {
 			all = append(all, m)
 		}
 	}
-	k, l, m := &kvService{service: s}, &leaseService{service: s}, &maintenanceService{service: s}
-	c, w := &clusterService{service: s}, &watchService{service: s}
-	a := &authservice.Service{Backend: s.backend, Authenticator: s.config.Authenticator, Header: s.newHeader}
-	co, h := coordination.NewService(s.stopping, s.backend, s.doScan), health.NewServer()
-	add("etcdserverpb.KV", 0, openTo(anybody, unary("Range", k.Range), unary("Put", k.Put),
-		unary("DeleteRange", k.DeleteRange), unary("Txn", k.Txn), unary("Compact", k.Compact),
-		method{name: "RangeStream", stream: s.rangeStream}))
-	add("etcdserverpb.Watch", 0, openTo(anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", w.Watch)))
-	add("etcdserverpb.Lease", 0, openTo(anybody, unary("LeaseGrant", l.LeaseGrant), unary("LeaseRevoke", l.LeaseRevoke),
-		unary("LeaseTimeToLive", l.LeaseTimeToLive), unary("LeaseLeases", l.LeaseLeases),
-		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", l.LeaseKeepAlive)))
-	add("etcdserverpb.Maintenance", 0, openTo(anyUser, unary("Alarm", m.Alarm), unary("Status", m.Status)), []method{
-		unary("Defragment", m.Defragment), unary("MoveLeader", m.MoveLeader), unary("Downgrade", m.Downgrade),
-		unary("Hash", m.Hash).with(clones), unary("HashKV", m.HashKV).with(clones),
-		serverStream[pb.SnapshotResponse]("Snapshot", m.Snapshot).with(clones),
-	})
-	add("etcdserverpb.Cluster", 0, openTo(anyUser, unary("MemberList", c.MemberList)), []method{
-		unary("MemberAdd", c.MemberAdd), unary("MemberRemove", c.MemberRemove), unary("MemberUpdate", c.MemberUpdate),
-		unary("MemberPromote", c.MemberPromote),
-	})
-	add("etcdserverpb.Auth", 0, openTo(anybody, unary("Authenticate", a.Authenticate).with(usesPassword),
-		unary("AuthStatus", a.AuthStatus), unary("UserGet", a.UserGet), unary("RoleGet", a.RoleGet)), []method{
-		unary("AuthEnable", a.AuthEnable), unary("AuthDisable", a.AuthDisable),
-		unary("UserAdd", a.UserAdd).with(usesPassword),
-		unary("UserChangePassword", a.UserChangePassword).with(usesPassword),
-		unary("UserList", a.UserList), unary("UserDelete", a.UserDelete),
-		unary("UserGrantRole", a.UserGrantRole), unary("UserRevokeRole", a.UserRevokeRole),
-		unary("RoleAdd", a.RoleAdd), unary("RoleList", a.RoleList), unary("RoleDelete", a.RoleDelete),
-		unary("RoleGrantPermission", a.RoleGrantPermission), unary("RoleRevokePermission", a.RoleRevokePermission),
-	})
-	add(coordination.LockService, uncodedErrors, openTo(anybody, unary("Lock", co.Lock).with(blocking),
-		unary("Unlock", co.Unlock)))
-	add(coordination.ElectionService, uncodedErrors, openTo(anybody, unary("Campaign", co.Campaign).with(blocking),
-		unary("Proclaim", co.Proclaim), unary("Leader", co.Leader), unary("Resign", co.Resign),
-		method{name: "Observe", traits: endless, stream: co.Observe}))
-	add("grpc.health.v1.Health", 0, openTo(anybody, unary("Check", h.Check), unary("List", h.List),
-		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless)))
+
+	add("etcdserverpb.KV", anybody,
+		translated[pb.RangeRequest](s, "Range"), translated[pb.PutRequest](s, "Put"),
+		translated[pb.DeleteRangeRequest](s, "DeleteRange"), translated[pb.TxnRequest](s, "Txn"),
+		translated[pb.CompactionRequest](s, "Compact"), method{name: "RangeStream", stream: s.rangeStream})
+	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch))
+	add("etcdserverpb.Lease", anybody,
+		translated[pb.LeaseGrantRequest](s, "LeaseGrant"), translated[pb.LeaseRevokeRequest](s, "LeaseRevoke"),
+		translated[pb.LeaseTimeToLiveRequest](s, "LeaseTimeToLive"),
+		translated[pb.LeaseLeasesRequest](s, "LeaseLeases"),
+		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", s.LeaseKeepAlive))
+
+	add("etcdserverpb.Maintenance", anyUser, translated[pb.AlarmRequest](s, "Alarm"), unary("Status", s.Status))
+	add("etcdserverpb.Maintenance", rootOnly,
+		unary("Defragment", s.Defragment), unary("MoveLeader", s.MoveLeader), unary("Downgrade", s.Downgrade),
+		unary("Hash", s.Hash).with(clones), unary("HashKV", s.HashKV).with(clones),
+		serverStream[pb.SnapshotResponse]("Snapshot", s.Snapshot).with(clones))
+
+	add("etcdserverpb.Cluster", anyUser, unary("MemberList", s.MemberList))
+	add("etcdserverpb.Cluster", rootOnly,
+		unary("MemberAdd", s.MemberAdd), unary("MemberRemove", s.MemberRemove),
+		unary("MemberUpdate", s.MemberUpdate), unary("MemberPromote", s.MemberPromote))
+
+	add("etcdserverpb.Auth", anybody,
+		unary("Authenticate", s.Authenticate).with(usesPassword),
+		unary("AuthStatus", s.AuthStatus), unary("UserGet", s.UserGet), unary("RoleGet", s.RoleGet))
+	add("etcdserverpb.Auth", rootOnly,
+		unary("UserAdd", s.UserAdd).with(usesPassword),
+		unary("UserChangePassword", s.UserChangePassword).with(usesPassword),
+		unary("UserList", s.UserList), unary("RoleList", s.RoleList),
+		unary("RoleGrantPermission", s.RoleGrantPermission))
+	add("etcdserverpb.Auth", rootOnly, s.authChanges()...)
+
+	co := coordination.NewService(s.stopping, s.backend, s.doScan)
+	add(coordination.LockService, anybody,
+		unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock))
+	add(coordination.ElectionService, anybody,
+		unary("Campaign", co.Campaign).with(blocking), unary("Proclaim", co.Proclaim), unary("Leader", co.Leader),
+		unary("Resign", co.Resign), method{name: "Observe", traits: endless, stream: co.Observe})
+
+	h := health.NewServer()
+	add("grpc.health.v1.Health", anybody,
+		unary("Check", h.Check), unary("List", h.List),
+		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless))
 	return all
 }
 
 func (m method) with(t trait) method {
 	m.traits |= t
 	return m
+}
+
+// translated describes a method whose request, of type Q, is one of package kv in etcd's form.
+func translated[Q any](s *service, name string) method {
+	return method{name: name, newRequest: func() any { return new(Q) }, unary: s.execute}
 }
 
 // unary describes a method with the request type Q and the response type A.
@@ -155,6 +166,7 @@ func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc,
 		}
 		describe(services[service], name, &methods[i])
 	}
+
 	for _, d := range services {
 		g.RegisterService(d, nil)
 	}
@@ -181,17 +193,22 @@ type protoStream struct{ grpc.ServerStream }
 
 // SendMsg implements grpc.ServerStream. It also accepts watch responses, which encode themselves.
 func (s protoStream) SendMsg(message any) error {
-	if _, ok := message.(watchwire.Response); !ok {
+	if _, ok := message.(watchResponse); !ok {
 		return s.ServerStream.SendMsg(message)
 	}
-	r := newResponse(message)
-	data := make([]byte, r.size)
-	if err := r.marshalTo(data); err != nil {
+	return sendEncoded(s.ServerStream, nil, newResponse(message))
+}
+
+// sendEncoded sends a message that has no protobuf type. It consists of prefix and the encoding of r.
+func sendEncoded(stream grpc.ServerStream, prefix []byte, r response) error {
+	data, err := r.appendTo(prefix)
+	if err != nil {
 		return err
 	}
+
 	var raw emptypb.Empty
 	raw.ProtoReflect().SetUnknown(data)
-	return s.ServerStream.SendMsg(&raw)
+	return stream.SendMsg(&raw)
 }
 
 // handleUnary is a grpc.MethodHandler, as protoc-gen-go-grpc would generate it.
@@ -202,6 +219,7 @@ func (m *method) handleUnary(
 	if err := decode(request); err != nil {
 		return nil, err
 	}
+
 	if intercept == nil {
 		return m.unary(ctx, request)
 	}

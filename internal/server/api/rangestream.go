@@ -4,14 +4,9 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/kv"
 )
-
-// rangeStreamMethod was added in etcd 3.7. This module requires only the 3.6 API, so as not to force an upgrade on
-// its users. Its responses are therefore encoded manually.
-const rangeStreamMethod = "/etcdserverpb.KV/RangeStream"
 
 // A RangeStream message ends after maxPageKeys keys or maxPageBytes bytes of keys and values, whichever comes first.
 const (
@@ -20,11 +15,15 @@ const (
 )
 
 // rangeStream streams a Range response in pages. Only the last one has Header, More and Count.
+//
+// The method was added in etcd 3.7. This module requires only the 3.6 API, so as not to force an upgrade on its users.
+// The responses are therefore encoded manually.
 func (s *service) rangeStream(stream grpc.ServerStream) error {
 	var r pb.RangeRequest
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
+
 	// The result aliases the store's strings, so only one page at a time is copied.
 	read := func() (kv.RangeResponse, int64, error) {
 		resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
@@ -41,15 +40,14 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
+
 	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
 		if err := sendPage(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
 			return err
 		}
 		rest.KVs = rest.KVs[n:]
 	}
-	last := ResponseToWire(rest).(*pb.RangeResponse)
-	s.fillHeader(last.Header)
-	return sendPage(stream, last)
+	return sendPage(stream, s.toWire(rest))
 }
 
 // pageLength returns how many of pairs fit in the next RangeStream message.
@@ -61,14 +59,8 @@ func pageLength(pairs []kv.KeyValue) (n int) {
 }
 
 // sendPage sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
-func sendPage(stream grpc.ServerStream, part *pb.RangeResponse) error {
+func sendPage(stream grpc.ServerStream, part any) error {
 	r := newResponse(part)
-	data := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.BytesType), uint64(r.size))
-	data = append(data, make([]byte, r.size)...)
-	if err := r.marshalTo(data[len(data)-r.size:]); err != nil {
-		return err
-	}
-	var message emptypb.Empty
-	message.ProtoReflect().SetUnknown(data)
-	return stream.SendMsg(&message)
+	tag := protowire.AppendTag(nil, 1, protowire.BytesType)
+	return sendEncoded(stream, protowire.AppendVarint(tag, uint64(r.size)), r)
 }

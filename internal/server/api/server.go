@@ -23,7 +23,6 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/castaway-kv/castaway/internal/server/admission"
-	"github.com/castaway-kv/castaway/internal/server/monitor"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -90,14 +89,18 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := s.newStatusHandler(b, monitor.Metrics(b, c.Quota,
+
+	status := s.newStatusHandler(b, newMetricsHandler(b, c.Quota,
 		append(c.Metrics, s.calls.started, s.calls.handled, s.calls.received, s.calls.sent)...))
 	handler, err := s.newHTTPHandler(status)
 	if err != nil {
 		return nil, errors.Join(err, s.gateway.Close())
 	}
-	s.http, s.status = s.newHTTPServer(handler), s.newHTTPServer(s.limit(status, nil))
-	s.grpc, s.gatewayServer = s.newGRPCServer(s.clientOptions()...), s.newGRPCServer()
+	s.http = s.newHTTPServer(handler)
+	s.status = s.newHTTPServer(s.limit(status, nil))
+
+	s.grpc = s.newGRPCServer(s.clientOptions()...)
+	s.gatewayServer = s.newGRPCServer()
 	methods := newService(s.stopping, b, c, &s.budgets).methods()
 	register(s.grpc, methods, s.describe(false))
 	register(s.gatewayServer, methods, s.describe(true))
@@ -108,8 +111,10 @@ func New(b server.Backend, c Config) (*Server, error) {
 			MaxConns: maxConns, MaxStreams: c.MaxConcurrentStreams, GRPC: grpc, HTTP: http, Log: c.Log,
 		})
 	}
-	s.clientGate, s.pipeGate = gate(c.MaxConnections, calls, requests), gate(math.MaxInt, calls, requests)
+	s.clientGate = gate(c.MaxConnections, calls, requests)
+	s.pipeGate = gate(math.MaxInt, calls, requests)
 	s.statusGate = gate(maxStatusConns, nil, checks)
+
 	// These only return when the server stops, because their listeners can't fail.
 	s.running.Go(func() { _ = s.grpc.Serve(calls) })
 	s.running.Go(func() { _ = s.gatewayServer.Serve(loopback) })
@@ -167,6 +172,7 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the gate has removed TLS
+
 	headerLimit := maxHeaderBytes
 	if s.config.V2 != nil {
 		headerLimit = http.DefaultMaxHeaderBytes // clients of v2 put values into URLs
@@ -174,6 +180,7 @@ func (s *Server) newHTTPServer(handler http.Handler) *http.Server {
 	if s.config.CrashOnPanic {
 		handler = CrashOnPanic(handler)
 	}
+
 	return &http.Server{
 		Handler: handler, Protocols: &protocols, ErrorLog: s.httpErrorLog(),
 		ReadHeaderTimeout: admission.HandshakeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerLimit,
@@ -204,7 +211,7 @@ func CrashOnPanic(handler http.Handler) http.Handler {
 				panic(p)
 			} else if p != nil {
 				text := fmt.Sprintf("%v\n\n%s", p, debug.Stack())
-				go func() { panic(text) }()
+				go func() { panic(text) }() // out of the reach of net/http's recover
 				select {}
 			}
 		}()
@@ -240,6 +247,7 @@ func (s *Server) Conn() grpc.ClientConnInterface { return s.gateway }
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.beginStop()
 	s.budgets.stop()
+
 	// The servers tell their clients to go away, and close each connection after its last response.
 	var servers, gates sync.WaitGroup
 	servers.Go(s.grpc.GracefulStop)
@@ -250,6 +258,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		gates.Go(func() { errs[i] = g.Drain(ctx) })
 	}
 	gates.Wait()
+
 	s.abandon()
 	servers.Wait()
 	return errors.Join(cmp.Or(errs[:]...), s.Stop())
@@ -270,6 +279,7 @@ func (s *Server) abandon() {
 		g.Close()
 	}
 	s.budgets.stop()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.finishStop()

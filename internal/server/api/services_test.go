@@ -112,15 +112,37 @@ func TestResponseRoundTrip(t *testing.T) {
 			kv.DeleteRangeResponse{Header: header, Deleted: 1, PrevKVs: []kv.KeyValue{pair}},
 			kv.TxnResponse{},
 		}},
-		kv.CompactResponse{Header: header},
-		kv.LeaseGrantResponse{Header: header, ID: 7, TTL: 60},
-		kv.LeaseRevokeResponse{Header: header},
-		kv.LeaseKeepAliveResponse{Header: header, ID: 7, TTL: 60},
-		kv.LeaseTimeToLiveResponse{Header: header, ID: 7, TTL: 5, Granted: 60, Keys: []string{"a", "b"}},
-		kv.LeaseListResponse{Header: header, Leases: []kv.LeaseID{7, 8}},
 	} {
 		if got := ResponseFromWire(ResponseToWire(want)); !reflect.DeepEqual(got, want) {
 			t.Errorf("got %#v\nwant %#v", got, want)
+		}
+	}
+}
+
+func TestResponseToWire(t *testing.T) {
+	header, wire := kv.Header{Revision: 9}, &pb.ResponseHeader{Revision: 9}
+	for _, c := range []struct {
+		response kv.Response
+		want     any
+	}{
+		{kv.CompactResponse{Header: header}, &pb.CompactionResponse{Header: wire}},
+		{kv.LeaseGrantResponse{Header: header, ID: 7, TTL: 60}, &pb.LeaseGrantResponse{Header: wire, ID: 7, TTL: 60}},
+		{kv.LeaseRevokeResponse{Header: header}, &pb.LeaseRevokeResponse{Header: wire}},
+		{
+			kv.LeaseKeepAliveResponse{Header: header, ID: 7, TTL: 60},
+			&pb.LeaseKeepAliveResponse{Header: wire, ID: 7, TTL: 60},
+		},
+		{
+			kv.LeaseTimeToLiveResponse{Header: header, ID: 7, TTL: 5, Granted: 60, Keys: []string{"a", "b"}},
+			&pb.LeaseTimeToLiveResponse{Header: wire, ID: 7, TTL: 5, GrantedTTL: 60, Keys: [][]byte{{'a'}, {'b'}}},
+		},
+		{
+			kv.LeaseListResponse{Header: header, Leases: []kv.LeaseID{7, 8}},
+			&pb.LeaseLeasesResponse{Header: wire, Leases: []*pb.LeaseStatus{{ID: 7}, {ID: 8}}},
+		},
+	} {
+		if got := ResponseToWire(c.response); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("got %v, want %v", got, c.want)
 		}
 	}
 }
@@ -148,7 +170,7 @@ func TestSingleMember(t *testing.T) {
 	withServer(t, Config{Name: "solo", ClientURLs: []string{"http://solo"}}, func(f *fixture) {
 		id := f.node.Identity().Member
 		f.expect("members", must(f.MemberList(f.ctx, &pb.MemberListRequest{})).Members, []*pb.Member{
-			{ID: id, Name: "solo", ClientURLs: []string{"http://solo"}, PeerURLs: []string{server.PeerURL}},
+			{ID: id, Name: "solo", ClientURLs: []string{"http://solo"}, PeerURLs: []string{PeerURL}},
 		})
 		f.expect("add", errorOf(f.MemberAdd(f.ctx, &pb.MemberAddRequest{})), errSingleMember)
 		f.expect("remove", errorOf(f.MemberRemove(f.ctx, &pb.MemberRemoveRequest{ID: id})), errSingleMember)

@@ -83,12 +83,12 @@ func TestLease(t *testing.T) {
 			must(f.LeaseGrant(f.ctx, &pb.LeaseGrantRequest{ID: ttl, TTL: ttl}))
 			must(f.Put(f.ctx, &pb.PutRequest{Key: []byte(key), Lease: ttl}))
 		}
-		f.expect("list", ResponseFromWire(must(f.LeaseLeases(f.ctx, &pb.LeaseLeasesRequest{}))), "found 2 leases: 4 a")
+		f.expect("list", must(f.LeaseLeases(f.ctx, &pb.LeaseLeasesRequest{})).Leases, []*pb.LeaseStatus{{ID: 4}, {ID: 10}})
 		events := f.watch(&pb.WatchCreateRequest{Key: []byte("a"), RangeEnd: []byte("z")})
 		f.expect("first expiry", nextEvents(events), `0 @4 [DELETE short="" prev <nil>]`)
 		remaining := must(f.LeaseTimeToLive(f.ctx, &pb.LeaseTimeToLiveRequest{ID: 10, Keys: true}))
-		f.expect("time to live", ResponseFromWire(remaining),
-			"lease a granted with TTL(10s), remaining(6s), attached keys([long])")
+		f.expect("ID, granted and remaining TTL", []int64{remaining.ID, remaining.GrantedTTL, remaining.TTL}, "[10 10 6]")
+		f.expect("attached keys", remaining.Keys, [][]byte{[]byte("long")})
 
 		keepAlive := must(f.LeaseKeepAlive(f.ctx))
 		for id, ttl := range map[int64]int64{4: 0, 10: 10} {
@@ -117,7 +117,7 @@ func TestRangeStream(t *testing.T) {
 		for i := range maxPageKeys + 2 {
 			f.apply(put(fmt.Sprint("b", i), ""))
 		}
-		stream := f.serverStream(rangeStreamMethod, &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte("z")})
+		stream := f.serverStream("/etcdserverpb.KV/RangeStream", &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte("z")})
 		var message wrapperspb.BytesValue // has the same encoding as a RangeStreamResponse
 		for _, want := range [][]any{{1, 0, false}, {maxPageKeys, 0, false}, {2, maxPageKeys + 3, true}} {
 			var page pb.RangeResponse

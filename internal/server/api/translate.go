@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/server/authservice"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -95,6 +95,7 @@ func txnFromWire(r *pb.TxnRequest) kv.TxnRequest {
 			Value:    string(c.GetValue()),
 		})
 	}
+
 	txn.Success = operationsFromWire(r.Success)
 	txn.Failure = operationsFromWire(r.Failure)
 	return txn
@@ -215,7 +216,8 @@ func newMessages[M any](n int) []*M {
 	if n == 0 {
 		return nil
 	}
-	messages, pointers := make([]M, n), make([]*M, n)
+	messages := make([]M, n)
+	pointers := make([]*M, n)
 	for i := range messages {
 		pointers[i] = &messages[i]
 	}
@@ -238,9 +240,12 @@ func pairToWire(pair *kv.KeyValue) *mvccpb.KeyValue {
 }
 
 func setPair(out *mvccpb.KeyValue, pair *kv.KeyValue) *mvccpb.KeyValue {
-	out.Key, out.Value = readOnlyBytes(pair.Key), readOnlyBytes(pair.Value)
-	out.Lease, out.Version = int64(pair.Lease), pair.Version
-	out.CreateRevision, out.ModRevision = int64(pair.CreateRevision), int64(pair.ModRevision)
+	out.Key = readOnlyBytes(pair.Key)
+	out.Value = readOnlyBytes(pair.Value)
+	out.Lease = int64(pair.Lease)
+	out.Version = pair.Version
+	out.CreateRevision = int64(pair.CreateRevision)
+	out.ModRevision = int64(pair.ModRevision)
 	return out
 }
 
@@ -295,11 +300,21 @@ var errorCodes = []struct {
 	{codes.InvalidArgument, []error{
 		kv.ErrEmptyKey, kv.ErrKeyNotFound, kv.ErrValueProvided, kv.ErrLeaseProvided,
 		kv.ErrTooManyOps, kv.ErrDuplicateKey, kv.ErrInvalidSort, kv.ErrTooLarge,
+		auth.ErrUserEmpty, auth.ErrRoleEmpty, auth.ErrFailed, auth.ErrInvalidChange, auth.ErrOldRevision,
+		errNoPermission,
 	}},
 	{codes.OutOfRange, []error{kv.ErrCompacted, kv.ErrFutureRevision, kv.ErrTTLTooLarge}},
 	{codes.NotFound, []error{kv.ErrLeaseNotFound, kv.ErrMemberNotFound}},
-	{codes.FailedPrecondition, []error{kv.ErrLeaseExists, kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner}},
-	{codes.ResourceExhausted, []error{kv.ErrResponseTooLarge, kv.ErrTooExpensive, kv.ErrTooManyAlarms, kv.ErrNoSpace}},
+	{codes.FailedPrecondition, []error{
+		kv.ErrLeaseExists, kv.ErrMemberNotLearner, kv.ErrNotSupportedForLearner,
+		auth.ErrNoRootUser, auth.ErrNoRootRole, auth.ErrUserExists, auth.ErrUserNotFound, auth.ErrRoleExists,
+		auth.ErrRoleNotFound, auth.ErrRoleNotGranted, auth.ErrPermissionNotGranted, auth.ErrNotEnabled,
+	}},
+	{codes.ResourceExhausted, []error{
+		kv.ErrResponseTooLarge, kv.ErrTooExpensive, kv.ErrTooManyAlarms, kv.ErrNoSpace, auth.ErrTooLarge,
+	}},
+	{codes.PermissionDenied, []error{auth.ErrPermissionDenied}},
+	{codes.Unauthenticated, []error{auth.ErrInvalidToken}},
 	{codes.DataLoss, []error{kv.ErrCorrupt}},
 	{codes.Unavailable, []error{server.ErrStopped, kv.ErrNoLeader, kv.ErrLeaderChanged, kv.ErrTimeout}},
 	{codes.DeadlineExceeded, []error{context.DeadlineExceeded, kv.ErrDeadlineExceeded}},
@@ -315,7 +330,7 @@ func Code(err error) codes.Code {
 			}
 		}
 	}
-	return authservice.Code(err)
+	return codes.Unknown
 }
 
 // wireError converts an error to a gRPC status error. It returns nil for nil.

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// ResponseFromWire converts a pointer to an etcdserverpb response. It is the inverse of ResponseToWire, and panics
-// for other types.
+// ResponseFromWire is the inverse of ResponseToWire for the response to a range, a put, a delete or a transaction. It
+// panics for other types.
 func ResponseFromWire(response any) kv.Response {
 	header := func(h *pb.ResponseHeader) kv.Header { return kv.Header{Revision: kv.Revision(h.GetRevision())} }
 	switch r := response.(type) {
@@ -26,28 +26,6 @@ func ResponseFromWire(response any) kv.Response {
 			txn.Responses = append(txn.Responses, operationFromWire(op))
 		}
 		return txn
-	case *pb.CompactionResponse:
-		return kv.CompactResponse{Header: header(r.Header)}
-	case *pb.LeaseGrantResponse:
-		return kv.LeaseGrantResponse{Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL)}
-	case *pb.LeaseRevokeResponse:
-		return kv.LeaseRevokeResponse{Header: header(r.Header)}
-	case *pb.LeaseKeepAliveResponse:
-		return kv.LeaseKeepAliveResponse{Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL)}
-	case *pb.LeaseTimeToLiveResponse:
-		out := kv.LeaseTimeToLiveResponse{
-			Header: header(r.Header), ID: kv.LeaseID(r.ID), TTL: kv.TTL(r.TTL), Granted: kv.TTL(r.GrantedTTL),
-		}
-		for _, k := range r.Keys {
-			out.Keys = append(out.Keys, string(k))
-		}
-		return out
-	case *pb.LeaseLeasesResponse:
-		out := kv.LeaseListResponse{Header: header(r.Header)}
-		for _, x := range r.Leases {
-			out.Leases = append(out.Leases, kv.LeaseID(x.ID))
-		}
-		return out
 	default:
 		panic(fmt.Sprintf("api: unknown response %T", response))
 	}

@@ -7,25 +7,19 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/castaway-kv/castaway/internal/server/watchwire"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 )
 
-// watchService implements etcd's Watch gRPC service.
-type watchService struct {
-	pb.UnimplementedWatchServer
-	service
-	encoder watchwire.Encoder
-}
-
 // Watch serves a watch stream. One goroutine receives requests while this one sends responses.
-func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
+func (s *service) Watch(stream pb.Watch_WatchServer) error {
 	w := s.backend.Watch(stream.Context())
 	defer w.Close()
+
 	recvErr := make(chan error, 1)
 	go func() { recvErr <- receiveWatchRequests(stream, w) }()
+
 	tick := time.NewTicker(s.config.ProgressInterval)
 	defer tick.Stop()
 	for {
@@ -43,7 +37,7 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 			if !open {
 				return w.Err()
 			}
-			if err := s.send(stream, r); err != nil {
+			if err := s.sendWatchResponse(stream, r); err != nil {
 				return err
 			}
 			w.Next()
@@ -51,21 +45,21 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 	}
 }
 
-// send sends r with a complete header.
-func (s *watchService) send(stream pb.Watch_WatchServer, r watch.Response) error {
+// sendWatchResponse sends r with a complete header.
+func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Response) error {
 	events := r.Events
 	r.Events = nil
 	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
 		r.Reason = wireError(auth.DenialByText(r.Reason)).Error() // etcd sends the text of the whole status
 	}
+
 	message := WatchToWire(r)
 	s.fillHeader(message.Header)
-	head := newResponse(message)
-	data := make([]byte, head.size)
-	if err := head.marshalTo(data); err != nil {
+	head, err := newResponse(message).appendTo(nil)
+	if err != nil {
 		return err
 	}
-	return stream.SendMsg(s.encoder.Response(data, events))
+	return stream.SendMsg(watchResponse{&s.watchEncoding, head, events})
 }
 
 // receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the
@@ -82,6 +76,7 @@ func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) err
 		if err != nil {
 			return err
 		}
+
 		switch r := r.RequestUnion.(type) {
 		case *pb.WatchRequest_CreateRequest:
 			if r.CreateRequest != nil {

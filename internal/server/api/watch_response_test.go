@@ -2,11 +2,11 @@ package api
 
 import (
 	"bytes"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/internal/server/watchwire"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -28,7 +28,7 @@ func TestWatchResponseEncoding(t *testing.T) {
 			}
 			return data
 		}
-		direct := new(watchwire.Encoder).Response(encode(head), r.Events)
+		direct := watchResponse{new(sync.Mutex), encode(head), r.Events}
 		if got, want := encode(direct), encode(WatchToWire(r)); !bytes.Equal(got, want) {
 			t.Fatalf("got  %x\nwant %x", got, want)
 		}

@@ -20,19 +20,24 @@ func (x *exchange) serveWebSocket(gateway http.Handler, r *http.Request) {
 		origin := r.Header.Get("Origin")
 		return origin == "" || allows(x.server.config.Origins, origin)
 	}}
+
 	// Browsers can't set headers either. As in etcd, they offer the subprotocols "Bearer" and the token instead.
 	if offer := websocket.Subprotocols(r); len(offer) == 2 && offer[0] == "Bearer" {
 		upgrader.Subprotocols = offer[:1]
 		r.Header.Set("Authorization", offer[1])
 	}
+
 	conn, err := upgrader.Upgrade(x.ResponseWriter, r, nil)
 	if err != nil {
 		return // Upgrade has responded
 	}
+
 	socket := &webSocket{conn: conn, header: http.Header{}}
 	x.ResponseWriter = socket
-	r.Method, r.Body = http.MethodPost, &streamBody{ReadCloser: socket, exchange: x}
+	r.Method = http.MethodPost
+	r.Body = &streamBody{ReadCloser: socket, exchange: x}
 	gateway.ServeHTTP(x, r)
+
 	// The connection is closed whether or not the client receives the last message.
 	_ = socket.FlushError()
 	_ = conn.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""),
@@ -57,6 +62,7 @@ func (s *webSocket) Read(p []byte) (n int, err error) {
 				return 0, err
 			}
 		}
+
 		if n, err = s.in.Read(p); err == io.EOF { //nolint:errorlint // readers do not wrap it
 			s.in, err = nil, nil
 		}
@@ -75,6 +81,7 @@ func (s *webSocket) Write(p []byte) (n int, err error) {
 			return 0, err
 		}
 	}
+
 	if _, err := s.out.Write(bytes.TrimSuffix(p, []byte("\n"))); err != nil {
 		return 0, err
 	}

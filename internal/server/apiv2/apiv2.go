@@ -19,6 +19,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/server/api"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -37,9 +38,13 @@ type Handler struct {
 
 // New returns a v2 API handler for b. name and urls appear in the member list. Call Run to make directories expire.
 func New(b server.Backend, name string, urls []string) *Handler {
-	h := &Handler{backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
-		ID: fmt.Sprintf("%x", b.Identity().Member), Name: name, PeerURLs: []string{server.PeerURL}, ClientURLs: urls,
-	}, largeListings: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))}
+	id := fmt.Sprintf("%x", b.Identity().Member)
+	h := &Handler{
+		backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(),
+		self:          member{ID: id, Name: name, PeerURLs: []string{api.PeerURL}, ClientURLs: urls},
+		largeListings: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
+	}
+
 	for _, method := range []string{"GET ", "PUT ", "POST ", "DELETE "} {
 		h.mux.HandleFunc(method+keysPath, h.serveKeys)
 		h.mux.HandleFunc(method+keysPath+"/", h.serveKeys)
@@ -70,6 +75,7 @@ func (h *Handler) serveKeys(w http.ResponseWriter, r *http.Request) {
 		err = h.respond(r.Context(), w, q)
 		h.stats.count(q.action, err)
 	}
+
 	if err != nil {
 		f := asAPIError(err)
 		h.writeHeader(w, f.status, f.Index)
@@ -89,10 +95,12 @@ func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request
 		}
 		return err
 	}
+
 	e, index, err := h.write(ctx, q)
 	if err != nil {
 		return err
 	}
+
 	status := http.StatusOK
 	if q.action.isPut() && e.PrevNode == nil {
 		status = http.StatusCreated
@@ -100,6 +108,7 @@ func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request
 	if q.action.isPut() && q.noValue {
 		e.Node, e.PrevNode = nil, nil
 	}
+
 	h.writeHeader(w, status, index)
 	writeJSON(w, e)
 	return nil

@@ -27,6 +27,7 @@ func (h *Handler) get(ctx context.Context, q *request) ([][]byte, kv.Revision, e
 	if !errors.Is(err, kv.ErrResponseTooLarge) {
 		return body, index, err
 	}
+
 	select {
 	case h.largeListings <- struct{}{}:
 		defer func() { <-h.largeListings }()
@@ -51,11 +52,13 @@ func (h *Handler) getWithin(
 	if maxKeys > 0 && (int64(len(v.contents)) == maxKeys || keyBytes(v.contents) > maxBytes) {
 		return nil, 0, kv.ErrResponseTooLarge
 	}
+
 	l := listing{handler: h, maxBytes: maxBytes}
 	levels := maxDepth - strings.Count(pathOf(q.path), "/")
 	if !q.recursive {
 		levels = min(levels, 1)
 	}
+
 	l.WriteString(`{"action":"get","node":`)
 	err = l.add(ctx, v.target, v.contents, levels)
 	l.WriteString("}\n")
@@ -90,6 +93,7 @@ func (l *listing) add(ctx context.Context, e entry, contents []kv.KeyValue, leve
 	if err != nil {
 		return err
 	}
+
 	var children []child
 	if levels > 0 {
 		children = childrenOf(e.path, contents)
@@ -98,31 +102,38 @@ func (l *listing) add(ctx context.Context, e entry, contents []kv.KeyValue, leve
 		l.Write(encoded)
 		return nil
 	}
+
 	// The children go before the indexes, which the root lacks. Within a string, these quotes would be escaped.
 	split := bytes.LastIndex(encoded, []byte(`,"modifiedIndex":`))
 	if split < 0 {
 		split = len(encoded) - len("}")
 	}
 	l.Write(encoded[:split])
+
 	separator := `,"nodes":[`
 	for _, c := range children {
-		next, inside := entry{c.path, c.pairs[0]}, c.pairs
+		next := entry{c.path, c.pairs[0]}
+		inside := c.pairs
 		if next.isFile() {
 			inside = nil
 		}
+
 		if l.Len() > smallListingBytes {
-			l.parts, l.partBytes = append(l.parts, bytes.Clone(l.Bytes())), l.partBytes+l.Len()
+			l.parts = append(l.parts, bytes.Clone(l.Bytes()))
+			l.partBytes = l.partBytes + l.Len()
 			l.Reset()
 		}
 		if int64(l.partBytes+l.Len()+len(c.path)+len(next.pair.Value)) > l.maxBytes {
 			return kv.ErrResponseTooLarge
 		}
+
 		l.WriteString(separator)
 		if err := l.add(ctx, next, inside, levels-1); err != nil {
 			return err
 		}
 		separator = ","
 	}
+
 	l.WriteByte(']')
 	l.Write(encoded[split:])
 	return nil
@@ -139,18 +150,21 @@ type child struct {
 func childrenOf(dir string, contents []kv.KeyValue) (children []child) {
 	start := len(pathOf(dir)) + len("/")
 	for len(contents) > 0 {
-		key, n := contents[0].Key, 1
+		key := contents[0].Key
+		n := 1
 		name, _, isDir := strings.Cut(key[start:], "/")
 		if isDir {
 			prefix := key[start : start+len(name)+len("/")]
 			isOutside := func(i int) bool { return !strings.HasPrefix(contents[i].Key[start:], prefix) }
 			n = sort.Search(len(contents), isOutside)
 		}
+
 		if !isHidden(name) {
 			children = append(children, child{key[:start+len(name)], contents[:n]})
 		}
 		contents = contents[n:]
 	}
+
 	// The keys inside "a" come after "a-b". Of a directory and a file with the same name, the directory is kept.
 	slices.SortFunc(children, func(a, b child) int {
 		return cmp.Or(strings.Compare(a.path[start:], b.path[start:]), len(b.pairs[0].Key)-len(a.pairs[0].Key))

@@ -81,20 +81,26 @@ func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revisi
 		}
 		txn.Success = append(txn.Success, kv.RangeRequest{Span: kv.Span{Key: p}, Revision: rev}, contents)
 	}
+
 	resp, err := execute[kv.TxnResponse](ctx, h, txn)
 	if err != nil {
 		return nil, err
 	}
-	v, entries := &pathView{revision: resp.Revision}, make([]entry, len(paths))
+	v := &pathView{revision: resp.Revision}
+	entries := make([]entry, len(paths))
 	for i, p := range paths {
 		entries[i].path = p
+		// The directory is read second, so it wins over a key of the same name.
 		for _, r := range resp.Responses[2*i : 2*i+2] {
-			if v.contents = r.(kv.RangeResponse).KVs; len(v.contents) > 0 {
+			v.contents = r.(kv.RangeResponse).KVs
+			if len(v.contents) > 0 {
 				entries[i].pair = v.contents[0]
 			}
 		}
 	}
-	v.parents, v.target = entries[:len(paths)-1], entries[len(paths)-1]
+
+	v.parents = entries[:len(paths)-1]
+	v.target = entries[len(paths)-1]
 	return v, nil
 }
 
@@ -112,6 +118,7 @@ func (v *pathView) checkReachable(mustExist bool) error {
 			return v.newError(notFound, e.path)
 		}
 	}
+
 	if mustExist && !v.target.exists() {
 		return v.newError(notFound, v.target.path)
 	}

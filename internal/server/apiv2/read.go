@@ -35,12 +35,14 @@ func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	case e.path == "/":
 		return &node{Dir: true}
 	case e.isFile():
-		n.Value, n.Expiration = &e.pair.Value, h.leaseExpiration(ctx, e.pair.Lease)
+		n.Value = &e.pair.Value
+		n.Expiration = h.leaseExpiration(ctx, e.pair.Lease)
 	case e.pair.Key == markerKey(e.path):
 		n.Expiration = markerDeadline(&e.pair)
 	}
+
 	if left := time.Until(n.Expiration); left > 0 {
-		n.TTL = kv.TTL((left-1)/time.Second + 1)
+		n.TTL = kv.TTL((left-1)/time.Second + 1) // rounded up
 	}
 	return n
 }

@@ -58,6 +58,7 @@ func parseRequest(r *http.Request) (*request, error) {
 	if err := r.ParseForm(); err != nil {
 		return nil, &apiError{errorCode: invalidForm, Cause: err.Error()}
 	}
+
 	f := form{Values: r.Form}
 	q := &request{
 		path: path.Join("/", strings.TrimPrefix(r.URL.Path, keysPath)), inOrder: r.Method == http.MethodPost,
@@ -69,6 +70,7 @@ func parseRequest(r *http.Request) (*request, error) {
 	f.flag("sorted") // only validated: listings are always sorted
 	f.flag("quorum") // only validated: reads are always linearizable
 	q.action = f.action(r.Method, q.prevValue != "" || q.prevIndex != 0)
+
 	f.rejectIf(q.wait && r.Method != http.MethodGet, invalidField, `"wait" can only be used with GET requests`)
 	f.rejectIf(f.Has("prevValue") && q.prevValue == "", noPrevValue, `"prevValue" cannot be empty`)
 	f.rejectIf(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
@@ -76,6 +78,7 @@ func parseRequest(r *http.Request) (*request, error) {
 	depth := strings.Count(q.path, "/")
 	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField,
 		"a key can have at most "+strconv.Itoa(maxDepth)+" levels")
+
 	q.refresh = q.refresh && q.action.isPut() && q.action != actionCreate
 	return q, f.err
 }
@@ -98,6 +101,7 @@ func (f *form) flag(fieldName string) bool {
 	if !f.Has(fieldName) {
 		return false
 	}
+
 	value, err := strconv.ParseBool(f.Get(fieldName))
 	if fieldName != "prevExist" && fieldName != "refresh" { // etcd's error messages quote all other field names
 		fieldName = strconv.Quote(fieldName)

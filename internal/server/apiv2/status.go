@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/internal/server/api"
 )
 
 // member is the JSON form of a cluster member in /v2/members.
@@ -30,13 +30,15 @@ func (h *Handler) routeStatus() {
 			writeJSON(w, page())
 		})
 	}
+
 	for _, pattern := range []string{"GET /v2/members", "GET /v2/members/{$}"} {
 		route(pattern, http.StatusOK, func() any { return object{"members": []member{h.self}} })
 	}
 	for _, pattern := range []string{"POST /v2/members", "PUT /v2/members/{id}", "DELETE /v2/members/{id}"} {
-		route(pattern, http.StatusForbidden, func() any { return object{"message": server.ErrSingleMember.Error()} })
+		route(pattern, http.StatusForbidden, func() any { return object{"message": api.ErrSingleMember.Error()} })
 	}
 	route("GET /v2/members/leader", http.StatusOK, func() any { return h.self })
+
 	route("GET /v2/stats/store", http.StatusOK, h.stats.values)
 	route("GET /v2/stats/leader", http.StatusOK, func() any {
 		return object{"leader": h.self.ID, "followers": object{}}
@@ -50,6 +52,7 @@ func (h *Handler) routeStatus() {
 			"recvAppendRequestCnt": 0, "sendAppendRequestCnt": 0, // there are no peers
 		}
 	})
+
 	h.mux.HandleFunc("GET /v2/machines", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, strings.Join(h.self.ClientURLs, ", ")) // fails only if the client has disconnected
 	})

@@ -23,6 +23,7 @@ func (h *Handler) grantLease(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error
 	if ttl == 0 {
 		return 0, nil
 	}
+
 	id := leaseTag<<randomBits | rand.N[kv.LeaseID](1<<randomBits)
 	_, err := h.backend.Do(ctx, kv.LeaseGrantRequest{ID: id, TTL: ttl})
 	if errors.Is(err, kv.ErrLeaseExists) {
@@ -36,6 +37,7 @@ func (h *Handler) releaseLease(ctx context.Context, id kv.LeaseID) {
 	if id>>randomBits != leaseTag {
 		return
 	}
+
 	l, err := execute[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id, Keys: true})
 	if err == nil && len(l.Keys) == 0 {
 		_, _ = h.backend.Do(ctx, kv.LeaseRevokeRequest{ID: id})
@@ -63,6 +65,7 @@ func (h *Handler) leaseExpiration(ctx context.Context, id kv.LeaseID) time.Time 
 	if id == 0 {
 		return time.Time{}
 	}
+
 	// This fails only if the client has disconnected or the server has stopped.
 	l, _ := execute[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id})
 	return timeAfter(min(l.TTL+1, l.Granted))
@@ -132,6 +135,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 			timers[pair.Key] = time.AfterFunc(time.Until(at), func() { h.expire(ctx, q) })
 		}
 	}
+
 	state, err := h.backend.State(ctx)
 	if err != nil {
 		return
@@ -141,6 +145,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 		return
 	}
 	defer w.Close()
+
 	for pair := range state.Store().All() {
 		track(pair)
 	}

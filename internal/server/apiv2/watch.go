@@ -42,11 +42,13 @@ func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *requ
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from)
 		return &apiError{indexCleared, cause, index}
 	}
+
 	stream, err := h.openWatch(ctx, kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}, from)
 	if err != nil {
 		return err
 	}
 	defer stream.Close()
+
 	h.stats[statWatchers].Add(1)
 	defer h.stats[statWatchers].Add(-1)
 	h.writeHeader(w, http.StatusOK, index)
@@ -70,6 +72,7 @@ func (h *Handler) oldestWatchable() kv.Revision {
 func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, stream server.WatchStream) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
 	flush()
+
 	for changes := range watchRevisions(ctx, stream) {
 		events, err := h.eventsForWatcher(ctx, q, changes)
 		if err != nil {
@@ -82,6 +85,7 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 			}
 			flush()
 		}
+
 		if changes[0].KV.ModRevision+1 < h.oldestWatchable() {
 			return
 		}
@@ -93,6 +97,7 @@ func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *re
 func (h *Handler) openWatch(ctx context.Context, span kv.Span, from kv.Revision) (_ server.WatchStream, err error) {
 	w := h.backend.Watch(ctx)
 	w.Create(watch.CreateRequest{Span: span, Start: from, PrevKV: true})
+
 	select {
 	case r, open := <-w.Responses():
 		switch {
@@ -106,6 +111,7 @@ func (h *Handler) openWatch(ctx context.Context, span kv.Span, from kv.Revision)
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
+
 	w.Close()
 	return nil, err
 }
@@ -125,6 +131,8 @@ func watchRevisions(ctx context.Context, w server.WatchStream) iter.Seq[[]kv.Eve
 			if !open || r.Canceled {
 				return
 			}
+
+			// Events[first:i] is a run of events with the same revision.
 			for first, i := 0, 1; i <= len(r.Events); i++ {
 				if i < len(r.Events) && r.Events[i].KV.ModRevision == r.Events[first].KV.ModRevision {
 					continue
@@ -153,6 +161,8 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 	if !slices.ContainsFunc(changes, relevant) {
 		return slices.Values([]*event{}), nil
 	}
+
+	// Only a change through v2 has written actionKey in the same revision.
 	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{
 		Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at,
 	})
@@ -165,6 +175,7 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 			return slices.Values(events), err
 		}
 	}
+
 	return func(yield func(*event) bool) {
 		for _, c := range changes {
 			if q.watchesPath(pathOf(c.KV.Key)) && !yield(h.eventFromV3(ctx, c)) {
@@ -180,13 +191,13 @@ func (h *Handler) eventsFromV2(
 	ctx context.Context, q *request, a action, path string, changes []kv.Event,
 ) ([]*event, error) {
 	at := changes[0].KV.ModRevision
+	isWatched := func(c kv.Event) bool { return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path)) }
 	parentDeleted := a.isDelete() && strings.HasPrefix(q.path, markerKey(path)) &&
-		slices.ContainsFunc(changes, func(c kv.Event) bool {
-			return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path))
-		})
+		slices.ContainsFunc(changes, isWatched)
 	if a == actionRefresh || !q.watchesPath(path) && !parentDeleted {
 		return nil, nil
 	}
+
 	before, after := entry{path: path}, entry{path: path}
 	for _, c := range changes { // two changes have this path if a directory replaces a key
 		if pathOf(c.KV.Key) != path {
@@ -197,6 +208,7 @@ func (h *Handler) eventsFromV2(
 			before.pair = *c.Prev
 		}
 	}
+
 	if a.isDelete() && !before.exists() { // a directory without a marker, or above the watched path
 		v, err := h.readPathsAt(ctx, []string{path}, at-1, 1)
 		if err != nil {
@@ -213,6 +225,7 @@ func (h *Handler) eventFromV3(ctx context.Context, c kv.Event) *event {
 	if c.Prev != nil {
 		before.pair = *c.Prev
 	}
+
 	if isExpiry(c) {
 		a = actionExpire
 	} else if c.Kind == kv.EventDelete {

@@ -29,6 +29,7 @@ func (t *pathLocks) lock(q *request) (release func()) {
 		t.all.Lock()
 		return t.all.Unlock
 	}
+
 	own := &t.paths[byte(crc32.ChecksumIEEE([]byte(q.path)))]
 	own.Lock()
 	t.all.RLock()
@@ -63,6 +64,7 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 		}
 		target = path.Join(q.path, fmt.Sprintf("%020d", index+1))
 	}
+
 	v, err := h.readPath(ctx, target, 2) // the marker, and one more key if the directory is not empty
 	if err == nil {
 		err = q.checkPreconditions(v)
@@ -70,6 +72,7 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if q.action.isDelete() {
 		return h.remove(ctx, q, v)
 	}
@@ -92,6 +95,8 @@ func (q *request) checkPreconditions(v *pathView) error {
 	if err := v.checkReachable(!q.isSetOrCreate() || q.refresh); err != nil {
 		return err
 	}
+
+	hasChildren := len(v.contents) > 0 && v.contents[len(v.contents)-1].Key != markerKey(t.path)
 	switch {
 	case q.action == actionCreate && t.exists():
 		return v.newError(alreadyExists, t.path)
@@ -99,9 +104,10 @@ func (q *request) checkPreconditions(v *pathView) error {
 		return nil
 	case t.isDir() && !q.acceptsDir():
 		return v.newError(notFile, t.path)
-	case t.isDir() && q.action.isDelete() && !q.recursive && v.contents[len(v.contents)-1].Key != markerKey(t.path):
+	case hasChildren && q.action.isDelete() && !q.recursive:
 		return v.newError(dirNotEmpty, t.path)
 	}
+
 	var differences []string
 	if q.prevValue != "" && q.prevValue != t.pair.Value {
 		differences = append(differences, fmt.Sprintf("[%s != %s]", q.prevValue, t.pair.Value))
@@ -128,25 +134,29 @@ func (q *request) acceptsDir() bool {
 
 // put writes the key or directory v.target and its missing parents. It returns errConflict if v is out of date.
 func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, err error) {
-	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
+	t := v.target
+	txn := kv.TxnRequest{Compare: v.unchangedGuards()}
 	for _, parent := range v.parents {
 		if !parent.exists() {
 			txn.Success = append(txn.Success, kv.PutRequest{Key: markerKey(parent.path)})
 		}
 	}
+
 	put := kv.PutRequest{Key: t.path, Value: q.value}
 	if q.refresh {
 		put.Value = t.pair.Value
 	}
 	if t.isDir() || q.dir && q.isSetOrCreate() {
-		put.Key, put.Value = markerKey(t.path), markerValue(q.ttl)
+		put.Key = markerKey(t.path)
+		put.Value = markerValue(q.ttl)
 	} else if put.Lease, err = h.grantLease(ctx, q.ttl); err != nil {
 		return nil, err
 	}
-	if t.isFile() && put.Key != t.path {
+	if t.isFile() && put.Key != t.path { // a directory replaces the key
 		txn.Success = append(txn.Success, kv.DeleteRangeRequest{Span: kv.Span{Key: t.path}})
 	}
 	txn.Success = append(txn.Success, put, q.actionPut(t.path), kv.RangeRequest{Span: kv.Span{Key: put.Key}})
+
 	resp, err := h.commit(ctx, txn)
 	if err != nil {
 		h.releaseLease(ctx, put.Lease)
@@ -159,7 +169,8 @@ func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, e
 
 // remove deletes the key or directory v.target with its contents. It returns errConflict if v is out of date.
 func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, error) {
-	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
+	t := v.target
+	txn := kv.TxnRequest{Compare: v.unchangedGuards()}
 	span := kv.Span{Key: t.path}
 	if t.isDir() {
 		span = kv.Prefix(markerKey(t.path))
@@ -167,6 +178,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 			txn.Compare = append(txn.Compare, absentGuard(kv.Span{Key: span.Key + "\x00", End: span.End}))
 		}
 	}
+
 	txn.Success = []kv.Request{kv.DeleteRangeRequest{Span: span, PrevKV: true}, q.actionPut(t.path)}
 	resp, err := h.commit(ctx, txn)
 	if errors.Is(err, kv.ErrNoSpace) { // a full store has no room for actionKey, but must allow deletions
@@ -176,6 +188,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, 
 	if err != nil {
 		return nil, err
 	}
+
 	defer h.releaseLeases(ctx, resp.Responses[0].(kv.DeleteRangeResponse).PrevKVs)
 	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{}), nil
 }

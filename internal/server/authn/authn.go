@@ -81,6 +81,7 @@ func New(c Config) (_ *Authenticator, err error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
+
 	a := &Authenticator{Passwords: Bcrypt(cmp.Or(c.BcryptCost, DefaultBcryptCost))}
 	if kind, options, _ := strings.Cut(c.Token, ","); kind != "jwt" {
 		a.Tokens = NewSimpleTokens(cmp.Or(c.TTL, DefaultTTL))
@@ -100,6 +101,7 @@ func (a *Authenticator) Login(ctx context.Context, b server.Backend, name, passw
 	if _, err := b.Do(server.WithFullAccess(ctx), kv.AuthRequest{Action: kv.AuthStatus}); err != nil {
 		return "", err
 	}
+
 	state := b.Status().Auth
 	switch user := state.User(name); {
 	case !state.Enabled():
@@ -109,6 +111,7 @@ func (a *Authenticator) Login(ctx context.Context, b server.Backend, name, passw
 	case user == nil || !a.Passwords.Matches(user.Hash, name, password):
 		return "", auth.ErrFailed
 	}
+
 	// If the password has changed during the slow check, this revision makes the token invalid.
 	return a.Tokens.Issue(name, state.Revision())
 }
@@ -122,6 +125,7 @@ func (a *Authenticator) Identify(ctx context.Context) context.Context {
 			return server.WithCaller(ctx, func() auth.Caller { return a.Tokens.Verify(token) })
 		}
 	}
+
 	if !a.CommonName {
 		return ctx
 	}
@@ -139,6 +143,7 @@ func commonName(ctx context.Context) string {
 	if !ok {
 		return ""
 	}
+
 	info, _ := p.AuthInfo.(credentials.TLSInfo)
 	if chains := info.State.VerifiedChains; len(chains) > 0 && len(chains[0]) > 0 {
 		return chains[0][0].Subject.CommonName

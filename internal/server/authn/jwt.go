@@ -37,6 +37,7 @@ func (t *signedTokens) Issue(user string, revision uint64) (string, error) {
 	if t.signingKey == nil {
 		return "", errVerifyOnly
 	}
+
 	c := claims{User: &user, Revision: &revision}
 	c.ExpiresAt = jwt.NewNumericDate(time.Now().Add(t.ttl))
 	return jwt.NewWithClaims(t.method, c).SignedString(t.signingKey)
@@ -55,7 +56,8 @@ func (t *signedTokens) Verify(token string) auth.Caller {
 
 // newSignedTokens parses the comma-separated options after "jwt" in etcd's --auth-token, and reads the keys.
 func newSignedTokens(list string) (_ Tokens, err error) {
-	options, known := map[string]string{}, []string{"sign-method", "priv-key", "pub-key", "ttl"}
+	options := map[string]string{}
+	known := []string{"sign-method", "priv-key", "pub-key", "ttl"}
 	for option := range strings.SplitSeq(list, ",") {
 		name, value, _ := strings.Cut(option, "=")
 		if !slices.Contains(known, name) || value == "" || options[name] != "" {
@@ -64,12 +66,14 @@ func newSignedTokens(list string) (_ Tokens, err error) {
 		}
 		options[name] = value
 	}
+
 	t := &signedTokens{method: jwt.GetSigningMethod(options["sign-method"]), ttl: DefaultTTL}
 	if ttl := options["ttl"]; ttl != "" {
 		if t.ttl, err = time.ParseDuration(ttl); err != nil || t.ttl <= 0 {
 			return nil, fmt.Errorf("ttl: expected a positive duration such as 10m, found %q", ttl)
 		}
 	}
+
 	private, public := options["priv-key"], options["pub-key"]
 	switch t.method.(type) {
 	case *jwt.SigningMethodRSA, *jwt.SigningMethodRSAPSS:
@@ -99,6 +103,7 @@ func (t *signedTokens) checkKeys() error {
 	if t.signingKey == nil {
 		return nil
 	}
+
 	signature, err := t.method.Sign("", t.signingKey)
 	if err != nil {
 		return fmt.Errorf("priv-key does not suit sign-method=%s: %w", t.method.Alg(), err)
@@ -117,6 +122,7 @@ func readPair[Private, Public any](
 	if t.signingKey, err = readKey("priv-key", private, parsePrivate); err != nil {
 		return err
 	}
+
 	t.verifyingKey, err = readKey("pub-key", public, parsePublic)
 	if signer, ok := t.signingKey.(crypto.Signer); ok && public == "" {
 		t.verifyingKey = signer.Public()
@@ -129,6 +135,7 @@ func readKey[Key any](option, file string, parse func([]byte) (Key, error)) (key
 	if file == "" {
 		return key, nil
 	}
+
 	data, err := os.ReadFile(file)
 	if err == nil {
 		key, err = parse(data)

@@ -33,13 +33,17 @@ func NewSimpleTokens(ttl time.Duration) Tokens {
 
 // Issue implements Tokens. A token looks like etcd's, with a number after a dot.
 func (t *simpleTokens) Issue(user string, revision uint64) (string, error) {
-	token, now := fmt.Sprintf("%s.%d", rand.Text(), revision), time.Now()
+	token := fmt.Sprintf("%s.%d", rand.Text(), revision)
+	now := time.Now()
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if len(t.sessions) >= t.sweepAt {
 		maps.DeleteFunc(t.sessions, func(_ string, s *session) bool { return now.Sub(s.lastUsed) > t.ttl })
 		t.sweepAt = 2 * len(t.sessions)
 	}
+
 	t.sessions[token] = &session{auth.Caller{Credential: auth.Token, User: user, Revision: revision}, now}
 	return token, nil
 }
@@ -49,10 +53,12 @@ func (t *simpleTokens) Verify(token string) auth.Caller {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	s := t.sessions[token]
 	if s == nil || now.Sub(s.lastUsed) > t.ttl {
 		return auth.Caller{Credential: auth.Invalid}
 	}
+
 	s.lastUsed = now
 	return s.caller
 }

@@ -56,9 +56,12 @@ func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, erro
 	if w.First {
 		return &LockResponse{Header: s.header(w.Enqueued), Key: []byte(w.Key)}, nil
 	}
+
 	if err := s.awaitTurn(ctx, w, r); err != nil {
 		return nil, err
 	}
+
+	// The lease may have expired during the wait, and taken the key with it.
 	resp, err := s.backend.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: w.Key}})
 	if err != nil {
 		s.leave(ctx, w)
@@ -72,7 +75,12 @@ func (s *Service) Lock(ctx context.Context, r *LockRequest) (*LockResponse, erro
 
 // Unlock implements the Unlock RPC: it deletes the lock holder's key.
 func (s *Service) Unlock(ctx context.Context, r *UnlockRequest) (*DoneResponse, error) {
-	resp, err := s.backend.Do(ctx, kv.DeleteRangeRequest{Span: kv.Span{Key: string(r.Key)}})
+	return s.execute(ctx, kv.DeleteRangeRequest{Span: kv.Span{Key: string(r.Key)}})
+}
+
+// execute runs a request whose response has only a header.
+func (s *Service) execute(ctx context.Context, request kv.Request) (*DoneResponse, error) {
+	resp, err := s.backend.Do(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -81,14 +89,13 @@ func (s *Service) Unlock(ctx context.Context, r *UnlockRequest) (*DoneResponse, 
 
 // Campaign implements the Election service's Campaign RPC: it blocks until all earlier candidates are gone. As in etcd,
 // it then succeeds even if the caller's own lease has expired in the meantime.
-func (s *Service) Campaign(
-	ctx context.Context, r *CampaignRequest,
-) (*CampaignResponse, error) {
+func (s *Service) Campaign(ctx context.Context, r *CampaignRequest) (*CampaignResponse, error) {
 	value := string(r.Value)
 	w, stored, err := s.enqueue(ctx, string(r.Name), value, kv.LeaseID(r.Lease))
 	if err != nil {
 		return nil, err
 	}
+
 	if stored != value { // the caller was already a candidate
 		if _, err := s.updateValue(ctx, w.Waiter, value); err != nil {
 			s.leave(ctx, w)
@@ -100,6 +107,7 @@ func (s *Service) Campaign(
 			return nil, err
 		}
 	}
+
 	return &CampaignResponse{Header: s.header(w.Enqueued), Leader: &LeaderKey{
 		Name: []byte(w.Queue), Key: []byte(w.Key), Rev: int64(w.Created), Lease: int64(w.Lease),
 	}}, nil
@@ -110,19 +118,19 @@ func (s *Service) resume(ctx context.Context, key *LeaderKey) (w queue.Waiter, e
 	if key == nil {
 		return w, ErrNoLeaderKey
 	}
+
 	w = queue.Waiter{Key: string(key.Key), Created: kv.Revision(key.Rev)}
 	w.Lease, err = s.session(ctx, kv.LeaseID(key.Lease))
 	return w, err
 }
 
 // Proclaim implements the Election service's Proclaim RPC: the elected client updates its value.
-func (s *Service) Proclaim(
-	ctx context.Context, r *ProclaimRequest,
-) (*DoneResponse, error) {
+func (s *Service) Proclaim(ctx context.Context, r *ProclaimRequest) (*DoneResponse, error) {
 	w, err := s.resume(ctx, r.Leader)
 	if err != nil {
 		return nil, err
 	}
+
 	at, err := s.updateValue(ctx, w, string(r.Value))
 	if err != nil {
 		return nil, err
@@ -149,11 +157,8 @@ func (s *Service) Resign(ctx context.Context, r *ResignRequest) (*DoneResponse, 
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.backend.Do(ctx, w.Leave())
-	if err != nil {
-		return nil, err
-	}
-	return &DoneResponse{Header: s.header(resp.At())}, nil
+
+	return s.execute(ctx, w.Leave())
 }
 
 // Leader implements the Election service's Leader RPC: it returns the elected client's key and value.
@@ -162,6 +167,7 @@ func (s *Service) Leader(ctx context.Context, r *LeaderRequest) (*LeaderResponse
 	if err != nil {
 		return nil, err
 	}
+
 	found := resp.(kv.RangeResponse)
 	if len(found.KVs) == 0 {
 		return nil, ErrNoLeader
@@ -176,6 +182,7 @@ func (s *Service) Observe(stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
+
 	var err error
 	for at := kv.Revision(0); err == nil; {
 		at, err = s.observeLeader(stream, string(r.Name), at)
@@ -189,7 +196,8 @@ func (s *Service) Observe(stream grpc.ServerStream) error {
 // observeLeader sends the values of the leader at a revision (0 for the current one), or else of the next leader. It
 // returns the revision at which that leader's key was deleted.
 func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv.Revision) (kv.Revision, error) {
-	ctx, read := stream.Context(), queue.Head(election)
+	ctx := stream.Context()
+	read := queue.Head(election)
 	read.Revision = at
 	resp, err := s.scan(ctx, read)
 	if err != nil {
@@ -198,12 +206,14 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 	if at == 0 {
 		at = resp.At()
 	}
+
 	var leader kv.KeyValue
 	if found := resp.(kv.RangeResponse).KVs; len(found) > 0 {
 		leader = found[0]
 	} else { // without candidates, the next event is the put of one
 		err = s.follow(ctx, read.Span, at+1, func(_ kv.Revision, e *kv.Event) (bool, error) {
-			leader, at = e.KV, e.KV.ModRevision
+			leader = e.KV
+			at = e.KV.ModRevision
 			return e.Kind == kv.EventDelete, nil
 		})
 	}
@@ -213,6 +223,7 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 	if err != nil {
 		return 0, err
 	}
+
 	err = s.follow(ctx, kv.Span{Key: leader.Key}, at+1, func(revision kv.Revision, e *kv.Event) (bool, error) {
 		at = e.KV.ModRevision
 		if e.Kind == kv.EventDelete {

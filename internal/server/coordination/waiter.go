@@ -24,6 +24,7 @@ func (s *Service) session(ctx context.Context, id kv.LeaseID) (kv.LeaseID, error
 	if id != 0 {
 		return id, nil
 	}
+
 	resp, err := s.backend.Do(ctx, kv.LeaseGrantRequest{TTL: sessionTTL})
 	if err != nil {
 		return 0, err
@@ -46,11 +47,13 @@ func (s *Service) enqueue(
 	if leaseID, err = s.session(ctx, leaseID); err != nil {
 		return w, "", err
 	}
+
 	w = waiter{queue.NewWaiter(name, leaseID), server.Caller(ctx)}
 	resp, err := s.scan(ctx, w.Join(value))
 	if err != nil {
 		return w, "", err
 	}
+
 	if existing := w.Joined(resp.(kv.TxnResponse)); existing != nil {
 		value = existing.Value
 	}
@@ -76,6 +79,7 @@ func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message
 	if release, ok := ctx.Value(releaseKey{}).(func()); ok && len(w.Queue) <= maxFreeNameBytes {
 		release()
 	}
+
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.stopping, cancel)()
@@ -83,6 +87,7 @@ func (s *Service) awaitTurn(ctx context.Context, w waiter, request proto.Message
 	if err == nil {
 		return nil
 	}
+
 	s.leave(ctx, w)
 	if s.stopping.Err() != nil {
 		return rpctypes.ErrGRPCStopped
@@ -110,6 +115,7 @@ func (s *Service) awaitPredecessors(ctx context.Context, w queue.Waiter) error {
 		if len(earlier.KVs) == 0 {
 			return nil
 		}
+
 		err = s.follow(ctx, kv.Span{Key: earlier.KVs[0].Key}, earlier.Revision+1,
 			func(_ kv.Revision, e *kv.Event) (bool, error) { return e.Kind != kv.EventDelete, nil })
 		if err != nil && err != kv.ErrCompacted { //nolint:errorlint // after a compaction, it suffices to read again
@@ -125,7 +131,9 @@ func (s *Service) follow(
 ) error {
 	w := s.backend.Watch(ctx)
 	defer w.Close()
-	for w.Create(watch.CreateRequest{Span: span, Start: start}); ; w.Next() {
+
+	w.Create(watch.CreateRequest{Span: span, Start: start})
+	for {
 		select {
 		case r, open := <-w.Responses():
 			switch {
@@ -136,11 +144,13 @@ func (s *Service) follow(
 			case r.Canceled:
 				return fmt.Errorf("castaway: can't watch %q: %s", span.Key, r.Reason)
 			}
+
 			for i := range r.Events {
 				if more, err := visit(r.Revision, &r.Events[i]); !more || err != nil {
 					return err
 				}
 			}
+			w.Next()
 		case <-ctx.Done():
 			return ctx.Err()
 		}

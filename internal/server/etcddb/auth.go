@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/protoadapt"
 
-	"github.com/castaway-kv/castaway/internal/server/authservice"
 	"github.com/castaway-kv/castaway/kv/auth"
 )
 
@@ -30,12 +29,14 @@ func writeAuth(ctx context.Context, db *bbolt.DB, state auth.State) error {
 	if state.IsNew() {
 		return nil
 	}
+
 	settings := batch{db: db, bucket: authBucket}
 	if state.Enabled() {
 		settings.put(authEnabledKey, []byte{1})
 	}
 	settings.put(authRevisionKey, binary.BigEndian.AppendUint64(nil, state.Revision()))
-	users, roles := batch{db: db, bucket: userBucket}, batch{db: db, bucket: roleBucket}
+
+	users := batch{db: db, bucket: userBucket}
 	for _, u := range state.Users() {
 		if err := users.putNamed("user", u.Name, &authpb.User{
 			Name: []byte(u.Name), Password: []byte(u.Hash), Roles: u.Roles,
@@ -44,12 +45,15 @@ func writeAuth(ctx context.Context, db *bbolt.DB, state auth.State) error {
 			return err
 		}
 	}
+
+	roles := batch{db: db, bucket: roleBucket}
 	for _, r := range state.Roles() {
-		record := &authpb.Role{Name: []byte(r.Name), KeyPermission: authservice.PermissionsToWire(r.Permissions)}
+		record := &authpb.Role{Name: []byte(r.Name), KeyPermission: PermissionsToWire(r.Permissions)}
 		if err := roles.putNamed("role", r.Name, record); err != nil {
 			return err
 		}
 	}
+
 	if err := cmp.Or(settings.commit(ctx), users.commit(ctx), roles.commit(ctx)); err != nil {
 		return tempFileError(err)
 	}
@@ -65,6 +69,7 @@ func (b *batch) putNamed(kind, name string, record protoadapt.MessageV1) error {
 	if err != nil {
 		return fmt.Errorf("castaway: a snapshot can't hold the %s %.40q: %w; delete it first", kind, name, err)
 	}
+
 	b.put([]byte(name), value)
 	return nil
 }
@@ -82,8 +87,10 @@ func readAuth(tx *bbolt.Tx, disable bool) (auth.State, error) {
 		}
 	}
 	if enabled && disable {
-		enabled, revision = false, revision+1 // as after "auth disable", so that no earlier JWT becomes valid again
+		enabled = false
+		revision = revision + 1 // as after "auth disable", so that no earlier JWT becomes valid again
 	}
+
 	users, errUsers := readNamed(tx.Bucket(userBucket), "user", decodeUser)
 	roles, errRoles := readNamed(tx.Bucket(roleBucket), "role", decodeRole)
 	if err := cmp.Or(errUsers, errRoles); err != nil {
@@ -97,6 +104,7 @@ func readNamed[T any](bucket *bbolt.Bucket, kind string, decode func([]byte) (T,
 	if bucket == nil {
 		return nil, nil
 	}
+
 	err = bucket.ForEach(func(name, value []byte) error {
 		x, err := decode(value)
 		if err != nil {
@@ -122,9 +130,10 @@ func decodeRole(value []byte) (*auth.Role, error) {
 	if err := unmarshal(value, &r); err != nil {
 		return nil, err
 	}
+
 	role := &auth.Role{Name: string(r.Name)}
 	for _, p := range r.KeyPermission {
-		role.Permissions = append(role.Permissions, authservice.PermissionFromWire(p))
+		role.Permissions = append(role.Permissions, PermissionFromWire(p))
 	}
 	return role, nil
 }

@@ -17,7 +17,9 @@ package etcddb
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 
+	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
@@ -83,6 +85,7 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	if c.ModRevision, c.Sub, err = decodeRevision(key); err != nil {
 		return c, err
 	}
+
 	var pair mvccpb.KeyValue
 	if err := unmarshal(value, &pair); err != nil {
 		return c, fmt.Errorf("a change at revision %d: %w", c.ModRevision, err)
@@ -91,12 +94,15 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	if deletion {
 		return c, nil
 	}
+
 	if pair.Version < 1 || pair.ModRevision != int64(c.ModRevision) {
 		return c, fmt.Errorf("the put of the key %q at revision %d has version %d and mod revision %d",
 			c.Key, c.ModRevision, pair.Version, pair.ModRevision)
 	}
-	c.Value, c.Version = string(pair.Value), pair.Version
-	c.Lease, c.CreateRevision = kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
+	c.Value = string(pair.Value)
+	c.Version = pair.Version
+	c.Lease = kv.LeaseID(pair.Lease)
+	c.CreateRevision = kv.Revision(pair.CreateRevision)
 	return c, nil
 }
 
@@ -112,4 +118,20 @@ func marshal(m protoadapt.MessageV1) []byte {
 // unmarshal decodes protobuf data into m. It works with the generated types of both etcd 3.6 and 3.7.
 func unmarshal(data []byte, m protoadapt.MessageV1) error {
 	return proto.Unmarshal(data, protoadapt.MessageV2Of(m))
+}
+
+// PermissionFromWire converts a permission from etcd's form. An unknown type of access stays unknown.
+func PermissionFromWire(p *authpb.Permission) kv.Permission {
+	access := kv.Access(min(uint32(p.PermType), math.MaxUint8)) //nolint:gosec // a negative type becomes a large one
+	return kv.Permission{Access: access, Span: kv.Span{Key: string(p.Key), End: string(p.RangeEnd)}}
+}
+
+// PermissionsToWire converts permissions to etcd's form.
+func PermissionsToWire(permissions []kv.Permission) (list []*authpb.Permission) {
+	for _, p := range permissions {
+		list = append(list, &authpb.Permission{
+			PermType: authpb.Permission_Type(p.Access), Key: []byte(p.Key), RangeEnd: []byte(p.End),
+		})
+	}
+	return list
 }

@@ -58,9 +58,11 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 			state, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
+
 	if err := verifyChecksum(path); err != nil && (!o.NoChecksum || !errors.Is(err, ErrNoChecksum)) {
 		return nil, err
 	}
+
 	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, ErrInUse
@@ -68,6 +70,7 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	defer db.Close() //nolint:errcheck // read-only
+
 	err = db.View(func(tx *bbolt.Tx) error {
 		if err := checkPages(tx); err != nil {
 			return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -91,10 +94,12 @@ func verifyChecksum(path string) error {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // read-only
+
 	var word [4]byte
 	if _, err := file.ReadAt(word[:], magicOffset); err != nil || binary.NativeEndian.Uint32(word[:]) != magic {
 		return ErrNotSnapshot
 	}
+
 	info, err := file.Stat()
 	if err != nil {
 		return err
@@ -102,6 +107,7 @@ func verifyChecksum(path string) error {
 	if info.Size()%sector != sha256.Size {
 		return ErrNoChecksum
 	}
+
 	sum := sha256.New()
 	if _, err := io.CopyN(sum, file, info.Size()-sha256.Size); err != nil {
 		return err
@@ -141,6 +147,7 @@ func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	leases, err := readLeases(tx.Bucket(leaseBucket))
 	if err != nil {
 		return nil, err
@@ -150,10 +157,12 @@ func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
 			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key forever if its lease is missing
 		}
 	}
+
 	users, err := readAuth(tx, o.DropAuth)
 	if err != nil {
 		return nil, err
 	}
+
 	config := machine.DefaultConfig(0)
 	config.Lease.MinTTL = 1
 	return machine.Assemble(config, store, maps.All(leases), users)
@@ -178,6 +187,7 @@ func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
 	if bucket == nil {
 		return leases, nil
 	}
+
 	return leases, bucket.ForEach(func(key, value []byte) error {
 		var l leaseRecord
 		if err := unmarshal(value, &l); err != nil {

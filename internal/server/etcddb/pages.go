@@ -35,6 +35,7 @@ func checkPages(tx *bbolt.Tx) error {
 	if err != nil {
 		return err
 	}
+
 	pageSize := int64(tx.DB().Info().PageSize)
 	if pageSize < pageHeaderSize+elementSize {
 		return fmt.Errorf("its pages have %d bytes", pageSize)
@@ -58,11 +59,13 @@ func (c *pageChecker) checkPage(id uint64, depth int) error {
 			return fmt.Errorf("page %d does not exist, or is used twice", next)
 		}
 		c.used[next] = true
+
 		page = append(page, make([]byte, c.pageSize)...)
 		if _, err := c.file.ReadAt(page[int64(len(page))-c.pageSize:], int64(next)*c.pageSize); err != nil {
 			return err
 		}
-		last = id + uint64(binary.NativeEndian.Uint32(page[12:]))
+		overflowPages := binary.NativeEndian.Uint32(page[12:])
+		last = id + uint64(overflowPages)
 	}
 	return c.checkElements(id, page, depth, false)
 }
@@ -74,12 +77,16 @@ func (c *pageChecker) checkElements(id uint64, page []byte, depth int, inline bo
 	if len(page) < pageHeaderSize || depth > maxTreeDepth {
 		return malformed()
 	}
+
 	word := func(offset int) int64 { return int64(binary.NativeEndian.Uint32(page[offset:])) }
-	kind, count := binary.NativeEndian.Uint16(page[8:]), int(binary.NativeEndian.Uint16(page[10:]))
+	kind := binary.NativeEndian.Uint16(page[8:])
+	count := int(binary.NativeEndian.Uint16(page[10:]))
 	end := int64(pageHeaderSize + count*elementSize)
-	if end > int64(len(page)) || kind != leafPage && (kind != branchPage || count == 0 || inline) {
+	isValidBranch := kind == branchPage && count > 0 && !inline
+	if end > int64(len(page)) || kind != leafPage && !isValidBranch {
 		return malformed()
 	}
+
 	for i := range count {
 		at := pageHeaderSize + i*elementSize
 		key, keySize, valueSize := int64(at)+word(at), word(at+4), int64(0)
@@ -90,14 +97,15 @@ func (c *pageChecker) checkElements(id uint64, page []byte, depth int, inline bo
 			return malformed()
 		}
 		end = key + keySize + valueSize
+
 		var err error
 		switch value := page[key+keySize : end]; {
 		case kind == branchPage:
 			err = c.checkPage(binary.NativeEndian.Uint64(page[at+8:]), depth+1)
-		case word(at)&bucketElement == 0:
+		case word(at)&bucketElement == 0: // a plain value
 		case len(value) < bucketHeaderSize:
 			err = malformed()
-		case binary.NativeEndian.Uint64(value) == 0:
+		case binary.NativeEndian.Uint64(value) == 0: // a bucket without a root page
 			err = c.checkElements(id, value[bucketHeaderSize:], depth+1, true)
 		default:
 			err = c.checkPage(binary.NativeEndian.Uint64(value), depth+1)

@@ -34,6 +34,7 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 	if os.Remove(file.Name()) != nil { // an unlinked file disappears even after a crash
 		defer os.Remove(file.Name()) //nolint:errcheck // there is nothing else to try
 	}
+
 	db, err := bbolt.Open(file.Name(), 0, &bbolt.Options{
 		NoSync: true, NoGrowSync: true, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
 	})
@@ -41,6 +42,7 @@ func Save(ctx context.Context, state *machine.Machine, send func(part []byte, re
 		return tempFileError(err)
 	}
 	defer db.Close() //nolint:errcheck // the file is not kept
+
 	if err := writeBuckets(ctx, db, state); err != nil {
 		return tempFileError(err)
 	}
@@ -58,7 +60,8 @@ func tempFileError(err error) error {
 
 // writeBuckets writes the keys and leases of state to db, in the bucket layout of an etcd database.
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
-	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
+	store := state.Store()
+	keys := batch{db: db, bucket: keyBucket}
 	for c := range store.Versions() {
 		keys.put(encodeChange(&c))
 		if keys.bytes < maxBatchBytes {
@@ -68,16 +71,19 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 			return err
 		}
 	}
+
 	// etcdutl takes the store's revision from the last record, but a revision bump writes none. So add an empty
 	// tombstone, which does not change the hash.
 	if store.Revision() > 1 && len(store.LatestEvents()) == 0 {
 		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
 	}
+
 	leases := batch{db: db, bucket: leaseBucket}
 	for id, ttl := range state.Leases().All() {
 		record := &leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}
 		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(record))
 	}
+
 	meta := batch{db: db, bucket: metaBucket}
 	meta.put(versionKey, []byte(storageVersion))
 	if compacted := store.Compacted(); compacted >= 0 {
@@ -85,6 +91,7 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 			meta.put(key, encodeRevision(compacted, 0))
 		}
 	}
+
 	return cmp.Or(keys.commit(ctx), leases.commit(ctx), meta.commit(ctx))
 }
 
@@ -106,11 +113,13 @@ func (b *batch) put(key, value []byte) {
 func (b *batch) commit(ctx context.Context) error {
 	records := b.records
 	b.records, b.bytes = nil, 0
+
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		bucket, err := tx.CreateBucketIfNotExists(b.bucket)
 		if err != nil {
 			return err
 		}
+
 		bucket.FillPercent = 1 // records come in ascending order
 		for _, r := range records {
 			if err := bucket.Put(r[0], r[1]); err != nil {

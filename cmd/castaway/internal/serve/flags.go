@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,7 +33,7 @@ type serveOptions struct {
 	electionMillis, validityYears       int
 	tokenSeconds                        uint32
 	tlsMinVersion, tlsMaxVersion        string
-	cipherSuites                        list
+	cipherSuites                        []string
 }
 
 const (
@@ -52,7 +53,7 @@ func newServeOptions() *serveOptions {
 			Name: "default", ClientURLs: []string{"http://127.0.0.1:2379"},
 			Origins: []string{"*"}, Hosts: []string{"*"},
 			Limits:           server.Limits{Limits: kv.Limits{TxnOps: kv.MaxTxnOps, RequestBytes: kv.MaxRequestBytes}},
-			Auth:             authn.Config{Token: "simple", BcryptCost: authn.DefaultBcryptCost},
+			Auth:             embed.Auth{Token: "simple", BcryptCost: authn.DefaultBcryptCost},
 			ProgressInterval: 10 * time.Minute,
 			KeepAliveMinTime: 5 * time.Second, KeepAliveInterval: 2 * time.Hour, KeepAliveTimeout: 20 * time.Second,
 		},
@@ -72,6 +73,7 @@ func (o *serveOptions) finishConfig() (err error) {
 	case o.validityYears < 0 || o.validityYears > maxValidityYears:
 		return fmt.Errorf("--self-signed-cert-validity must be from 1 to %d years", maxValidityYears)
 	}
+
 	c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway")
 	if o.memory {
 		c.Dir = ""
@@ -79,10 +81,12 @@ func (o *serveOptions) finishConfig() (err error) {
 	if c.ProgressInterval > 0 {
 		c.ProgressInterval = max(c.ProgressInterval, minProgressInterval)
 	}
+
 	c.NoGateway = !o.gateway
 	c.Auth.TTL = time.Duration(o.tokenSeconds) * time.Second
 	c.ElectionTimeout = time.Duration(o.electionMillis) * time.Millisecond
 	c.TLS.AutoValidity = time.Duration(o.validityYears) * 365 * 24 * time.Hour
+
 	if c.TLS.MinVersion, err = tlsutil.GetTLSVersion(o.tlsMinVersion); err != nil {
 		return fmt.Errorf("--tls-min-version: %w", err)
 	}
@@ -92,7 +96,8 @@ func (o *serveOptions) finishConfig() (err error) {
 	if c.TLS.CipherSuites, err = tlsutil.GetCipherSuites(o.cipherSuites); err != nil {
 		return fmt.Errorf("--cipher-suites: %w: the names are those of Go's package crypto/tls", err)
 	}
-	if c.Compaction, err = server.ParseCompaction(o.compactionMode, o.compactionRetention); err != nil {
+
+	if c.Compaction, err = parseCompaction(o.compactionMode, o.compactionRetention); err != nil {
 		return err
 	}
 	return c.Validate()
@@ -110,6 +115,7 @@ func (o *serveOptions) newLogger(w io.Writer) (*slog.Logger, error) {
 	if !isKnown {
 		return nil, fmt.Errorf("--log-level: expected debug, info, warn or error, found %q", o.logLevel)
 	}
+
 	options := &slog.HandlerOptions{Level: level}
 	switch o.logFormat {
 	case "json", "":
@@ -118,4 +124,25 @@ func (o *serveOptions) newLogger(w io.Writer) (*slog.Logger, error) {
 		return slog.New(slog.NewTextHandler(w, options)), nil
 	}
 	return nil, fmt.Errorf("--log-format: expected json or console, found %q", o.logFormat)
+}
+
+// parseCompaction reads the values of etcd's flags --auto-compaction-mode and --auto-compaction-retention.
+func parseCompaction(mode, retention string) (c server.Compaction, err error) {
+	number, notNumber := strconv.ParseInt(retention, 10, 64)
+	switch mode {
+	case "revision":
+		c.Revisions, err = number, notNumber
+	case "periodic":
+		c.Age = time.Duration(number) * time.Hour
+		if notNumber != nil {
+			c.Age, err = time.ParseDuration(retention)
+		}
+	default:
+		return c, fmt.Errorf("--auto-compaction-mode: %q is neither periodic nor revision", mode)
+	}
+	if err != nil || c.Age < 0 || c.Revisions < 0 {
+		return c, fmt.Errorf("--auto-compaction-retention: %q is not an amount of history for the mode %s",
+			retention, mode)
+	}
+	return c, nil
 }

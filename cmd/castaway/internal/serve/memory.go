@@ -25,6 +25,7 @@ func paceGC(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
@@ -34,10 +35,12 @@ func paceGC(ctx context.Context) {
 		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
 		garbage := min(max(total-allocated, 6<<20), 128<<20) // bytes allocated in the last second, clamped
 		allocated = total
+
 		if p := min(max(100*garbage/max(live, 1), minGCPercent), 400); p != percent {
 			percent = p
 			debug.SetGCPercent(int(p))
 		}
+
 		select {
 		case <-ctx.Done():
 			return

@@ -34,6 +34,7 @@ Exit status: 0 if the directory is now intact, 1 if not.`,
 			return nil
 		},
 	}
+
 	cmd.Flags().StringVar(&backup, "backup", "", "keep the copy in this new `directory` (default: DIR.damaged-1)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
@@ -52,6 +53,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	r.Backup = cmp.Or(backupDir, r.Backup)
+
 	lost := "Later writes are lost, if there were any."
 	if r.Last > 0 {
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
@@ -66,6 +68,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 		dir, r.Damage.Detail, r.Revision, r.Keys, lost, access, r.Backup); err != nil {
 		return err
 	}
+
 	if !skipPrompt {
 		if _, err := fmt.Fprintln(stdout, `To repair it, type "yes":`); err != nil {
 			return err
@@ -74,6 +77,7 @@ func repair(dir, backupDir string, skipPrompt bool, stdin io.Reader, stdout io.W
 			return errors.New("the repair was not confirmed, so nothing was changed")
 		}
 	}
+
 	if err := r.Apply(); err != nil {
 		return err
 	}
@@ -97,6 +101,7 @@ Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
 			if err != nil {
 				return cli.Failure(fmt.Errorf("castaway verify: %w", err))
 			}
+
 			text := fmt.Sprintf("%s: intact: %d keys at revision %d; %d entries of the log up to index %d, %d bytes",
 				args[0], r.Keys, r.Revision, r.Entries, r.Last.Index, r.Bytes)
 			if r.Torn > 0 {

@@ -23,10 +23,12 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 	if err != nil {
 		return nil, err
 	}
+
 	r := resolver{applied: map[*setting]assignment{}, warnings: warnings}
 	if err := r.applyAll(slices.Concat(variables, flags)); err != nil {
 		return nil, err
 	}
+
 	if o.configFile != "" {
 		keys, err := parseFile(table, o.configFile)
 		if err != nil {
@@ -55,13 +57,17 @@ func (r *resolver) apply(a assignment) error {
 	if a.value == "" && s.treatment != implemented {
 		return nil
 	}
+
 	if err := s.value.Set(a.value); err != nil {
 		return fmt.Errorf("%s=%s: expected %s", a.origin, a.value, describeType(s))
 	}
-	if items, isList := s.value.(*list); isList && s.isSecurity && len(*items) == 0 && a.value != "" {
+	items, isList := s.value.(*list)
+	isBlankList := isList && len(*items) == 0 && a.value != ""
+	if isBlankList && s.isSecurity {
 		return fmt.Errorf("%s is %q, a list of blank items, which would count as not set: "+
 			"name at least one item, or remove the setting", a.origin, a.value)
 	}
+
 	a.value = canonicalValue(s)
 	earlier, isRepeated := r.applied[s]
 	r.applied[s] = a
@@ -79,6 +85,7 @@ func (r *resolver) apply(a assignment) error {
 	default:
 		r.warnings = append(r.warnings, fmt.Sprintf("%s overrides %s", a.origin, earlier.origin))
 	}
+
 	if s.check == nil {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/server/authn"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/embed"
@@ -86,7 +85,7 @@ func TestEverySettingTakesEffect(t *testing.T) {
 		Compaction: server.Compaction{Revisions: 9}, ProgressInterval: 10 * time.Second, NoSync: true, Record: "r",
 		ClientURLs: []string{"https://b:1", "unix://c"}, MetricsURLs: []string{"https://d:1"},
 		Origins: []string{"https://e"}, Hosts: []string{"f", "g"}, NoGateway: true, Profile: true, V2: true,
-		Auth: authn.Config{Token: "jwt,sign-method=HS256", TTL: 11 * time.Second, BcryptCost: 12},
+		Auth: embed.Auth{Token: "jwt,sign-method=HS256", TTL: 11 * time.Second, BcryptCost: 12},
 		TLS: embed.TLS{
 			CertFile: "cert", KeyFile: "key", Auto: true, AutoValidity: 2 * 365 * 24 * time.Hour, CAFile: "ca",
 			ClientCertAuth: true, CRLFile: "crl", AllowedHostnames: []string{"h", "i"},

@@ -49,6 +49,7 @@ input.`,
 			return nil
 		},
 	}
+
 	f := cmd.Flags()
 	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"),
 		"`directory` to create; also ETCD_DATA_DIR")
@@ -69,6 +70,7 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if o.dataDir == "" {
 		return errors.New("--data-dir: expected the name of a directory")
 	}
+
 	state, err := etcddb.Load(file, o.Options)
 	if err != nil {
 		return snapshotError(file, err)
@@ -78,7 +80,9 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	} else if err != nil {
 		return cli.Failure(err)
 	}
-	store, quota := state.Store(), ""
+
+	store := state.Store()
+	quota := ""
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
 	}
@@ -91,10 +95,13 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 
 // formatAuth returns a line that says whether the data is protected, or "" if there are no users and roles.
 func formatAuth(state auth.State) string {
-	users, roles, protection := len(state.Users()), len(state.Roles()), "off: every client can read and change the data"
+	users, roles := len(state.Users()), len(state.Roles())
 	if users+roles == 0 {
 		return ""
-	} else if state.Enabled() {
+	}
+
+	protection := "off: every client can read and change the data"
+	if state.Enabled() {
 		protection = "on"
 	}
 	return fmt.Sprintf("users: %d, roles: %d; authentication is %s\n", users, roles, protection)

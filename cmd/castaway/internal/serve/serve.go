@@ -57,6 +57,7 @@ func runServe(cmd *cobra.Command, args []string) error {
 	} else if err != nil {
 		return err
 	}
+
 	for _, a := range flags {
 		if a.setting.isAction {
 			_ = a.setting.value.Set(a.value) // resolve reports an invalid value
@@ -70,6 +71,7 @@ func runServe(cmd *cobra.Command, args []string) error {
 	case o.listFlags:
 		return printTable(cmd.OutOrStdout(), table)
 	}
+
 	warnings, err := o.resolve(table, flags, os.Environ())
 	if err != nil {
 		return err
@@ -80,6 +82,7 @@ func runServe(cmd *cobra.Command, args []string) error {
 	for _, warning := range warnings {
 		o.config.Log.Warn(warning)
 	}
+
 	cli.SetGracefulShutdown(true)
 	return cli.Failure(serve(cmd.Context(), o.config))
 }
@@ -91,6 +94,7 @@ func serve(ctx context.Context, config embed.Config) error {
 	if err != nil {
 		return err
 	}
+
 	var pacer sync.WaitGroup
 	defer pacer.Wait()
 	pacing, stopPacing := context.WithCancel(ctx)
@@ -105,6 +109,7 @@ func serve(ctx context.Context, config embed.Config) error {
 		config.Log.Info("stopping")
 	case <-s.Done():
 	}
+
 	closed := make(chan error, 1)
 	go func() { closed <- s.Close() }()
 	for {

@@ -63,11 +63,12 @@ func newSetting(name string, target any) *setting {
 		f.Uint32Var(p, name, *p, "")
 	case *time.Duration:
 		f.DurationVar(p, name, *p, "")
-	case *list:
-		f.Var(p, name, "")
+	case *[]string:
+		f.Var((*list)(p), name, "")
 	default:
 		panic(fmt.Sprintf("serve: --%s has the unsupported type %T", name, target))
 	}
+
 	value := f.Lookup(name).Value
 	return &setting{name: name, value: value, isValueOptional: value.Type() == "bool"}
 }
@@ -161,6 +162,7 @@ func printTable(out io.Writer, table []*setting) error {
 		}
 		fmt.Fprintf(&text, "--%s\t%s\t%s\n", s.name, s.treatment, description)
 	}
+
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, err := io.WriteString(w, text.String())
 	return cmp.Or(err, w.Flush())

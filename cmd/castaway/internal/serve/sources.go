@@ -44,6 +44,7 @@ func parseCommandLine(table []*setting, args []string) (assignments []assignment
 			})
 		}
 	}
+
 	if err := f.Parse(args); err != nil {
 		return nil, fmt.Errorf("%w: see castaway serve --help", err)
 	}
@@ -65,6 +66,7 @@ func parseEnvironment(table []*setting, environ []string) (assignments []assignm
 			}
 		}
 	}
+
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, value, _ := strings.Cut(entry, "=")
 		if !strings.HasPrefix(name, "ETCD_") || value == "" {
@@ -74,6 +76,7 @@ func parseEnvironment(table []*setting, environ []string) (assignments []assignm
 			assignments = append(assignments, assignment{s, value, name})
 			continue
 		}
+
 		for _, s := range table {
 			// Short names get fewer edits, so that ETCD_PORT and ETCD_HOST are not taken for ETCD_CORS.
 			meant := variableName(s.name)
@@ -98,18 +101,21 @@ func parseFile(table []*setting, path string) ([]assignment, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--config-file: %w", err)
 	}
+
 	var top, next map[string]yamlValue
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.SetStrict(true)
 	if err = decoder.Decode(&top); err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	for err == nil && next == nil { // skip empty documents
 		err = decoder.Decode(&next)
 	}
 	if !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%s: expected one YAML document, found more after ---", path)
 	}
+
 	p := fileParser{path: path, settings: map[string]*setting{}}
 	for _, s := range table {
 		for _, key := range append(s.names(), s.fileKey) {
@@ -118,6 +124,7 @@ func parseFile(table []*setting, path string) ([]assignment, error) {
 			}
 		}
 	}
+
 	err = p.parseSection("", top)
 	return p.assignments, err
 }
@@ -180,13 +187,16 @@ func (v *yamlValue) UnmarshalYAML(unmarshal func(any) error) error {
 	if err := unmarshal(&v.typed); err != nil {
 		return err
 	}
+
 	switch v.typed.(type) {
 	case map[any]any:
 		return unmarshal(&v.section)
 	case []any:
 		var items []string
 		err := unmarshal(&items)
-		if v.text, v.isList = strings.Join(items, ","), true; len(items) == 1 && v.text == "" {
+		v.text = strings.Join(items, ",")
+		v.isList = true
+		if len(items) == 1 && v.text == "" {
 			v.text = " " // a blank item must not pass for an empty list
 		}
 		return err
@@ -199,6 +209,7 @@ func (v yamlValue) format(s *setting) string {
 	if s.value.Type() == "string" || s.value.Type() == "list" {
 		return v.text
 	}
+
 	text := v.text
 	switch typed := v.typed.(type) {
 	case bool:
@@ -211,6 +222,7 @@ func (v yamlValue) format(s *setting) string {
 	case string:
 		return text
 	}
+
 	if s.value.Type() == "duration" {
 		return text + "ns" // the unit of a number in etcd's file
 	}

@@ -27,7 +27,7 @@ func (o *serveOptions) memberSettings() []*setting {
 		action("list-flags", &o.listFlags, "print how each of etcd's flags is treated, and exit"),
 		implement("name", &c.Name, "`name` of the member"),
 		implement("data-dir", &c.Dir, "data `directory` (default NAME.castaway)"),
-		implement("advertise-client-urls", (*list)(&c.AdvertiseURLs),
+		implement("advertise-client-urls", &c.AdvertiseURLs,
 			"`URLs` to advertise to clients (default --listen-client-urls)"),
 		implement("initial-cluster", new(string), "initial `members`; only one is supported").
 			checkedBy(checkInitialCluster),
@@ -65,13 +65,13 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("memory", &o.memory, "keep data only in memory, and lose it when the server stops"),
 		implement("unsafe-no-fsync", &c.NoSync, "don't wait for the disk: a power failure loses acknowledged writes"),
 		implement("record", &c.Record, "write all requests and responses to this `file`, which castaway check reads"),
-		implement("listen-client-urls", (*list)(&c.ClientURLs),
+		implement("listen-client-urls", &c.ClientURLs,
 			"`URLs` to serve clients at: http, https, unix or unixs"),
-		implement("listen-metrics-urls", (*list)(&c.MetricsURLs),
+		implement("listen-metrics-urls", &c.MetricsURLs,
 			"more `URLs` to serve /metrics and the health checks at"),
-		implement("cors", (*list)(&c.Origins), "`origins` whose pages may use the server in a browser; * means all").
+		implement("cors", &c.Origins, "`origins` whose pages may use the server in a browser; * means all").
 			checkedBy(warnIfEmpty("--cors")),
-		implement("host-whitelist", (*list)(&c.Hosts),
+		implement("host-whitelist", &c.Hosts,
 			"host `names` that HTTP requests without TLS may be addressed to; * means all").
 			checkedBy(warnIfEmpty("--host-whitelist")),
 		implement("enable-grpc-gateway", &o.gateway, "serve the JSON gateway at /v3/"),
@@ -87,7 +87,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate; it names the user").
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
-		implement("client-cert-allowed-hostname", (*list)(&t.AllowedHostnames),
+		implement("client-cert-allowed-hostname", &t.AllowedHostnames,
 			"accept only client certificates for one of these `names`").inFile(section + "allowed-hostname").
 			checkedBy(warnIfEmpty("--client-cert-allowed-hostname")),
 		implement("tls-min-version", &o.tlsMinVersion, "oldest TLS `version`: TLS1.2 or TLS1.3"),
@@ -97,6 +97,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("auth-token-ttl", &o.tokenSeconds, "`seconds` after which an unused simple token expires"),
 		implement("bcrypt-cost", &c.Auth.BcryptCost, "`cost` of hashing a new password, from 4 to 31"),
 	}
+
 	for _, s := range settings {
 		s.isSecurity = true
 	}
@@ -234,6 +235,7 @@ func checkFeatureGates(value string) (warnings []string, err error) {
 		name = strings.TrimSpace(name)
 		gate, isKnown := featureGates[name]
 		isOn, err := strconv.ParseBool(strings.TrimSpace(state))
+
 		switch {
 		case !isKnown:
 			return nil, fmt.Errorf("%q is not one of etcd's feature gates: %s",

@@ -1,5 +1,4 @@
-// Package monitor serves what etcd offers to monitoring systems over HTTP: health checks and metrics.
-package monitor
+package api
 
 import (
 	"context"
@@ -14,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// HandleHealth adds /health, /livez and /readyz to mux.
-func HandleHealth(mux *http.ServeMux, b server.Backend) {
+// handleHealth adds /health, /livez and /readyz to mux.
+func handleHealth(mux *http.ServeMux, b server.Backend) {
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
 	serveChecks(mux, "/livez", b, liveChecks)
 	serveChecks(mux, "/readyz", b, readyChecks)
@@ -29,6 +28,7 @@ func serveHealth(w http.ResponseWriter, r *http.Request, b server.Backend) {
 	if why := unhealthyReason(r.Context(), b, query["exclude"], query.Get("serializable") == "true"); why != "" {
 		resp, code = healthResponse{"false", why}, http.StatusServiceUnavailable
 	}
+
 	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(resp) // fails only if the client has disconnected
 }
@@ -50,6 +50,7 @@ func unhealthyReason(ctx context.Context, b server.Backend, excluded []string, s
 			return "ALARM " + name
 		}
 	}
+
 	check := checkProgress
 	if serializable {
 		check = checkRead
@@ -80,11 +81,11 @@ var (
 
 // checkRead is a health check that passes if b can serve a serializable read.
 func checkRead(ctx context.Context, b server.Backend) error {
-	return read(ctx, b, true)
+	return probeRead(ctx, b, true)
 }
 
-// read returns an error if b can't read. It discards the result, so anybody may cause it.
-func read(ctx context.Context, b server.Backend, serializable bool) error {
+// probeRead returns an error if b can't read. It discards the result, so anybody may cause it.
+func probeRead(ctx context.Context, b server.Backend, serializable bool) error {
 	get := kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: serializable}
 	_, err := b.Do(server.WithFullAccess(ctx), get)
 	return err
@@ -100,7 +101,7 @@ func checkProgress(ctx context.Context, b server.Backend) error {
 	case status.Learner && status.Leader == 0:
 		return kv.ErrNoLeader
 	}
-	return read(ctx, b, status.Learner)
+	return probeRead(ctx, b, status.Learner)
 }
 
 // checkNotCorrupt is a health check that fails while the CORRUPT alarm is raised.
@@ -137,6 +138,7 @@ func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks 
 	query := r.URL.Query()
 	var report strings.Builder
 	failed := false
+
 	for _, c := range checks {
 		if slices.Contains(query["exclude"], c.name) {
 			continue
@@ -148,10 +150,12 @@ func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks 
 			fmt.Fprintf(&report, "[+]%s ok\n", c.name)
 		}
 	}
+
 	if failed {
 		http.Error(w, report.String(), http.StatusServiceUnavailable)
 		return
 	}
+
 	if !query.Has("verbose") {
 		report.Reset()
 	}

@@ -1,6 +1,4 @@
-// Package shape measures encoded requests of etcd's API before they are decoded, in linear time. Decoding a transaction
-// takes stack for each level of nesting, and up to a hundred times its size in memory.
-package shape
+package api
 
 import (
 	"bytes"
@@ -12,10 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
+// This file measures encoded requests before they are decoded, in linear time. Decoding a transaction takes stack for
+// each level of nesting, and up to a hundred times its size in memory.
+
 const (
-	// MaxTxnDepth is the deepest nesting that kv.DecodeRequest reads back from the log. Each level uses up one of a
+	// maxTxnDepth is the deepest nesting that kv.DecodeRequest reads back from the log. Each level uses up one of a
 	// transaction's operations, so only a raised limit on operations lets a valid transaction reach it.
-	MaxTxnDepth = kv.MaxTxnOps + 1
+	maxTxnDepth = kv.MaxTxnOps + 1
 	// maxCheapElements is the number of messages up to which a transaction with too many operations is still decoded,
 	// so that it gets the first of its errors in etcd's order.
 	maxCheapElements = 4096
@@ -23,8 +24,8 @@ const (
 
 // Field numbers in TxnRequest, and in RequestOp.
 const (
-	compareField, successField, failureField protowire.Number = 1, 2, 3
-	nestedTxnField                           protowire.Number = 4
+	txnCompareField, txnSuccessField, txnFailureField protowire.Number = 1, 2, 3
+	opTxnField                                        protowire.Number = 4
 )
 
 // txnShape is what has been measured of a transaction.
@@ -43,9 +44,9 @@ func (s *txnShape) result() (elements int, err error) {
 	return s.elements, nil
 }
 
-// CheckTxn returns the number of messages in an encoded TxnRequest. maxOps is the limit of kv.Limits. It fails with
+// checkTxn returns the number of messages in an encoded TxnRequest. maxOps is the limit of kv.Limits. It fails with
 // kv.ErrTooManyOps, or with a gRPC status if the encoding is malformed.
-func CheckTxn(data []byte, maxOps int) (elements int, err error) {
+func checkTxn(data []byte, maxOps int) (elements int, err error) {
 	var s txnShape
 	if err := s.measure(data, maxOps, 1); err != nil {
 		return 0, err
@@ -54,12 +55,13 @@ func CheckTxn(data []byte, maxOps int) (elements int, err error) {
 }
 
 func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
-	if depth > MaxTxnDepth {
+	if depth > maxTxnDepth {
 		return kv.ErrTooManyOps
 	}
-	var lengths [failureField + 1]int
+
+	var lengths [txnFailureField + 1]int
 	err := forEachMessage(txn, func(field protowire.Number, _ []byte) error {
-		if field <= failureField {
+		if field <= txnFailureField {
 			s.elements++
 			lengths[field]++
 		}
@@ -68,15 +70,17 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 	if err != nil {
 		return err
 	}
-	used := max(lengths[compareField], lengths[successField], lengths[failureField])
+	used := max(lengths[txnCompareField], lengths[txnSuccessField], lengths[txnFailureField])
 	s.tooWide = s.tooWide || used > maxOps
+
+	// Nested transactions get what this one has left of the limit.
 	return forEachMessage(txn, func(field protowire.Number, op []byte) error {
-		if field != successField && field != failureField {
+		if field != txnSuccessField && field != txnFailureField {
 			return nil
 		}
 		return forEachMessage(op, func(field protowire.Number, request []byte) error {
 			s.elements++
-			if field != nestedTxnField {
+			if field != opTxnField {
 				return nil
 			}
 			return s.measure(request, maxOps-used, depth+1)
@@ -84,30 +88,31 @@ func (s *txnShape) measure(txn []byte, maxOps, depth int) error {
 	})
 }
 
-// ErrTooManyURLs is the error for a membership change with a list that is too long to be worth decoding.
-var ErrTooManyURLs = status.Errorf(codes.ResourceExhausted, "castaway: a member has over %d URLs", maxCheapElements)
+// errTooManyURLs is the error for a membership change with a list that is too long to be worth decoding.
+var errTooManyURLs = status.Errorf(codes.ResourceExhausted, "castaway: a member has over %d URLs", maxCheapElements)
 
-// CheckURLs checks an encoded membership change, the only other request with a list of strings or messages.
-func CheckURLs(data []byte) error {
+// checkURLs checks an encoded membership change, the only other request with a list of strings or messages.
+func checkURLs(data []byte) error {
 	urls := 0
 	return forEachMessage(data, func(protowire.Number, []byte) error {
-		if urls++; urls > maxCheapElements {
-			return ErrTooManyURLs
+		urls++
+		if urls > maxCheapElements {
+			return errTooManyURLs
 		}
 		return nil
 	})
 }
 
-// CheckJSONURLs is CheckURLs for JSON.
-func CheckJSONURLs(data []byte) error {
+// checkJSONURLs is checkURLs for JSON.
+func checkJSONURLs(data []byte) error {
 	if bytes.Count(data, []byte(",")) >= maxCheapElements {
-		return ErrTooManyURLs
+		return errTooManyURLs
 	}
 	return nil
 }
 
-// Malformed returns the status with which gRPC reports a request that it can't decode.
-func Malformed(err error) error {
+// malformedRequest returns the status with which gRPC reports a request that it can't decode.
+func malformedRequest(err error) error {
 	return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", err)
 }
 
@@ -117,9 +122,10 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 	for len(data) > 0 {
 		field, kind, n := protowire.ConsumeTag(data)
 		if n < 0 {
-			return Malformed(protowire.ParseError(n))
+			return malformedRequest(protowire.ParseError(n))
 		}
 		data = data[n:]
+
 		var value []byte
 		if kind == protowire.BytesType {
 			value, n = protowire.ConsumeBytes(data)
@@ -127,9 +133,10 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 			n = protowire.ConsumeFieldValue(field, kind, data)
 		}
 		if n < 0 {
-			return Malformed(protowire.ParseError(n))
+			return malformedRequest(protowire.ParseError(n))
 		}
 		data = data[n:]
+
 		if kind == protowire.BytesType {
 			if err := visit(field, value); err != nil {
 				return err
@@ -139,13 +146,14 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 	return nil
 }
 
-// CheckJSONTxn is CheckTxn for JSON. It leaves syntax errors to the decoder. It does not tell the lists of a
+// checkJSONTxn is checkTxn for JSON. It leaves syntax errors to the decoder. It does not tell the lists of a
 // transaction apart, so it only finds those that are too long by themselves.
-func CheckJSONTxn(data []byte, maxOps int) (elements int, err error) {
+func checkJSONTxn(data []byte, maxOps int) (elements int, err error) {
 	var s txnShape
 	// commas counts those of each open object or array. A level of transactions opens three: {"success":[{
-	var commas [3*MaxTxnDepth + 2]int
+	var commas [3*maxTxnDepth + 2]int
 	depth, inString := 0, false
+
 	for i := 0; i < len(data); i++ {
 		switch c := data[i]; {
 		case inString && c == '\\':
@@ -154,7 +162,8 @@ func CheckJSONTxn(data []byte, maxOps int) (elements int, err error) {
 			inString = !inString
 		case inString:
 		case c == '{' || c == '[':
-			if depth++; depth == len(commas) {
+			depth++
+			if depth == len(commas) {
 				return 0, kv.ErrTooManyOps
 			}
 			commas[depth] = 0
@@ -162,7 +171,9 @@ func CheckJSONTxn(data []byte, maxOps int) (elements int, err error) {
 		case c == ',':
 			commas[depth]++
 		case (c == '}' || c == ']') && depth > 0:
-			s.tooWide = s.tooWide || c == ']' && commas[depth] >= maxOps
+			if c == ']' && commas[depth] >= maxOps {
+				s.tooWide = true
+			}
 			depth--
 		}
 	}
