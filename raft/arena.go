@@ -14,7 +14,8 @@ type arena[T any] struct {
 // alloc returns a new zero value.
 func (s *arena[T]) alloc() *T {
 	if s.used == len(s.block) {
-		s.block, s.used = make([]T, arenaSize), 0
+		s.block = make([]T, arenaSize)
+		s.used = 0
 	}
 	s.used++
 	return s.newest()

@@ -235,7 +235,7 @@ func (ch *checker) checkApplied(m *member, e raft.Entry) {
 	if e.Index > 1 {
 		c.state = ch.committed[e.Index-2].state
 	}
-	e.Hash(&c.state)
+	c.state = mix.Hash(e.Hash(c.state.Sum()))
 	ch.firstCommit(m, c)
 }
 

@@ -35,10 +35,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func AppendMessage(dst []byte, from, to ID, m Message) []byte {
 	start := len(dst)
 	c := &codec{out: append(dst, make([]byte, headerSize)...)}
-	for _, x := range [...]uint64{m.wireTag(), uint64(from), uint64(to)} {
-		c.out = binary.AppendUvarint(c.out, x)
-	}
+	c.out = binary.AppendUvarint(c.out, wireTag(m))
+	c.out = binary.AppendUvarint(c.out, uint64(from))
+	c.out = binary.AppendUvarint(c.out, uint64(to))
 	m.encodeOrDecode(c)
+
+	// The header depends on the rest, so it is filled in last.
 	frame := c.out[start:]
 	frame[0] = messageVersion
 	binary.LittleEndian.PutUint32(frame[lengthOffset:], uint32(len(frame)-headerSize))
@@ -53,15 +55,18 @@ func DecodeMessage(b []byte, receiverID ID) (Receive, error) {
 	if err := checkFrame(b); err != nil {
 		return Receive{}, err
 	}
+
 	c := &codec{decoding: true, Reader: wire.NewReader(b[headerSize:], ErrMalformed)}
 	m := c.message()
-	from, receiver := ID(c.Uvarint()), ID(c.Uvarint())
+	from := ID(c.Uvarint())
+	receiver := ID(c.Uvarint())
 	if m != nil {
 		m.encodeOrDecode(c)
 	}
 	if err := c.End(); err != nil {
 		return Receive{}, err
 	}
+
 	if receiver != receiverID {
 		return Receive{}, fmt.Errorf("raft: member %d has received a message from %d to %d: "+
 			"check the addresses of the members", receiverID, from, receiver)
@@ -142,6 +147,7 @@ func (c *codec) configuration(x *Configuration) {
 		c.text(&data)
 		return
 	}
+
 	var data string
 	c.text(&data)
 	var err error
@@ -159,20 +165,17 @@ func (c *codec) entries(list *[]Entry) {
 	}
 }
 
-// encodeOrDecode writes p's fields to c, or reads them from c if c is decoding.
 func (p *Position) encodeOrDecode(c *codec) {
 	codeUvarint(c, &p.Term)
 	codeUvarint(c, &p.Index)
 }
 
-// encodeOrDecode writes id's fields to c, or reads them from c if c is decoding.
 func (id *RequestID) encodeOrDecode(c *codec) {
 	codeUvarint(c, &id.Member)
 	codeUvarint(c, &id.Incarnation)
 	codeUvarint(c, &id.Sequence)
 }
 
-// encodeOrDecode writes e's fields to c, or reads them from c if c is decoding.
 func (e *ReplyHeader) encodeOrDecode(c *codec) {
 	codeUvarint(c, &e.Round)
 	codeUvarint(c, &e.Sent)
@@ -180,7 +183,6 @@ func (e *ReplyHeader) encodeOrDecode(c *codec) {
 	c.flag(&e.Lost)
 }
 
-// encodeOrDecode writes s's fields to c, or reads them from c if c is decoding.
 func (s *Snapshot) encodeOrDecode(c *codec) {
 	s.Last.encodeOrDecode(c)
 	codeUvarint(c, &s.Size)

@@ -1,93 +1,79 @@
 package raft
 
-// The wire tags that identify the type of an encoded message.
-const (
-	kindRequestVote = iota + 1
-	kindRequestVoteReply
-	kindRequestPreVote
-	kindRequestPreVoteReply
-	kindAppendEntries
-	kindAppendEntriesReply
-	kindInstallSnapshot
-	kindInstallSnapshotReply
-	kindTimeoutNow
-	kindForwardProposal
-	kindReadIndex
-	kindReadIndexReply
-)
+import "slices"
+
+// wireOrder lists the kinds of messages by the tag that identifies them in the encoding. The first has tag 1.
+var wireOrder = []MessageKind{
+	KindRequestVote, KindRequestVoteReply,
+	KindRequestPreVote, KindRequestPreVoteReply,
+	KindAppendEntries, KindAppendEntriesReply,
+	KindInstallSnapshot, KindInstallSnapshotReply,
+	KindTimeoutNow,
+	KindForwardProposal,
+	KindReadIndex, KindReadIndexReply,
+}
+
+// wireTag returns the number that identifies m's type in its encoding.
+func wireTag(m Message) uint64 { return uint64(slices.Index(wireOrder, KindOf(m)) + 1) }
 
 // message reads a wire tag and returns a zero message of that type, or nil if the tag is unknown.
 func (c *codec) message() Message {
-	switch kind := c.Uvarint(); kind {
-	case kindRequestVote:
-		return new(RequestVote)
-	case kindRequestVoteReply:
-		return new(RequestVoteReply)
-	case kindRequestPreVote:
-		return new(RequestPreVote)
-	case kindRequestPreVoteReply:
-		return new(RequestPreVoteReply)
-	case kindAppendEntries:
-		return new(AppendEntries)
-	case kindAppendEntriesReply:
-		return new(AppendEntriesReply)
-	case kindInstallSnapshot:
-		return new(InstallSnapshot)
-	case kindInstallSnapshotReply:
-		return new(InstallSnapshotReply)
-	case kindTimeoutNow:
-		return new(TimeoutNow)
-	case kindForwardProposal:
-		return new(ForwardProposal)
-	case kindReadIndex:
-		return new(ReadIndex)
-	case kindReadIndexReply:
-		return new(ReadIndexReply)
-	default:
-		c.Fail("unknown kind of message %d", kind)
+	tag := c.Uvarint()
+	if tag == 0 || tag > uint64(len(wireOrder)) {
+		c.Fail("unknown kind of message %d", tag)
 		return nil
 	}
+
+	switch wireOrder[tag-1] {
+	case KindRequestVote:
+		return new(RequestVote)
+	case KindRequestVoteReply:
+		return new(RequestVoteReply)
+	case KindRequestPreVote:
+		return new(RequestPreVote)
+	case KindRequestPreVoteReply:
+		return new(RequestPreVoteReply)
+	case KindAppendEntries:
+		return new(AppendEntries)
+	case KindAppendEntriesReply:
+		return new(AppendEntriesReply)
+	case KindInstallSnapshot:
+		return new(InstallSnapshot)
+	case KindInstallSnapshotReply:
+		return new(InstallSnapshotReply)
+	case KindTimeoutNow:
+		return new(TimeoutNow)
+	case KindForwardProposal:
+		return new(ForwardProposal)
+	case KindReadIndex:
+		return new(ReadIndex)
+	case KindReadIndexReply:
+		return new(ReadIndexReply)
+	}
+	panic("raft: unknown message")
 }
 
-func (*RequestVote) wireTag() uint64          { return kindRequestVote }
-func (*RequestVoteReply) wireTag() uint64     { return kindRequestVoteReply }
-func (*RequestPreVote) wireTag() uint64       { return kindRequestPreVote }
-func (*RequestPreVoteReply) wireTag() uint64  { return kindRequestPreVoteReply }
-func (*AppendEntries) wireTag() uint64        { return kindAppendEntries }
-func (*AppendEntriesReply) wireTag() uint64   { return kindAppendEntriesReply }
-func (*InstallSnapshot) wireTag() uint64      { return kindInstallSnapshot }
-func (*InstallSnapshotReply) wireTag() uint64 { return kindInstallSnapshotReply }
-func (*TimeoutNow) wireTag() uint64           { return kindTimeoutNow }
-func (*ForwardProposal) wireTag() uint64      { return kindForwardProposal }
-func (*ReadIndex) wireTag() uint64            { return kindReadIndex }
-func (*ReadIndexReply) wireTag() uint64       { return kindReadIndexReply }
-
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Last.encodeOrDecode(c)
 	c.flag(&m.Transfer)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestPreVote) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Last.encodeOrDecode(c)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *RequestPreVoteReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *AppendEntries) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Prev.encodeOrDecode(c)
@@ -97,7 +83,6 @@ func (m *AppendEntries) encodeOrDecode(c *codec) {
 	c.entries(&m.Entries)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *AppendEntriesReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	c.flag(&m.Success)
@@ -107,7 +92,6 @@ func (m *AppendEntriesReply) encodeOrDecode(c *codec) {
 	m.ReplyHeader.encodeOrDecode(c)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *InstallSnapshot) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Snapshot.encodeOrDecode(c)
@@ -118,7 +102,6 @@ func (m *InstallSnapshot) encodeOrDecode(c *codec) {
 	c.text(&m.Data)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *InstallSnapshotReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Checksum)
@@ -127,10 +110,8 @@ func (m *InstallSnapshotReply) encodeOrDecode(c *codec) {
 	m.ReplyHeader.encodeOrDecode(c)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *TimeoutNow) encodeOrDecode(c *codec) { codeUvarint(c, &m.Term) }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ForwardProposal) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	codeUvarint(c, &m.Leader)
@@ -139,14 +120,12 @@ func (m *ForwardProposal) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Number)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ReadIndex) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Request.encodeOrDecode(c)
 	c.text(&m.Query)
 }
 
-// encodeOrDecode writes m's fields to c, or reads them from c if c is decoding.
 func (m *ReadIndexReply) encodeOrDecode(c *codec) {
 	codeUvarint(c, &m.Term)
 	m.Request.encodeOrDecode(c)

@@ -91,10 +91,21 @@ func EtcdOptions() Options {
 // heartbeats every 100 ms, and an election starts after one to two seconds without any.
 func DefaultConfig(id ID) Config {
 	return Config{
-		ID: id, Options: EtcdOptions(), Rules: StandardRules(),
-		MinElectionTimeout: 1000 * time.Millisecond, HeartbeatInterval: 100 * time.Millisecond,
-		MaxEntries: 1024, MaxMessageBytes: 1 << 20, MaxInflight: 256, MaxInflightBytes: 16 << 20,
-		MaxUncommittedBytes: 1 << 30, MaxChunk: 1 << 20, KeepEntries: 5000, MaxKeepEntries: 100_000,
+		ID:      id,
+		Options: EtcdOptions(),
+		Rules:   StandardRules(),
+
+		MinElectionTimeout: 1000 * time.Millisecond,
+		HeartbeatInterval:  100 * time.Millisecond,
+
+		MaxEntries:          1024,
+		MaxMessageBytes:     1 << 20,
+		MaxInflight:         256,
+		MaxInflightBytes:    16 << 20,
+		MaxUncommittedBytes: 1 << 30,
+		MaxChunk:            1 << 20,
+		KeepEntries:         5000,
+		MaxKeepEntries:      100_000,
 	}
 }
 
@@ -119,8 +130,8 @@ func (c *Config) validate() error {
 		return errors.New("raft: Config.MinElectionTimeout must be set; see DefaultConfig")
 	case c.HeartbeatInterval <= 0 || c.HeartbeatInterval >= c.MinElectionTimeout:
 		return errors.New("raft: Config.HeartbeatInterval must lie between 0 and MinElectionTimeout")
-	case c.MaxEntries < 1 || c.MaxInflight < 1 || c.MaxMessageBytes < 1 || c.MaxInflightBytes < 1 ||
-		c.MaxUncommittedBytes < 1 || c.MaxChunk < 1 || c.KeepEntries < 0 || c.MaxKeepEntries < 0:
+	case min(c.MaxEntries, c.MaxInflight, c.MaxMessageBytes, c.MaxInflightBytes, c.MaxUncommittedBytes, c.MaxChunk) < 1,
+		min(c.KeepEntries, c.MaxKeepEntries) < 0:
 		return errors.New("raft: the bounds in Config must be at least 1 (KeepEntries and MaxKeepEntries 0); " +
 			"see DefaultConfig")
 	case c.ClockDrift < 0 || c.ClockDrift >= million:

@@ -44,11 +44,7 @@ func (c Configuration) IsVoter(id ID) bool {
 func (c Configuration) IsMember(id ID) bool { return c.IsVoter(id) || containsID(c.Learners, id) }
 
 // Members returns all voters and learners in ascending order.
-func (c Configuration) Members() []ID {
-	all := slices.Concat(c.Voters, c.Outgoing, c.Learners)
-	slices.Sort(all)
-	return slices.Compact(all)
-}
+func (c Configuration) Members() []ID { return union(c.Voters, c.Outgoing, c.Learners) }
 
 // Equal reports whether two configurations are the same.
 func (c Configuration) Equal(d Configuration) bool {
@@ -62,20 +58,12 @@ func (c Configuration) Equal(d Configuration) bool {
 
 func (c Configuration) String() string {
 	text := fmt.Sprintf("voters %v", c.Voters)
-	if c.Joint() {
-		text += fmt.Sprintf(" and %v", c.Outgoing)
-	}
-	if len(c.Learners) > 0 {
-		text += fmt.Sprintf(" learners %v", c.Learners)
-	}
-	if len(c.Promoting) > 0 {
-		text += fmt.Sprintf(" promoting %v", c.Promoting)
-	}
-	if len(c.Demoting) > 0 {
-		text += fmt.Sprintf(" demoting %v", c.Demoting)
-	}
-	if len(c.Removing) > 0 {
-		text += fmt.Sprintf(" removing %v", c.Removing)
+	labels := [...]string{"and", "learners", "promoting", "demoting", "removing"}
+	lists := c.lists()
+	for i, list := range lists[1:] {
+		if len(*list) > 0 {
+			text += fmt.Sprintf(" %s %v", labels[i], *list)
+		}
 	}
 	return text
 }
@@ -89,12 +77,14 @@ func (c Configuration) Validate() error {
 			}
 		}
 	}
+
 	switch {
 	case len(c.Voters) == 0:
 		return errors.New("raft: a configuration needs a voter")
-	case intersects(c.Learners, c.Voters) || intersects(c.Learners, c.Outgoing):
+	case slices.ContainsFunc(c.Learners, c.IsVoter):
 		return fmt.Errorf("raft: a member can't be voter and learner at once: %v", c)
 	}
+
 	for _, id := range c.Promoting {
 		if !containsID(c.Learners, id) {
 			return fmt.Errorf("raft: member %d can't be promoted: it is not a learner", id)
@@ -105,12 +95,7 @@ func (c Configuration) Validate() error {
 			return fmt.Errorf("raft: member %d can't be demoted: it is not an outgoing voter", id)
 		}
 	}
-	return c.validateRemoving()
-}
 
-// validateRemoving checks c.Removing, the voters that leave once the learners in c.Promoting become voters. It must
-// list only voters, and must be empty if c.Promoting is.
-func (c Configuration) validateRemoving() error {
 	if len(c.Removing) > 0 && (c.Joint() || len(c.Promoting) == 0) {
 		return fmt.Errorf("raft: removing %v must wait for a learner to be promoted: %v", c.Removing, c)
 	}
@@ -143,7 +128,7 @@ func DecodeConfiguration(data string) (Configuration, error) {
 	r := wire.NewReader([]byte(data), ErrMalformed)
 	for _, list := range c.lists() {
 		if list == &c.Removing && r.Remaining() == 0 {
-			continue
+			continue // Encode omits this list if it is empty
 		}
 		n := r.Uvarint()
 		if list == &c.Removing && n == 0 {
@@ -153,6 +138,7 @@ func DecodeConfiguration(data string) (Configuration, error) {
 			*list = append(*list, ID(r.Uvarint()))
 		}
 	}
+
 	if err := r.End(); err != nil {
 		return Configuration{}, err
 	}
@@ -178,9 +164,11 @@ func containsID(list []ID, id ID) bool {
 	return false
 }
 
-// intersects reports whether a and b have a member in common. b must be sorted.
-func intersects(a, b []ID) bool {
-	return slices.ContainsFunc(a, func(id ID) bool { return containsID(b, id) })
+// union returns the IDs that are in any of the lists, in ascending order.
+func union(lists ...[]ID) []ID {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // insertID adds id to an ascending list.

@@ -22,7 +22,16 @@
 //
 // It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014
 // (cited as §), and Ongaro's thesis "Consensus: Bridging Theory and Practice", 2014 (cited as thesis §).
-// docs/internals/raft.md maps each part of Figure 2 of the paper to a function.
+// [Raft, box by box] maps each part of Figure 2 of the paper to a function.
+//
+// # Reading the source
+//
+// Start with Step in node.go. Then election.go is §5.2, replication.go and quorum.go are §5.3 and §5.4, membership.go
+// is §6, snapshot.go is §7, and read.go is §8. A comment such as "AppendEntries 3" cites a numbered step of that RPC's
+// receiver in Figure 2 or 13.
+//
+// Every decision on which safety depends is a call to one of the [Rules], so that a simulation can inject a bug there.
+// [StandardRules] has the correct versions, one line each. Branches marked "only with an injected bug" are not Raft.
 //
 // # Writes and sends
 //
@@ -36,4 +45,6 @@
 // The time passed to Step is the member's own monotonic clock, which may differ from all others. There is no ticker:
 // Output.Wake says when the next timer expires. There is no randomness: election timeouts come from
 // Config.ElectionTimeout, a function of member, term and attempt.
+//
+// [Raft, box by box]: https://github.com/castaway-kv/castaway/blob/main/docs/internals/raft.md
 package raft

@@ -1,9 +1,6 @@
 package raft
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // electionState is a member's view of the current or next election.
 type electionState struct {
@@ -23,6 +20,12 @@ type electionState struct {
 	granted, refused []ID
 }
 
+// clearVotes forgets the replies of the previous election.
+func (e *electionState) clearVotes() {
+	e.granted = e.granted[:0]
+	e.refused = e.refused[:0]
+}
+
 // resetElectionTimer resets the election timer (§5.2).
 func (n *Node) resetElectionTimer() {
 	n.election.resetAt = n.now
@@ -32,7 +35,8 @@ func (n *Node) resetElectionTimer() {
 // setAttempt records how many elections this member has tried in its term, and picks a new election timeout (§5.2).
 func (n *Node) setAttempt(attempt int) {
 	timeout := n.config.ElectionTimeout(n.config.ID, n.term, attempt)
-	n.election.attempt, n.election.timeout = attempt, max(timeout, n.config.MinElectionTimeout)
+	n.election.attempt = attempt
+	n.election.timeout = max(timeout, n.config.MinElectionTimeout)
 }
 
 // expireElectionTimer makes the election timer fire now. It does nothing while a leader's read lease may rely on this
@@ -56,6 +60,8 @@ func (n *Node) mayBeVoter() bool {
 	if n.members.IsVoter(n.config.ID) {
 		return true
 	}
+
+	// Look back as far as the newest committed configuration.
 	for k := len(n.configurations) - 1; k >= 0; k-- {
 		if n.configurations[k].IsVoter(n.config.ID) {
 			return true
@@ -74,6 +80,7 @@ func (n *Node) campaign() {
 		n.resetElectionTimer()
 		return
 	}
+
 	n.leader = 0
 	n.abortReads()
 	if n.config.Options.PreVote {
@@ -86,20 +93,22 @@ func (n *Node) campaign() {
 // becomePreCandidate requests pre-votes without increasing the term (thesis §9.6).
 func (n *Node) becomePreCandidate() {
 	n.role = PreCandidate
-	n.election.granted, n.election.refused = n.election.granted[:0], n.election.refused[:0]
+	n.election.clearVotes()
 	n.resetElectionTimer()
+
 	n.broadcast(&RequestPreVote{Term: n.term + 1, Last: n.log.last()})
-	n.countPreVote(n.config.ID, true)
+	n.countPreVote(n.config.ID, true) // nothing was written, so its own pre-vote counts at once
 }
 
 // becomeCandidate increments the term, votes for this member and requests votes (Figure 2, Candidates). The member's
 // own vote counts once it is durable. transfer is set if the leader requested the election with TimeoutNow.
 func (n *Node) becomeCandidate(transfer bool) {
 	n.role = Candidate
-	n.election.granted, n.election.refused = n.election.granted[:0], n.election.refused[:0]
+	n.election.clearVotes()
 	n.setTermVote(n.term+1, n.config.ID)
 	n.setAttempt(0)
 	n.resetElectionTimer()
+
 	n.broadcast(&RequestVote{Term: n.term, Last: n.log.last(), Transfer: transfer})
 }
 
@@ -107,33 +116,43 @@ func (n *Node) becomeCandidate(transfer bool) {
 // member's configuration, because the entry that adds them may not have arrived yet (thesis §4.1).
 func (n *Node) handleRequestVote(from ID, m *RequestVote) {
 	if m.Term > n.term {
+		// receive has not adopted the term, because this member still hears from a leader (thesis §4.2.3).
 		n.ignore(Sticky)
 		return
 	}
-	granted := m.Term == n.term && (m.Transfer || !n.supportsLease()) && n.config.Rules.MayVote(n.mayBeVoter()) &&
-		n.config.Rules.MayGrantVote(n.vote, from) && n.config.Rules.UpToDate(m.Last, n.lastForVoting())
+
+	rules := &n.config.Rules
+	abstains := n.supportsLease() && !m.Transfer // thesis §6.4.1
+	granted := m.Term == n.term &&               // RequestVote 1: not for an earlier term (§5.1)
+		!abstains && rules.MayVote(n.mayBeVoter()) &&
+		rules.MayGrantVote(n.vote, from) && // RequestVote 2: one vote per term (§5.2),
+		rules.UpToDate(m.Last, n.lastForVoting()) // and only for a log that is at least as up to date (§5.4.1)
 	if granted {
 		n.grantVote(from)
 	}
+
 	n.send(from, &RequestVoteReply{Term: n.term, Granted: granted}, 0)
 }
 
 // grantVote votes for a candidate. The vote is durable before the reply is sent (§5.2).
 func (n *Node) grantVote(candidate ID) {
-	n.becomeFollower(n.term, n.leader)
+	n.becomeFollower(n.term, n.leader) // a pre-candidate gives up its own attempt
 	if n.vote != candidate {
 		n.setTermVote(n.term, candidate)
 	}
-	n.resetElectionTimer()
+	n.resetElectionTimer() // Figure 2, Followers: only a granted vote postpones the next election
 }
 
 // handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis §9.6).
 func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
-	if m.Term > n.term && !n.ignoresCandidates() &&
-		n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.lastForVoting()) {
+	rules := &n.config.Rules
+	wouldAdoptTerm := m.Term > n.term && !n.ignoresCandidates()
+	if wouldAdoptTerm && rules.MayVote(n.mayBeVoter()) && rules.UpToDate(m.Last, n.lastForVoting()) {
 		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true}, 0)
 		return
 	}
+
+	// A refusal carries this member's own term, from which a sender that is behind learns it.
 	n.send(from, &RequestPreVoteReply{Term: n.term}, 0)
 }
 
@@ -148,6 +167,7 @@ func (n *Node) handleRequestVoteReply(from ID, m *RequestVoteReply) {
 
 // handleRequestPreVoteReply counts a pre-vote, unless m is stale or this member is no longer a pre-candidate.
 func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
+	// A granted pre-vote echoes the term that was requested.
 	if n.role != PreCandidate || m.Granted && m.Term != n.term+1 {
 		n.ignore(Stale)
 		return
@@ -177,6 +197,7 @@ func (n *Node) recordVote(voterID ID, term Term, granted bool) bool {
 		n.ignoreVote(voterID, counted)
 		return false
 	}
+
 	if !granted {
 		e.refused = insertID(e.refused, voterID)
 		return false
@@ -205,8 +226,8 @@ func (n *Node) ignoresCandidates() bool {
 	if !n.config.Options.Stickiness {
 		return false
 	}
-	return n.role == Leader || n.supportsLease() ||
-		n.leader != 0 && n.now < n.election.lastLeaderContact+n.config.MinElectionTimeout
+	hearsLeader := n.leader != 0 && n.now < n.election.lastLeaderContact+n.config.MinElectionTimeout
+	return n.role == Leader || hearsLeader || n.supportsLease()
 }
 
 // supportsLease reports whether a leader's read lease may still rely on this member not voting (thesis §6.4.1). That
@@ -224,8 +245,10 @@ func (n *Node) broadcast(m Message) {
 			n.send(id, m, 0)
 		}
 	}
+
+	// In a joint configuration, the old voters have a say too (§6).
 	for _, id := range n.members.Outgoing {
-		if id != n.config.ID && !slices.Contains(n.members.Voters, id) {
+		if id != n.config.ID && !containsID(n.members.Voters, id) {
 			n.send(id, m, 0)
 		}
 	}

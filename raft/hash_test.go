@@ -110,10 +110,20 @@ func (l *log) hash(h *mix.Hash) {
 	hashUints(h, uint64(l.base.Term), uint64(l.base.Index), uint64(l.entries.Len()))
 	for i := range l.entries.Len() {
 		e := l.entries.At(i)
-		e.Hash(h)
+		h.Word(e.Hash(0))
 	}
 	h.Word(uint64(len(l.pending)))
 	for _, p := range l.pending {
 		hashUints(h, p.number, uint64(p.last))
+	}
+}
+
+func (id RequestID) hash(h *mix.Hash) {
+	hashUints(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
+}
+
+func hashUints(h *mix.Hash, words ...uint64) {
+	for _, w := range words {
+		h.Word(w)
 	}
 }

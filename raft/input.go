@@ -1,7 +1,7 @@
 package raft
 
 // Input is an event for a member to process: a value of one of the types Wake, Campaign, Receive,
-// Propose, ProposeBatch, Read, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
+// Propose, ProposeBatch, Read, QueryResponse, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
 type Input interface{ isInput() }
 
 // Wake is the input that fires expired timers. Pass it to Step no later than Output.Wake. An early one does no harm.

@@ -59,17 +59,20 @@ func (n *Node) checkInvariants() *Violation {
 	before := n.previous
 	n.previous = n.invariantState()
 	last := n.log.last()
+	sameTerm := n.term == before.term
+	stillLeads := sameTerm && n.role == Leader && before.role == Leader
+
 	switch {
 	case n.term < before.term:
 		return newViolation(1, "MonotonicTerm", "term %d after %d", n.term, before.term)
 	case n.delivered > n.commit || n.commit > last.Index || n.commit < before.commit:
 		return newViolation(2, "CommitInLog", "delivered %d, commit %d after %d, last %d",
 			n.delivered, n.commit, before.commit, last.Index)
-	case n.term == before.term && before.vote != 0 && n.vote != before.vote:
+	case sameTerm && before.vote != 0 && n.vote != before.vote:
 		return newViolation(3, "OneVote", "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
 	case n.log.durable > last.Index:
 		return newViolation(4, "DurableInLog", "durable %d, last %d", n.log.durable, last.Index)
-	case n.role == Leader && before.role == Leader && n.term == before.term && !n.hasOrCompacted(before.last):
+	case stillLeads && !n.hasOrCompacted(before.last):
 		return newViolation(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
 	case n.role >= Candidate && n.vote != n.config.ID || last.Term > n.term:
 		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v",
@@ -83,9 +86,10 @@ func (n *Node) checkInvariants() *Violation {
 	case n.incoming.offset > n.incoming.snapshot.Size:
 		return newViolation(12, "PieceInSnapshot", "received %d of %d bytes",
 			n.incoming.offset, n.incoming.snapshot.Size)
-	case n.role > PreCandidate && n.hasLostEntries():
+	case n.role >= Candidate && n.hasLostEntries():
 		return newViolation(14, "LostNeverLeads", "%v, but its log up to %v was lost", n.role, n.lost)
 	}
+
 	return cmp.Or(n.checkConfigurations(), n.checkFollowers(), n.checkSends())
 }
 
@@ -122,6 +126,7 @@ func (n *Node) checkFollowers() *Violation {
 				p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
+
 	if n.lead.uncommitted < 0 || n.lead.uncommitted > 0 && n.commit == last {
 		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d",
 			n.lead.uncommitted, n.commit, last)
@@ -134,6 +139,7 @@ func (n *Node) checkSends() *Violation {
 	if n.durableWrite >= n.termWrite {
 		return nil
 	}
+
 	for i := range n.out.Sends {
 		s := &n.out.Sends[i]
 		if s.After < n.termWrite && s.Message.MessageTerm() >= n.term && !isPreVoteForNextTerm(s.Message) {

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
@@ -75,9 +76,12 @@ func (l *log) between(afterIndex, lastIndex Index) []Entry {
 	if lastIndex < afterIndex { // an injected bug has truncated applied entries
 		return nil
 	}
-	list := l.slice(afterIndex+1, int(lastIndex-afterIndex))
-	for n := Index(len(list)); n < lastIndex-afterIndex; n = Index(len(list)) {
-		list = append(list, l.slice(afterIndex+n+1, int(lastIndex-afterIndex-n))...)
+
+	count := int(lastIndex - afterIndex)
+	list := l.slice(afterIndex+1, count)
+	for len(list) < count {
+		next := afterIndex + 1 + Index(len(list))
+		list = append(list, l.slice(next, count-len(list))...)
 	}
 	return list
 }
@@ -117,16 +121,18 @@ func (l *log) truncate(lastIndex Index) {
 	l.entries.Truncate(int(lastIndex - l.base.Index))
 	l.end = Position{t, lastIndex}
 	l.durable = min(l.durable, lastIndex)
+
+	// Unfinished writes must not make the removed indexes durable: other entries may take their place.
 	for k := len(l.pending) - 1; k >= 0 && l.pending[k].last > lastIndex; k-- {
-		before := l.durable
+		startsAfter := l.durable
 		if k > 0 {
-			before = l.pending[k-1].last
+			startsAfter = l.pending[k-1].last
 		}
-		if before >= lastIndex {
-			l.pending = l.pending[:k]
-			continue
+		if startsAfter >= lastIndex {
+			l.pending = l.pending[:k] // all entries of this write are gone
+		} else {
+			l.pending[k].last = lastIndex
 		}
-		l.pending[k].last = lastIndex
 	}
 }
 
@@ -150,7 +156,7 @@ func (l *log) markDurable(writeNumber uint64) {
 		l.durable = l.pending[k].last
 		k++
 	}
-	l.pending = l.pending[:copy(l.pending, l.pending[k:])]
+	l.pending = l.pending[:copy(l.pending, l.pending[k:])] // drop the first k, but keep the capacity
 }
 
 // writeCovering returns the Write.Number that makes the log durable up to index i, or 0 if it already is.
@@ -182,6 +188,6 @@ func (l *log) firstOfTerm(t Term) Index {
 func (l *log) clone() log {
 	c := *l
 	c.entries = l.entries.Clone()
-	c.pending = append([]pendingWrite(nil), l.pending...)
+	c.pending = slices.Clone(l.pending)
 	return c
 }

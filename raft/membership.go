@@ -12,17 +12,23 @@ type configurationEntry struct {
 	Configuration
 }
 
+// newestConfiguration returns the last configuration in the log, committed or not.
+func (n *Node) newestConfiguration() *configurationEntry {
+	return &n.configurations[len(n.configurations)-1]
+}
+
 // refreshMembers adopts the newest membership configuration in the log, committed or not (thesis §4.1). A leader also
 // updates its list of followers.
 func (n *Node) refreshMembers() {
 	k := len(n.configurations) - 1
 	for k > 0 && !n.config.Rules.ConfigurationCounts(n.configurations[k].index, n.commit) {
-		k--
+		k-- // only with an injected bug
 	}
 	active := &n.configurations[k]
 	if active.index == n.membersIndex {
 		return
 	}
+
 	n.members, n.membersIndex = active.Configuration, active.index
 	if n.role == Leader {
 		n.lead.progress = n.progressFor(n.members, n.lead.progress, n.commit+1)
@@ -37,12 +43,11 @@ func (n *Node) progressFor(c Configuration, oldProgress []progress, nextIndex In
 		if id == n.config.ID {
 			continue
 		}
-		i := slices.IndexFunc(oldProgress, func(p progress) bool { return p.id == id })
-		if i >= 0 {
+		if i := slices.IndexFunc(oldProgress, func(p progress) bool { return p.id == id }); i >= 0 {
 			list = append(list, oldProgress[i])
-			continue
+		} else {
+			list = append(list, progress{id: id, next: nextIndex, lastContact: n.now})
 		}
-		list = append(list, progress{id: id, next: nextIndex, lastContact: n.now})
 	}
 	return list
 }
@@ -60,6 +65,7 @@ func (n *Node) trackConfigurations(entries []Entry) {
 		}
 		n.configurations = append(n.configurations, configurationEntry{e.Index, e.Request, c})
 	}
+
 	n.refreshMembers()
 }
 
@@ -84,12 +90,13 @@ func (n *Node) configurationAt(i Index) Configuration {
 
 // proposeChange starts a membership change (§6, thesis §4).
 func (n *Node) proposeChange(in Change) {
-	to := &in.Target
-	if !n.config.Rules.RemovalWaits() {
-		to.Voters, to.Removing = without(to.Voters, to.Removing), nil
+	target := in.Target
+	if !n.config.Rules.RemovalWaits() { // only with an injected bug
+		target.Voters = without(target.Voters, target.Removing)
+		target.Removing = nil
 	}
-	newest := n.configurations[len(n.configurations)-1]
-	committed, _ := n.log.term(n.commit)
+
+	current := n.newestConfiguration().Configuration
 	switch {
 	case n.role != Leader && n.leader == 0:
 		n.refuse(in.Request, NoLeader)
@@ -97,29 +104,42 @@ func (n *Node) proposeChange(in Change) {
 		n.refuse(in.Request, NotLeader)
 	case n.lead.transfer.to != 0:
 		n.refuse(in.Request, Transferring)
-	case !isValidChange(newest.Configuration, in.Target):
+	case !isValidChange(current, target):
 		n.refuse(in.Request, BadChange)
-	case newest.Joint() || !n.config.Rules.MayChange(newest.index <= n.commit, committed, n.term):
-		n.ensureEntryInTerm()
+	case current.Joint() || !n.mayChange():
+		n.ensureEntryInTerm() // so that a retry can succeed
 		n.refuse(in.Request, ChangePending)
 	default:
-		n.appendConfiguration(in.Request, firstChangeStep(newest.Configuration, in.Target))
+		n.appendConfiguration(in.Request, firstChangeStep(current, target))
 	}
+}
+
+// mayChange reports whether the leader may append another configuration: the previous one must be committed (thesis
+// §4.1), and so must an entry of this term.
+func (n *Node) mayChange() bool {
+	committedTerm, _ := n.log.term(n.commit)
+	return n.config.Rules.MayChange(n.newestConfiguration().index <= n.commit, committedTerm, n.term)
 }
 
 // isValidChange reports whether newConfig is a valid target of a membership change from oldConfig. If newConfig defers
 // removals until learners are promoted (Removing), it must have the same voters as oldConfig.
 func isValidChange(oldConfig, newConfig Configuration) bool {
-	return newConfig.Validate() == nil && !newConfig.Joint() && !newConfig.Equal(oldConfig) &&
-		(len(newConfig.Removing) == 0 || slices.Equal(oldConfig.Voters, newConfig.Voters))
+	if newConfig.Validate() != nil || newConfig.Joint() || newConfig.Equal(oldConfig) {
+		return false
+	}
+	return len(newConfig.Removing) == 0 || slices.Equal(oldConfig.Voters, newConfig.Voters)
 }
 
 // firstChangeStep returns the first step from one configuration to another: the target itself if at most
 // one voter differs (thesis §4.1), and otherwise a joint configuration (§6).
 func firstChangeStep(from, to Configuration) Configuration {
-	if len(without(from.Voters, to.Voters))+len(without(to.Voters, from.Voters)) <= 1 {
-		return to
+	removed := without(from.Voters, to.Voters)
+	added := without(to.Voters, from.Voters)
+	if len(removed)+len(added) <= 1 {
+		return to // any old majority overlaps any new one
 	}
+
+	// This is C(old,new) of §6. A voter that is to become a learner keeps its vote until that ends.
 	joint := Configuration{Voters: to.Voters, Outgoing: from.Voters}
 	for _, id := range to.Learners {
 		if containsID(from.Voters, id) {
@@ -134,15 +154,12 @@ func firstChangeStep(from, to Configuration) Configuration {
 
 // leaveJoint returns the configuration that follows a joint one.
 func leaveJoint(c Configuration) Configuration {
-	learners := slices.Concat(c.Learners, c.Demoting)
-	slices.Sort(learners)
-	return Configuration{Voters: c.Voters, Learners: learners, Promoting: c.Promoting}
+	return Configuration{Voters: c.Voters, Learners: union(c.Learners, c.Demoting), Promoting: c.Promoting}
 }
 
 // promoteLearners returns c with the learners in c.Promoting made voters, and the voters in c.Removing removed.
 func promoteLearners(c Configuration) Configuration {
-	voters := slices.Concat(c.Voters, c.Promoting)
-	slices.Sort(voters)
+	voters := union(c.Voters, c.Promoting)
 	return Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
 }
 
@@ -157,17 +174,16 @@ func (n *Node) appendConfiguration(request RequestID, c Configuration) {
 // an earlier leader started it. The leader leaves a joint configuration, promotes the learners
 // as soon as all have caught up, and steps down if it is no longer a voter (thesis §4.2.2, §4.3).
 func (n *Node) advanceChange() {
-	newest := &n.configurations[len(n.configurations)-1]
+	newest := n.newestConfiguration()
 	voter := newest.IsVoter(n.config.ID)
-	if n.role != Leader || voter && !newest.Joint() && len(newest.Promoting) == 0 {
+	finished := voter && !newest.Joint() && len(newest.Promoting) == 0
+	if n.role != Leader || finished || !n.mayChange() {
 		return
 	}
-	committed, _ := n.log.term(n.commit)
-	if !n.config.Rules.MayChange(newest.index <= n.commit, committed, n.term) {
-		return
-	}
+
 	switch {
 	case newest.Joint():
+		// §6: C(old,new) is committed, so C(new) follows.
 		n.appendConfiguration(newest.request, leaveJoint(newest.Configuration))
 	case n.config.Rules.MustStepDown(voter):
 		n.replicateAll() // send the commit index of this leader's removal before stepping down
@@ -194,9 +210,12 @@ func (n *Node) haveCaughtUp(learners []ID) bool {
 				return false
 			}
 		}
-		if round.goal > 0 && n.now <= round.startedAt+n.config.MinElectionTimeout {
+
+		if round.goal > 0 && n.now <= round.startedAt+n.config.MinElectionTimeout { // goal is 0 before the first round
 			return true
 		}
-		*round = catchUpRound{n.log.last().Index, n.now}
+
+		// If the learners already have the whole log, the next iteration ends this round at once.
+		*round = catchUpRound{goal: n.log.last().Index, startedAt: n.now}
 	}
 }

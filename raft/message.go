@@ -5,8 +5,6 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// wireTag returns the number that identifies the message's type in its encoding.
-	wireTag() uint64
 	// encodeOrDecode writes the message's fields to a codec, or reads them if the codec is decoding.
 	encodeOrDecode(*codec)
 	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that the sender would start.

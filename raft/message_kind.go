@@ -30,8 +30,7 @@ const NumMessageKinds = int(KindTimeoutNow) + 1
 func (k MessageKind) String() string {
 	return [...]string{
 		"RequestVote", "RequestVoteReply", "RequestPreVote", "RequestPreVoteReply",
-		"AppendEntries",
-		"AppendEntriesReply",
+		"AppendEntries", "AppendEntriesReply",
 		"ForwardProposal", "ReadIndex", "ReadIndexReply", "InstallSnapshot", "InstallSnapshotReply", "TimeoutNow",
 	}[k]
 }

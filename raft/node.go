@@ -1,9 +1,6 @@
 package raft
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // Node is one member of a cluster. It is not safe for concurrent use.
 type Node struct {
@@ -68,6 +65,7 @@ type Node struct {
 // be a Wake, which starts the timers. The output is valid until the next Step.
 func (n *Node) Step(now time.Duration, in Input) *Output {
 	n.beginStep(now)
+
 	switch in := in.(type) {
 	case Wake:
 		// A Wake needs no handling of its own, because every step ends by running the expired timers.
@@ -96,6 +94,7 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 	default:
 		panic("raft: unknown type of input, or nil") // formatting it would move every input to the heap
 	}
+
 	if n.now >= n.nextWake() {
 		n.tick()
 	}
@@ -116,11 +115,13 @@ func (n *Node) beginStep(now time.Duration) {
 func (n *Node) startTimers() {
 	n.setAttempt(0)
 	n.resetElectionTimer()
+
 	n.election.lastLeaderContact = -n.config.MinElectionTimeout // no leader contact yet
 	if n.config.Options.LeaseRead && n.incarnation > 1 {
 		// Before it crashed, this member may have acknowledged a heartbeat on which a leader's read lease relies.
 		n.election.abstainUntil = n.now + n.config.MinElectionTimeout
 	}
+
 	// A member whose disk lost entries may have received them again, but crashed before recording that in the WAL.
 	n.checkRecovered()
 }
@@ -131,6 +132,7 @@ func (n *Node) finishStep() {
 		n.out.Committed = n.log.between(n.delivered, n.commit)
 		n.delivered = n.commit
 	}
+
 	n.out.Wake = n.nextWake()
 	if n.config.CheckInvariants {
 		n.out.Violation = n.checkInvariants()
@@ -161,9 +163,12 @@ func (n *Node) receive(from ID, m Message) {
 		n.ignore(Malformed)
 		return
 	}
+
+	// Figure 2, All Servers: a higher term makes this member a follower, before it handles the message.
 	if term := m.MessageTerm(); n.term < term && n.adoptsTerm(m) {
 		n.becomeFollower(term, 0)
 	}
+
 	switch m := m.(type) {
 	case *RequestVote:
 		n.handleRequestVote(from, m)
@@ -190,7 +195,7 @@ func (n *Node) receive(from ID, m Message) {
 	case *ReadIndexReply:
 		n.handleReadIndexReply(m)
 	default:
-		panic(fmt.Sprintf("raft: unknown message %T", m))
+		panic("raft: unknown message")
 	}
 }
 
@@ -201,7 +206,7 @@ func (n *Node) adoptsTerm(m Message) bool {
 	case *RequestPreVote:
 		return false
 	case *RequestPreVoteReply:
-		return !m.Granted
+		return !m.Granted // a refusal carries the sender's real term
 	case *RequestVote:
 		return m.Transfer || !n.ignoresCandidates()
 	}
@@ -218,17 +223,20 @@ func (n *Node) ignore(reason IgnoreReason) {
 // becomeFollower makes this member a follower in term. A leader of 0 means that it is unknown.
 func (n *Node) becomeFollower(term Term, leader ID) {
 	wasLeader := n.role == Leader
-	if n.config.Rules.ForgetsVote(term, n.term) {
+	if n.config.Rules.ForgetsVote(term, n.term) { // that is, if the term is higher
 		n.enterTerm(term)
 	}
-	changed := wasLeader || leader != n.leader
-	n.role, n.leader = Follower, leader
-	if changed {
+
+	leaderChanged := wasLeader || leader != n.leader
+	n.role = Follower
+	n.leader = leader
+	if leaderChanged {
 		n.abortReads()
 	}
+
 	if wasLeader {
 		n.lead = leaderState{}
-		n.resetElectionTimer()
+		n.resetElectionTimer() // it does not run on a leader
 	}
 }
 
@@ -237,7 +245,7 @@ func (n *Node) enterTerm(term Term) {
 	n.setTermVote(term, 0)
 	n.setAttempt(0)
 	if n.config.Rules.TruncatesOnNewTerm() && n.log.last().Index > n.commit {
-		n.truncate(n.commit)
+		n.truncate(n.commit) // only with an injected bug
 	}
 }
 
@@ -245,11 +253,12 @@ func (n *Node) enterTerm(term Term) {
 // the record.
 func (n *Node) setTermVote(term Term, vote ID) {
 	if n.config.Rules.WritesVoteSeparately() {
-		n.write(TermVote{n.term, vote})
+		n.write(TermVote{n.term, vote}) // only with an injected bug
 	}
+
 	n.term, n.vote = term, vote
 	if k := len(n.out.Writes); k > 0 && n.out.Writes[k-1].Number == n.termWrite {
-		n.out.Writes[k-1].Record = TermVote{term, vote}
+		n.out.Writes[k-1].Record = TermVote{term, vote} // the driver has not seen this write yet
 		return
 	}
 	n.termWrite = n.write(TermVote{term, vote})
@@ -274,9 +283,9 @@ func (n *Node) writeEntries(entries []Entry) {
 func (n *Node) send(receiverID ID, m Message, writeNumber uint64) {
 	writeNumber = n.config.Rules.SendAfter(writeNumber, n.termWrite)
 	if writeNumber <= n.durableWrite {
-		writeNumber = 0
+		writeNumber = 0 // there is nothing to wait for
 	}
-	n.out.Sends = append(n.out.Sends, Send{receiverID, writeNumber, m})
+	n.out.Sends = append(n.out.Sends, Send{To: receiverID, After: writeNumber, Message: m})
 }
 
 // replyHeader returns the header for a reply to a leader, echoing the request's heartbeat round and send time.
@@ -294,11 +303,12 @@ func (n *Node) handleWritten(writeNumber uint64) {
 	n.durableWrite = max(n.durableWrite, min(writeNumber, n.lastWrite))
 	n.log.markDurable(n.durableWrite)
 	n.checkRecovered()
+
 	switch {
 	case n.role == Candidate && n.durableWrite >= n.termWrite:
 		n.countVote(n.config.ID, n.term, true)
 	case n.role == Leader && n.log.durable > n.commit:
-		n.advanceCommit()
+		n.advanceCommit() // the leader's own copy may complete the majority (thesis §10.2.1)
 	}
 }
 
@@ -308,6 +318,7 @@ func (n *Node) tick() {
 		n.tickLeader()
 		return
 	}
+
 	if n.now >= n.election.deadline {
 		n.campaign()
 	}

@@ -66,26 +66,34 @@ func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
 	if p.state == snapshotting && p.next < firstIndex {
 		return // a reply to a message from before the snapshot
 	}
-	p.state, p.paused = replicating, false
+
+	p.state = replicating
+	p.paused = false
+
+	// The acknowledged messages no longer count for flow control.
 	k := 0
 	for k < len(p.inflight) && p.inflight[k].last <= matchIndex {
 		p.inflightBytes -= p.inflight[k].bytes
 		k++
 	}
-	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])]
+	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])] // drop the first k, but keep the capacity
 }
 
 // becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.
 func (p *progress) becomeProbing(nextIndex Index) {
 	p.next = max(p.match+1, nextIndex)
-	p.state, p.paused = probing, false
-	p.inflight, p.inflightBytes = p.inflight[:0], 0
+	p.state = probing
+	p.paused = false
+	p.inflight = p.inflight[:0]
+	p.inflightBytes = 0
 }
 
 // becomeSnapshotting starts sending a snapshot.
 func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.becomeProbing(p.next)
-	p.state, p.pendingSnapshot, p.offset = snapshotting, s, 0
+	p.state = snapshotting
+	p.pendingSnapshot = s
+	p.offset = 0
 }
 
 // trackSent records, for flow control, an in-flight AppendEntries that ends at lastIndex.
@@ -94,6 +102,8 @@ func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
 		p.paused = true
 		return
 	}
+
+	// Assume that the message arrives, so that the next one need not wait for its reply (thesis §10.2.2).
 	p.next = lastIndex + 1
 	p.inflight = append(p.inflight, inflightAppend{lastIndex, payloadBytes})
 	p.inflightBytes += payloadBytes
@@ -113,7 +123,8 @@ func (p *progress) observeIncarnation(header ReplyHeader) bool {
 	if header.Incarnation < p.incarnation {
 		return false
 	}
-	if header.Incarnation > p.incarnation && p.incarnation > 0 {
+
+	if header.Incarnation > p.incarnation && p.incarnation > 0 { // 0 means that this is the first reply
 		p.match = 0
 		p.becomeProbing(p.next)
 	}
@@ -124,6 +135,6 @@ func (p *progress) observeIncarnation(header ReplyHeader) bool {
 // advancesSnapshot reports whether m moves the snapshot transfer to a new offset. Replies to duplicate chunks do not:
 // if each triggered another chunk, the duplicates would multiply.
 func (p *progress) advancesSnapshot(m *InstallSnapshotReply) bool {
-	return p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum &&
-		m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
+	isThisTransfer := p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum
+	return isThisTransfer && m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
 }

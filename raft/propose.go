@@ -6,12 +6,12 @@ import (
 	"sort"
 )
 
-// propose appends a command if this member leads, and otherwise forwards it to the leader.
+// propose appends a command if this member leads (Figure 2, Leaders), and otherwise forwards it to the leader.
 func (n *Node) propose(in Propose) {
 	switch {
 	case !n.isLocalRequest(in.Request):
 		n.ignore(Malformed)
-	case n.role == Leader || n.config.Rules.FollowerAppends(n.leader):
+	case n.role == Leader || n.config.Rules.FollowerAppends(n.leader): // the latter only with an injected bug
 		if n.mayAppend(in.Request, len(in.Data)) {
 			n.appendAsLeader(Entry{Request: in.Request, Data: in.Data})
 			n.replicateAll()
@@ -29,6 +29,7 @@ func (n *Node) proposeBatch(in ProposeBatch) {
 		}
 		return
 	}
+
 	last := n.log.last().Index
 	for i := range in.Proposals {
 		p := &in.Proposals[i]
@@ -40,6 +41,7 @@ func (n *Node) proposeBatch(in ProposeBatch) {
 			n.stageEntry(Entry{Request: p.Request, Data: p.Data})
 		}
 	}
+
 	if n.log.last().Index > last {
 		n.writeStaged(last + 1)
 		n.replicateAll()
@@ -143,6 +145,7 @@ func (f *forwardTracker) markSeen(member ID, incarnation Incarnation, number uin
 	if !known {
 		*f = slices.Insert(*f, i, seenProposals{member: member})
 	}
+
 	o := &(*f)[i]
 	if incarnation > o.incarnation {
 		*o = seenProposals{member: member, incarnation: incarnation}
@@ -158,15 +161,21 @@ func (f *forwardTracker) has(member ID) bool {
 // add inserts a forwarded proposal's number, and reports whether the number is new.
 func (o *seenProposals) add(number uint64) bool {
 	if number >= o.next {
-		o.gaps, o.next = append(o.gaps, gap{o.next, number + 1}), number+1
+		// Add all numbers up to this one as a gap. The code below takes this one out again.
+		o.gaps = append(o.gaps, gap{o.next, number + 1})
+		o.next = number + 1
 	}
+
 	i := sort.Search(len(o.gaps), func(i int) bool { return number < o.gaps[i].to })
 	if i == len(o.gaps) || number < o.gaps[i].from {
 		return false
 	}
+
+	// Split the gap around number.
 	rest := []gap{{o.gaps[i].from, number}, {number + 1, o.gaps[i].to}}
 	rest = slices.DeleteFunc(rest, func(g gap) bool { return g.from == g.to })
 	o.gaps = slices.Replace(o.gaps, i, i+1, rest...)
+
 	if len(o.gaps) > maxGaps {
 		o.gaps = o.gaps[1:]
 	}

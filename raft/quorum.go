@@ -58,7 +58,7 @@ func (n *Node) quorumValue(m quorumMetric) uint64 {
 
 // majorityValue returns the highest value of m, such as the match index, that a majority of voters has reached.
 func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
-	var space [8]uint64
+	var space [8]uint64 // keeps the values of a usual cluster on the stack
 	values := space[:0]
 	if containsID(voters, n.config.ID) {
 		values = append(values, n.leaderMetric(m))
@@ -68,6 +68,8 @@ func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
 			values = append(values, p.metric(m))
 		}
 	}
+
+	// The k-th highest value has been reached by k voters. Take the smallest k that is a quorum.
 	slices.Sort(values)
 	for k := 1; k <= len(values); k++ {
 		if n.config.Rules.IsQuorum(k, len(voters)) {
@@ -102,16 +104,23 @@ func (n *Node) advanceCommit() {
 	if index <= n.commit {
 		return
 	}
+
+	// An entry of an earlier term can still be overwritten, even if a majority has it (§5.4.2, Figure 8).
 	if t, _ := n.log.term(index); !n.config.Rules.MayCommit(t, n.term) {
 		return
 	}
+
 	n.lead.uncommitted -= n.log.dataSize(n.commit, index)
-	n.commit, n.lead.committedBy = index, n.members
+	n.commit = index
+	n.lead.committedBy = n.members
+
 	n.refreshMembers()
 	n.advanceChange()
 	if n.role != Leader {
-		return
+		return // it has committed its own removal
 	}
+
+	// Followers and waiting reads depend on the commit index.
 	n.replicateAll()
 	if len(n.reads.queue) > 0 {
 		n.serveReads()

@@ -21,8 +21,9 @@ type queuedRead struct {
 	from    ID
 	request RequestID
 	query   string
-	index   Index
-	round   uint64
+	// index is the read index, and round the round of heartbeats that confirms it. Both are 0 until that round starts.
+	index Index
+	round uint64
 }
 
 // read requests the index at which a linearizable read can be served.
@@ -32,6 +33,7 @@ func (n *Node) read(in Read) {
 		n.queueRead(queuedRead{from: n.config.ID, request: in.Request})
 		return
 	}
+
 	if n.mayForward(in.Request) {
 		if len(n.reads.forwarded) == 0 {
 			n.reads.retryAt = n.now + n.config.MinElectionTimeout
@@ -60,6 +62,7 @@ func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 		n.ignore(Stale)
 		return
 	}
+
 	n.requireCommitInTerm(m.Query)
 	n.queueRead(queuedRead{from: from, request: m.Request, query: m.Query})
 }
@@ -80,6 +83,7 @@ func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
 		n.ignore(Stale)
 		return
 	}
+
 	n.reads.forwarded = slices.Delete(n.reads.forwarded, i, i+1)
 	n.out.Reads = append(n.out.Reads, ReadReady{Request: m.Request, Index: m.Index, Result: m.Result})
 }
@@ -91,9 +95,10 @@ func (n *Node) queueRead(r queuedRead) {
 		n.releaseRead(r)
 		return
 	}
+
 	n.reads.queue = append(n.reads.queue, r)
 	if !n.mayRead() {
-		n.ensureEntryInTerm()
+		n.ensureEntryInTerm() // thesis §6.4, step 1
 	}
 	n.serveReads()
 }
@@ -103,6 +108,7 @@ func (n *Node) holdsLease() bool {
 	if !n.config.Options.LeaseRead || n.lead.leaseEnded {
 		return false
 	}
+
 	sent := time.Duration(n.quorumValue(metricAckedSendTime))
 	if sent == 0 {
 		return false // no majority has acknowledged a message of this term, and votes grant no lease
@@ -114,9 +120,11 @@ func (n *Node) holdsLease() bool {
 // it then starts a single round for all remaining reads.
 func (n *Node) serveReads() {
 	n.releaseReads()
-	if len(n.reads.queue) > 0 && n.reads.queue[0].round == 0 && n.mayRead() {
+
+	needsRound := len(n.reads.queue) > 0 && n.reads.queue[0].round == 0
+	if needsRound && n.mayRead() {
 		n.startRound()
-		n.releaseReads()
+		n.releaseReads() // a single voter is its own quorum
 	}
 }
 
@@ -131,9 +139,10 @@ func (n *Node) mayRead() bool {
 func (n *Node) startRound() {
 	n.lead.round++
 	for i := range n.reads.queue {
-		n.reads.queue[i].round, n.reads.queue[i].index = n.lead.round, n.commit
+		n.reads.queue[i].round = n.lead.round
+		n.reads.queue[i].index = n.commit // thesis §6.4, step 2
 	}
-	n.heartbeat()
+	n.heartbeat() // step 3
 }
 
 // releaseReads completes the queued reads whose heartbeat round a quorum has acknowledged.
@@ -147,6 +156,7 @@ func (n *Node) releaseReads() {
 		}
 		n.releaseRead(r)
 	}
+
 	n.reads.queue = slices.Delete(n.reads.queue, 0, k)
 }
 

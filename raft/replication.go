@@ -39,14 +39,17 @@ func (l *leaderState) nextWake() time.Duration {
 // becomeLeader implements Figure 2, Leaders, upon election: send heartbeats at once. With the option NoOp, an empty
 // entry of the new term makes it possible to commit the entries of earlier terms (§8).
 func (n *Node) becomeLeader() {
-	n.role, n.leader = Leader, n.config.ID
+	n.role = Leader
+	n.leader = n.config.ID
 	n.forwards = nil
 	n.lead = leaderState{
 		nextQuorumCheck: n.now + n.config.MinElectionTimeout,
-		progress:        n.progressFor(n.members, nil, n.log.last().Index+1),
+		// Figure 2: nextIndex starts after the leader's last entry, and matchIndex at 0.
+		progress: n.progressFor(n.members, nil, n.log.last().Index+1),
 		// Uncommitted entries of earlier leaders count toward Config.MaxUncommittedBytes too.
 		uncommitted: n.log.dataSize(n.commit, n.log.last().Index),
 	}
+
 	if n.config.Options.NoOp {
 		n.appendAsLeader(Entry{Kind: NoOp})
 	}
@@ -70,7 +73,8 @@ func (n *Node) appendAsLeader(e Entry) {
 
 // stageEntry appends e to the in-memory log with the current term and next index. writeStaged persists it.
 func (n *Node) stageEntry(e Entry) {
-	e.Term, e.Index = n.term, n.log.last().Index+1
+	e.Term = n.term
+	e.Index = n.log.last().Index + 1
 	n.lead.uncommitted += len(e.Data)
 	n.log.add(e)
 }
@@ -78,7 +82,7 @@ func (n *Node) stageEntry(e Entry) {
 // writeStaged adds the leader's in-memory log entries, starting at index i, to Output.Writes to be persisted.
 func (n *Node) writeStaged(i Index) {
 	for last := n.log.last().Index; i <= last; {
-		entries := n.log.slice(i, int(last-i)+1)
+		entries := n.log.slice(i, int(last-i)+1) // may be fewer than requested
 		n.writeEntries(entries)
 		i += Index(len(entries))
 	}
@@ -91,7 +95,7 @@ func (n *Node) tickLeader() {
 		n.lead.nextQuorumCheck = n.now + n.config.MinElectionTimeout
 		n.checkQuorum()
 	}
-	if n.role == Leader && n.now >= n.lead.nextHeartbeat {
+	if n.role == Leader && n.now >= n.lead.nextHeartbeat { // checkQuorum may have made it step down
 		n.heartbeat()
 	}
 }
@@ -110,15 +114,18 @@ func (n *Node) checkQuorum() {
 // receive some, unless EmptyHeartbeat is set.
 func (n *Node) heartbeat() {
 	n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval
+
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		p.paused = false
-		if p.next < n.log.first() ||
-			!n.config.Options.EmptyHeartbeat && p.canSend(&n.config) && p.next <= n.log.last().Index {
+		p.paused = false // repeat a probe or chunk that may have been lost
+
+		needsSnapshot := p.next < n.log.first()
+		canSendEntries := p.next <= n.log.last().Index && p.canSend(&n.config)
+		if needsSnapshot || canSendEntries && !n.config.Options.EmptyHeartbeat {
 			n.replicate(p)
-			continue
+		} else {
+			n.sendAppend(p, nil)
 		}
-		n.sendAppend(p, nil)
 	}
 }
 
@@ -133,14 +140,18 @@ func (n *Node) replicateAll() {
 // contains them. It also sends the commit index if no message with entries did.
 func (n *Node) replicate(p *progress) {
 	if p.next < n.log.first() {
-		n.sendChunk(p)
+		n.sendChunk(p) // §7
 		return
 	}
+
+	// Figure 2, Leaders: if the last log index ≥ nextIndex, send the entries from nextIndex on.
 	for p.canSend(&n.config) && p.next <= n.log.last().Index {
 		entries, bytes := n.nextBatch(p.next)
 		n.sendAppend(p, entries)
 		p.trackSent(entries[len(entries)-1].Index, bytes)
 	}
+
+	// Don't make the follower wait for the next heartbeat before it can apply what it has.
 	if p.sentCommit < min(n.commit, p.match) {
 		n.sendAppend(p, nil)
 	}
@@ -151,7 +162,7 @@ func (n *Node) nextBatch(i Index) (entries []Entry, bytes int) {
 	entries = n.log.slice(i, n.config.MaxEntries)
 	for k := range entries {
 		bytes += len(entries[k].Data)
-		if bytes > n.config.MaxMessageBytes && k > 0 {
+		if bytes > n.config.MaxMessageBytes && k > 0 { // the first entry is sent even if it is too large
 			return entries[:k:k], bytes - len(entries[k].Data)
 		}
 	}
@@ -162,7 +173,10 @@ func (n *Node) nextBatch(i Index) (entries []Entry, bytes int) {
 func (n *Node) sendAppend(p *progress, entries []Entry) {
 	prev := Position{Index: p.next - 1}
 	prev.Term, _ = n.log.term(prev.Index)
-	p.sentCommit = max(p.sentCommit, min(n.commit, prev.Index+Index(len(entries))))
+
+	// The follower will commit no further than the end of this message (AppendEntries 5).
+	end := prev.Index + Index(len(entries))
+	p.sentCommit = max(p.sentCommit, min(n.commit, end))
 	n.send(p.id, n.appendMessage(prev, entries), 0)
 }
 
@@ -170,11 +184,18 @@ func (n *Node) sendAppend(p *progress, entries []Entry) {
 // so that followers at the same index share one allocation.
 func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
 	m := n.appends.newest()
-	if m == nil || m.Term != n.term || m.Prev != prev || len(m.Entries) != len(entries) ||
-		m.Commit != n.commit || m.Round != n.lead.round || m.Sent != n.now {
-		m = n.appends.alloc()
-		m.Term, m.Prev, m.Entries, m.Commit, m.Round, m.Sent = n.term, prev, entries, n.commit, n.lead.round, n.now
+	sameEntries := m != nil && m.Term == n.term && m.Prev == prev && len(m.Entries) == len(entries)
+	if sameEntries && m.Commit == n.commit && m.Round == n.lead.round && m.Sent == n.now {
+		return m
 	}
+
+	m = n.appends.alloc()
+	m.Term = n.term
+	m.Prev = prev
+	m.Entries = entries
+	m.Commit = n.commit
+	m.Round = n.lead.round
+	m.Sent = n.now
 	return m
 }
 
@@ -189,21 +210,28 @@ func (n *Node) recordLeaderContact(term Term, leader ID) {
 
 // handleAppendEntries implements Figure 2, AppendEntries RPC, receiver.
 func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
+	rules := &n.config.Rules
+
+	// AppendEntries 1: reject an earlier term. The reply tells a deposed leader the current one (§5.1).
 	if m.Term < n.term {
 		n.ignore(Stale)
-		if !n.config.Rules.RepliesToStaleTerm() {
-			return
+		if rules.RepliesToStaleTerm() {
+			n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleReplyHeader()}, 0)
 		}
-		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleReplyHeader()}, 0)
 		return
 	}
+
+	// The sender leads the current term, so this member can't (Election Safety), and a candidate gives up (§5.2).
 	if n.role == Leader || !m.wellFormed() {
 		n.ignore(Malformed)
 		return
 	}
 	n.recordLeaderContact(m.Term, from)
+
+	// AppendEntries 2: reject unless the log contains the entry before the new ones (§5.3).
 	if m.Prev.Index < n.log.base.Index {
-		n.acknowledge(from, m, n.commit) // a late message: all these entries are committed
+		// That entry was compacted and can't be compared. But committed entries match the leader's (§5.4.3).
+		n.acknowledge(from, m, n.commit)
 		return
 	}
 	if !n.log.contains(m.Prev) {
@@ -213,15 +241,20 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 		}, 0)
 		return
 	}
+
+	// AppendEntries 3 and 4: remove conflicting entries, and append the new ones.
 	if len(m.Entries) > 0 && !n.mergeEntries(m.Entries) {
 		return
 	}
 	verified := m.Prev.Index + Index(len(m.Entries))
-	if verified < n.log.last().Index && n.config.Rules.TruncatesAfterAppend(len(m.Entries)) {
-		n.truncate(verified)
+	if verified < n.log.last().Index && rules.TruncatesAfterAppend(len(m.Entries)) {
+		n.truncate(verified) // only with an injected bug
 	}
-	n.commitTo(min(n.config.Rules.CommitBound(m.Commit, verified), n.log.last().Index))
-	n.acknowledge(from, m, n.config.Rules.AckIndex(verified, n.log.last().Index))
+
+	// AppendEntries 5. Entries after verified may differ from the leader's: neither commit nor acknowledge them.
+	last := n.log.last().Index
+	n.commitTo(min(rules.CommitBound(m.Commit, verified), last))
+	n.acknowledge(from, m, rules.AckIndex(verified, last))
 }
 
 // commitTo raises a follower's commit index to i, if i is higher (Figure 2, AppendEntries 5).
@@ -238,24 +271,25 @@ func (n *Node) acknowledge(leaderID ID, m *AppendEntries, matchIndex Index) {
 	if len(m.Entries) == 0 {
 		matchIndex = min(matchIndex, n.log.durable)
 	}
+
 	reply := n.replies.alloc()
-	reply.Term, reply.Success, reply.Prev, reply.Match = n.term, true, m.Prev.Index, matchIndex
+	reply.Term = n.term
+	reply.Success = true
+	reply.Prev = m.Prev.Index
+	reply.Match = matchIndex
 	reply.ReplyHeader = n.replyHeader(m.Round, m.Sent)
 	n.send(leaderID, reply, n.log.writeCovering(matchIndex))
 }
 
 // wellFormed reports whether the entries continue Prev without a gap and contain only valid configurations.
 func (m *AppendEntries) wellFormed() bool {
-	at := m.Prev
+	prev := m.Prev
 	for i := range m.Entries {
 		e := &m.Entries[i]
-		if e.Index != at.Index+1 || e.Term < at.Term || e.Term > m.Term {
+		if !e.canFollow(prev, m.Term) || e.validate() != nil {
 			return false
 		}
-		if e.validate() != nil {
-			return false
-		}
-		at = e.Position()
+		prev = e.Position()
 	}
 	return true
 }
@@ -265,18 +299,23 @@ func (m *AppendEntries) wellFormed() bool {
 func (n *Node) mergeEntries(entries []Entry) bool {
 	for i := range entries {
 		e := &entries[i]
-		t, ok := n.log.term(e.Index)
-		if ok && !n.config.Rules.MustTruncate(t, e.Term) {
+		term, exists := n.log.term(e.Index)
+		if exists && !n.config.Rules.MustTruncate(term, e.Term) {
+			// The log has this entry already. Truncating here would let a late message remove acknowledged entries.
 			continue
 		}
-		if ok {
+
+		// AppendEntries 3: the same index with another term is a conflict. Remove that entry and all after it (§5.3).
+		if exists {
 			if e.Index <= n.commit {
-				n.committedConflict = e.Index
+				n.committedConflict = e.Index // Leader Completeness rules this out; see invariant 8
 				return false
 			}
 			entries = n.withTail(entries)
 			n.truncate(e.Index - 1)
 		}
+
+		// AppendEntries 4: this entry and all after it are new.
 		n.log.append(entries[i:])
 		n.writeEntries(entries[i:])
 		n.trackConfigurations(entries[i:])
@@ -309,6 +348,7 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	if p == nil {
 		return
 	}
+
 	switch {
 	case m.Match > n.log.last().Index:
 		n.ignore(Malformed)
@@ -316,12 +356,14 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	case m.Success && p.state == probing && m.Sent < p.rejectedAt:
 		// Only a reply to a probe resumes pipelining. If messages are reordered, successes and rejections from the
 		// abandoned pipeline alternate. If each such pair sent a whole window again, the messages would multiply.
-		p.match, p.next = max(p.match, m.Match), max(p.next, m.Match+1)
+		p.match = max(p.match, m.Match)
+		p.next = max(p.next, m.Match+1)
 	case m.Success:
 		p.advanceMatch(m.Match, n.log.first())
 	default:
 		n.backtrack(p, m)
 	}
+
 	n.afterReply(p)
 }
 
@@ -340,8 +382,9 @@ func (n *Node) acceptReply(followerID ID, term Term, header ReplyHeader) *progre
 		n.ignore(Stale)
 		return nil
 	}
+
 	p.lastContact = n.now
-	p.ackedRound = max(p.ackedRound, min(header.Round, n.lead.round))
+	p.ackedRound = max(p.ackedRound, min(header.Round, n.lead.round)) // a reply can't confirm what was not sent yet
 	p.ackedSendTime = max(p.ackedSendTime, min(header.Sent, n.now))
 	return p
 }
@@ -359,6 +402,8 @@ func (n *Node) afterReply(p *progress) {
 	if len(n.members.Promoting) > 0 {
 		n.advanceChange()
 	}
+
+	// Look p up again, because a new configuration replaces the list that it points into.
 	if p = n.progressOf(id); p == nil {
 		return // this member has stepped down, or the follower was removed
 	}
@@ -373,14 +418,18 @@ const maxCheapBacklog = 16
 
 // backtrack lowers p.next after the rejection m, unless m is stale (§5.3).
 func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
-	if p.state == snapshotting || m.Prev <= p.match || m.Prev >= p.next ||
-		p.state == probing && m.Prev != p.next-1 {
+	isOutstanding := p.match < m.Prev && m.Prev < p.next
+	isEarlierProbe := p.state == probing && m.Prev != p.next-1
+	if p.state == snapshotting || !isOutstanding || isEarlierProbe {
 		n.ignore(Stale)
 		return
 	}
+
 	if p.state == replicating && n.log.last().Index-p.match > maxCheapBacklog {
 		p.rejectedAt = n.now
 	}
+
+	// Figure 2, Leaders: decrement nextIndex and retry.
 	next := m.Prev
 	switch {
 	case n.config.Options.FastBacktrack:
@@ -397,8 +446,9 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 // term, or the follower's first index of that term if we have none (§5.3).
 func (n *Node) skipConflict(conflict Position) Index {
 	if conflict.Term == 0 {
-		return conflict.Index
+		return conflict.Index // the follower's log is too short
 	}
+
 	after := n.log.firstOfTerm(conflict.Term + 1)
 	if t, _ := n.log.term(after - 1); t == conflict.Term {
 		return after

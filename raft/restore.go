@@ -11,6 +11,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	if config.ElectionTimeout == nil {
 		config.ElectionTimeout = defaultElectionTimeout(config.MinElectionTimeout)
 	}
+
 	if err := base.Snapshot.Members.Validate(); err != nil {
 		return nil, err
 	}
@@ -19,13 +20,17 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 		return nil, fmt.Errorf("raft: the base of term %d has an impossible snapshot position %v: "+
 			"it is damaged or not a Base", base.Term, last)
 	}
+
 	n := &Node{
-		config: config, incarnation: incarnation, term: base.Term, vote: base.Vote, lost: base.Lost,
-		snapshot: base.Snapshot, commit: last.Index, delivered: last.Index,
-		configurations: []configurationEntry{{index: last.Index, Configuration: base.Snapshot.Members}},
-		members:        base.Snapshot.Members, membersIndex: last.Index,
+		config:      config,
+		incarnation: incarnation,
+		term:        base.Term,
+		vote:        base.Vote,
+		lost:        base.Lost,
 	}
+	n.adoptSnapshot(base.Snapshot)
 	n.log.reset(last)
+
 	if err := n.replayAppend(base.Entries); err != nil {
 		return nil, fmt.Errorf("raft: the base: %w", err)
 	}
@@ -34,6 +39,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 			return nil, fmt.Errorf("raft: record %d after the base: %w", i+1, err)
 		}
 	}
+
 	n.log.durable = n.log.last().Index
 	n.previous = n.invariantState()
 	return n, nil
@@ -56,6 +62,7 @@ func (n *Node) replay(r Record) error {
 		n.log.truncate(r.Last.Index)
 		n.truncateConfigurations(r.Last.Index)
 	case Loss:
+		// The furthest loss counts, until a zero position records the recovery.
 		if !UpToDate(n.lost, r.Last) || r.Last == (Position{}) {
 			n.lost = r.Last
 		}
@@ -69,7 +76,7 @@ func (n *Node) replay(r Record) error {
 func (n *Node) replayAppend(entries []Entry) error {
 	for i := range entries {
 		e := &entries[i]
-		if e.Index != n.log.last().Index+1 || e.Term < n.log.last().Term || e.Term > n.term {
+		if !e.canFollow(n.log.last(), n.term) {
 			return fmt.Errorf("entry %v after %v in term %d", e.Position(), n.log.last(), n.term)
 		}
 		if err := e.validate(); err != nil {
@@ -77,6 +84,7 @@ func (n *Node) replayAppend(entries []Entry) error {
 		}
 		n.log.add(*e)
 	}
+
 	n.trackConfigurations(entries)
 	return nil
 }

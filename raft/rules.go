@@ -148,26 +148,20 @@ func StandardRules() Rules {
 // leaseHolds reports whether a leader's read lease is still valid. It lasts for electionTimeout from leaseStart, minus
 // an allowance for clock drift of driftPPM parts per million.
 func leaseHolds(leaseStart, now, electionTimeout time.Duration, driftPPM int64) bool {
-	return now < leaseStart+electionTimeout-(electionTimeout/million+1)*time.Duration(driftPPM)
+	allowance := (electionTimeout/million + 1) * time.Duration(driftPPM) // rounded up
+	return now < leaseStart+electionTimeout-allowance
 }
 
 // allSet reports whether every function field of r is non-nil.
 func (r *Rules) allSet() bool {
-	return r.electionRulesSet() && r.logRulesSet() &&
-		r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil &&
-		r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil &&
-		r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
-}
-
-// electionRulesSet reports whether all of r's function fields for elections are non-nil.
-func (r *Rules) electionRulesSet() bool {
-	return r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
+	election := r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
 		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
-}
-
-// logRulesSet reports whether all of r's function fields for log replication are non-nil.
-func (r *Rules) logRulesSet() bool {
-	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
+	replication := r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil &&
 		r.TruncatesOnNewTerm != nil && r.MustTruncate != nil && r.ConflictRemovesTail != nil &&
 		r.TruncatesAfterAppend != nil && r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
+	reads := r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil
+	membership := r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil
+	snapshots := r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
+
+	return election && replication && reads && membership && snapshots
 }

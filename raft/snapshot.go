@@ -17,9 +17,10 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 		n.ignore(Stale)
 		return
 	}
-	n.snapshot = Snapshot{
-		Last: Position{t, in.Index}, Members: n.snapshotMembers(in.Index), Size: in.Size, Checksum: in.Checksum,
-	}
+
+	// §7: a snapshot includes the configuration as of its last entry.
+	members := n.config.Rules.SnapshotMembers(n.configurationAt(in.Index), n.newestConfiguration().Configuration)
+	n.snapshot = Snapshot{Last: Position{t, in.Index}, Members: members, Size: in.Size, Checksum: in.Checksum}
 	n.writeBase()
 	n.compact(n.compactionIndex())
 }
@@ -30,14 +31,18 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 func (n *Node) compactionIndex() Index {
 	last := n.snapshot.Last.Index
 	usual := last - min(last, Index(n.config.KeepEntries))
+
 	removable := usual
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		reached := max(p.match, p.pendingSnapshot.Last.Index)
 		switch {
 		case reached >= usual && p.state != snapshotting:
-			p.pendingSnapshot, p.offset = Snapshot{}, 0 // the follower has caught up
-		case !n.isReceiving(p) || reached+Index(n.config.MaxKeepEntries) < last: // unresponsive or far behind
+			// The follower has caught up.
+			p.pendingSnapshot = Snapshot{}
+			p.offset = 0
+		case !n.isReceiving(p) || reached+Index(n.config.MaxKeepEntries) < last:
+			// The follower is unresponsive or too far behind to keep entries for it.
 		case p.pendingSnapshot.Last.Index > 0 || n.forwards.has(p.id):
 			removable = min(removable, reached)
 		}
@@ -51,12 +56,6 @@ func (n *Node) isReceiving(p *progress) bool {
 	return p.offset > 0 || n.now < p.lastContact+n.config.MinElectionTimeout
 }
 
-// snapshotMembers returns the cluster membership to store in a snapshot that ends at log index i.
-func (n *Node) snapshotMembers(i Index) Configuration {
-	newest := n.configurations[len(n.configurations)-1].Configuration
-	return n.config.Rules.SnapshotMembers(n.configurationAt(i), newest)
-}
-
 // writeBase queues a checkpoint of all persistent Raft state (a Base record) for the WAL, and returns its
 // Write.Number. The checkpoint is a single record so that a crash can't leave only a part of it.
 func (n *Node) writeBase() uint64 {
@@ -66,6 +65,7 @@ func (n *Node) writeBase() uint64 {
 // compact removes the entries up to i, and the configurations that were replaced by then.
 func (n *Node) compact(i Index) {
 	n.log.compact(i)
+
 	k := 0
 	for k+1 < len(n.configurations) && n.configurations[k+1].index <= n.log.base.Index {
 		k++
@@ -77,9 +77,11 @@ func (n *Node) compact(i Index) {
 // switches to a newer snapshot only if the entries after the old snapshot were compacted.
 func (n *Node) sendChunk(p *progress) {
 	outdated := !n.isReceiving(p) && !p.pendingSnapshot.sameFile(&n.snapshot)
-	if p.state != snapshotting || outdated || p.pendingSnapshot.Last.Index < n.log.base.Index {
+	leavesGap := p.pendingSnapshot.Last.Index < n.log.base.Index
+	if p.state != snapshotting || outdated || leavesGap {
 		p.becomeSnapshotting(n.snapshot)
 	}
+
 	if p.paused {
 		return
 	}
@@ -105,7 +107,7 @@ func (n *Node) Snapshots() []Snapshot {
 
 // handleInstallSnapshot implements Figure 13, InstallSnapshot RPC, receiver.
 func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
-	header := n.replyHeader(m.Round, m.Sent)
+	// InstallSnapshot 1: reject an earlier term.
 	if m.Term < n.term {
 		n.ignore(Stale)
 		n.send(from, &InstallSnapshotReply{
@@ -113,17 +115,22 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 		}, 0)
 		return
 	}
+
 	if n.role == Leader || !m.wellFormed() {
 		n.ignore(Malformed)
 		return
 	}
 	n.recordLeaderContact(m.Term, from)
+	header := n.replyHeader(m.Round, m.Sent)
+
+	// InstallSnapshot 6: keep a log that has the snapshot's last entry. Checking that first saves the transfer.
 	last := m.Snapshot.Last
 	if n.isSnapshotRedundant(last) {
 		n.commitTo(min(last.Index, n.log.last().Index))
 		n.replySnapshot(from, &m.Snapshot, m.Snapshot.Size, last.Index, header)
 		return
 	}
+
 	n.receiveChunk(from, m, header)
 }
 
@@ -136,59 +143,81 @@ func (n *Node) isSnapshotRedundant(lastIncluded Position) bool {
 // wellFormed reports whether m's chunk lies within the snapshot file, and the snapshot's metadata is valid.
 func (m *InstallSnapshot) wellFormed() bool {
 	s := &m.Snapshot
-	return m.Length == uint64(len(m.Data)) && m.Offset <= s.Size && m.Length <= s.Size-m.Offset &&
-		s.Last.Index > 0 && s.Last.Index <= maxIndex && s.Last.Term <= m.Term && s.Members.Validate() == nil
+	validChunk := m.Length == uint64(len(m.Data)) && m.Offset <= s.Size && m.Length <= s.Size-m.Offset
+	validLast := s.Last.Index > 0 && s.Last.Index <= maxIndex && s.Last.Term <= m.Term
+	return validChunk && validLast && s.Members.Validate() == nil
 }
 
 // receiveChunk passes m's snapshot chunk to the driver if it starts at the expected offset, and replies with the next
 // offset. An interrupted transfer of the same file resumes, even under another leader.
 func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
+	// InstallSnapshot 2: start a new file.
 	in := &n.incoming
 	if !in.snapshot.sameFile(&m.Snapshot) {
 		*in = incomingSnapshot{snapshot: m.Snapshot}
 	}
 	in.from = from
+
+	// InstallSnapshot 3: write the data at its offset. An empty chunk counts only if it is the whole file.
 	if m.Offset == in.offset && (m.Length > 0 || m.Snapshot.Size == 0) {
 		n.out.Chunks = append(n.out.Chunks, Chunk{m.Snapshot, m.Offset, m.Data})
 		in.offset += m.Length
 	}
+
+	// InstallSnapshot 4: reply, and wait for more chunks.
 	n.replySnapshot(from, &m.Snapshot, in.offset, 0, header)
 }
 
 // handleSnapshotReceived installs a snapshot once its whole file is durable. The reply echoes no heartbeat round,
 // because the last chunk may be from an earlier term.
 func (n *Node) handleSnapshotReceived(in SnapshotReceived) {
-	x := n.incoming
-	if x.from == 0 || !x.snapshot.sameFile(&in.Snapshot) || x.offset < x.snapshot.Size {
+	sender := n.incoming.from
+	isComplete := n.incoming.snapshot.sameFile(&in.Snapshot) && n.incoming.offset >= in.Snapshot.Size
+	if sender == 0 || !isComplete {
 		n.ignore(Stale)
 		return
 	}
 	n.incoming = incomingSnapshot{}
+
 	header := n.replyHeader(0, 0)
 	if !in.OK {
-		n.replySnapshot(x.from, &in.Snapshot, 0, 0, header)
+		n.replySnapshot(sender, &in.Snapshot, 0, 0, header) // request the file again, from offset 0
 		return
 	}
+
+	// InstallSnapshot 6, again: the log may have grown while the file was written.
 	last := in.Snapshot.Last
 	if n.isSnapshotRedundant(last) {
 		n.commitTo(min(last.Index, n.log.last().Index))
 	} else {
 		n.installSnapshot(in.Snapshot)
 	}
-	n.replySnapshot(x.from, &in.Snapshot, in.Snapshot.Size, last.Index, header)
+	n.replySnapshot(sender, &in.Snapshot, in.Snapshot.Size, last.Index, header)
 }
 
-// installSnapshot replaces the whole log by a snapshot (Figure 13, 7 and 8).
+// installSnapshot replaces the whole log and the state machine by a snapshot (Figure 13).
 func (n *Node) installSnapshot(s Snapshot) {
-	n.snapshot = s
-	n.commit, n.delivered = s.Last.Index, s.Last.Index
-	n.configurations = []configurationEntry{{index: s.Last.Index, Configuration: s.Members}}
+	n.adoptSnapshot(s)
+
+	// InstallSnapshot 7: discard the entire log.
 	if !n.config.Rules.InstallKeepsLog(n.log.last().Index, s.Last.Index) {
 		n.log.reset(s.Last)
 	}
 	n.log.trackWrite(n.writeBase(), s.Last.Index)
-	n.members, n.membersIndex = s.Members, s.Last.Index
+
+	// InstallSnapshot 8: the driver resets the state machine.
 	n.out.Installed = &s
+}
+
+// adoptSnapshot makes s this member's starting point: its entries count as committed and applied, and its
+// configuration is the only one.
+func (n *Node) adoptSnapshot(s Snapshot) {
+	n.snapshot = s
+	n.commit = s.Last.Index
+	n.delivered = s.Last.Index
+
+	n.configurations = []configurationEntry{{index: s.Last.Index, Configuration: s.Members}}
+	n.members, n.membersIndex = s.Members, s.Last.Index
 }
 
 // replySnapshot sends an InstallSnapshotReply for s. nextOffset is the next byte that this member expects. matchIndex
@@ -206,6 +235,7 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 	if p == nil {
 		return
 	}
+
 	switch {
 	case m.Match > n.log.last().Index:
 		n.ignore(Malformed)
@@ -214,9 +244,10 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 		p.advanceMatch(m.Match, n.log.first())
 	case p.advancesSnapshot(m):
 		p.offset = m.Offset
-		p.paused = m.Offset == p.pendingSnapshot.Size
+		p.paused = m.Offset == p.pendingSnapshot.Size // all chunks have arrived; wait for the installation
 	default:
 		n.ignore(Stale)
 	}
+
 	n.afterReply(p)
 }

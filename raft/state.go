@@ -61,8 +61,10 @@ func (n *Node) State() State {
 		Members: n.members, MembersAt: n.membersIndex,
 		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.forwarded),
 	}
+
 	if n.role == Candidate || n.role == PreCandidate {
-		s.Granted, s.Refused = slices.Clone(n.election.granted), slices.Clone(n.election.refused)
+		s.Granted = slices.Clone(n.election.granted)
+		s.Refused = slices.Clone(n.election.refused)
 	}
 	if n.role == Leader {
 		s.TimerUntil = n.lead.nextHeartbeat

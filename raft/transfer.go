@@ -20,14 +20,18 @@ func (n *Node) transferTo(targetID ID) {
 	if n.role != Leader || n.lead.transfer.to != 0 {
 		return
 	}
+
 	if targetID == 0 {
 		targetID = n.bestTransferTarget()
 	}
-	if targetID == n.config.ID || !containsID(n.members.Voters, targetID) || n.progressOf(targetID) == nil {
+	p := n.progressOf(targetID) // nil for the leader itself
+	if p == nil || !containsID(n.members.Voters, targetID) {
 		return
 	}
-	n.lead.transfer.to, n.lead.transfer.deadline = targetID, n.now+n.config.MinElectionTimeout
-	p := n.progressOf(targetID)
+
+	// Thesis §3.10: stop accepting proposals, bring the target's log up to date, and then let it campaign.
+	n.lead.transfer.to = targetID
+	n.lead.transfer.deadline = n.now + n.config.MinElectionTimeout
 	n.replicate(p)
 	n.tryTransfer(p)
 }
@@ -49,6 +53,7 @@ func (n *Node) tryTransfer(p *progress) {
 	if p.match != n.log.last().Index {
 		return
 	}
+
 	n.lead.leaseEnded = n.config.Rules.TransferEndsLease()
 	n.send(p.id, &TimeoutNow{Term: n.term}, 0)
 }
@@ -59,10 +64,11 @@ func (n *Node) handleTimeoutNow(from ID, m *TimeoutNow) {
 		n.ignore(Stale)
 		return
 	}
+
 	if n.mayCampaign() {
 		n.leader = 0
 		n.abortReads()
-		n.becomeCandidate(true)
+		n.becomeCandidate(true) // without a pre-vote, which members that hear from the leader would refuse
 	}
 }
 
@@ -79,10 +85,12 @@ func (n *Node) yieldToPriority() {
 	if n.config.Priority == nil || n.lead.transfer.failed {
 		return
 	}
+
 	caughtUp := func(p *progress) bool {
 		return containsID(n.members.Voters, p.id) && p.match == n.log.last().Index &&
 			n.now < p.lastContact+n.config.MinElectionTimeout
 	}
+
 	var best ID
 	priority := n.config.Priority(n.config.ID)
 	for i := range n.lead.progress {
@@ -91,6 +99,7 @@ func (n *Node) yieldToPriority() {
 			best, priority = p.id, x
 		}
 	}
+
 	if best != 0 {
 		n.transferTo(best)
 	}

@@ -70,6 +70,11 @@ type Entry struct {
 // Position returns the entry's index and term.
 func (e *Entry) Position() Position { return Position{e.Term, e.Index} }
 
+// canFollow reports whether e can be the entry after prev, in the log of a member whose term is current.
+func (e *Entry) canFollow(prev Position, current Term) bool {
+	return e.Index == prev.Index+1 && prev.Term <= e.Term && e.Term <= current
+}
+
 // EncodeEntries appends the encoding of entries to dst, for messages and for logs on disk.
 func EncodeEntries(dst []byte, entries []Entry) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(entries)))
@@ -102,6 +107,7 @@ func readEntries(r *wire.Reader) []Entry {
 	if n == 0 {
 		return nil
 	}
+
 	// An entry takes at least 7 bytes, which bounds the allocation for a corrupt count.
 	entries := make([]Entry, 0, min(n, uint64(r.Remaining()/7)))
 	for ; n > 0 && r.Err() == nil; n-- {
@@ -133,21 +139,15 @@ func (r Role) String() string {
 	return [...]string{"follower", "pre-candidate", "candidate", "leader"}[r]
 }
 
-// Hash adds the entry to h.
-func (e *Entry) Hash(h *mix.Hash) {
-	hashUints(h, uint64(e.Term), uint64(e.Index), uint64(e.Kind))
-	e.Request.hash(h)
-	h.String(e.Data)
-}
-
-// hash adds all fields of id to h.
-func (id RequestID) hash(h *mix.Hash) {
-	hashUints(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
-}
-
-// hashUints adds each of the given integers to h.
-func hashUints(h *mix.Hash, words ...uint64) {
-	for _, w := range words {
-		h.Word(w)
+// Hash returns a hash of seed and all fields of the entry. To hash a log, pass each result as the next seed.
+func (e *Entry) Hash(seed uint64) uint64 {
+	h := mix.Hash(seed)
+	for _, x := range [...]uint64{
+		uint64(e.Term), uint64(e.Index), uint64(e.Kind),
+		uint64(e.Request.Member), uint64(e.Request.Incarnation), e.Request.Sequence,
+	} {
+		h.Word(x)
 	}
+	h.String(e.Data)
+	return h.Sum()
 }

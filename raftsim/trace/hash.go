@@ -79,7 +79,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(uint64(m.Commit))
 		h.Word(m.Round)
 		for i := range m.Entries {
-			m.Entries[i].Hash(h)
+			*h = mix.Hash(m.Entries[i].Hash(h.Sum()))
 		}
 	case *raft.AppendEntriesReply:
 		h.Word(uint64(m.Prev)<<1 | bit(m.Success))

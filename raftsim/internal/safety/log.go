@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -26,13 +25,6 @@ func (h *hashChain) lastIndex() raft.Index { return h.base + raft.Index(h.digest
 type termDigest struct {
 	term   raft.Term
 	digest uint64
-}
-
-// nextDigest returns the digest of a log after appending e, given the log's previous digest.
-func nextDigest(previous uint64, e *raft.Entry) uint64 {
-	h := mix.Hash(previous)
-	e.Hash(&h)
-	return h.Sum()
 }
 
 // CommitIndex returns the highest index that any member knows to be committed.
@@ -74,7 +66,7 @@ func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
 		if !ok {
 			return 0
 		}
-		digest = nextDigest(digest, &e)
+		digest = e.Hash(digest)
 	}
 	return digest
 }
@@ -83,7 +75,7 @@ func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
 func (c *Checker) CommittedPrefix(n replica.Core, limit raft.Index) raft.Index {
 	i := min(limit, n.First()-1)
 	for ; i < limit; i++ {
-		if e, ok := n.Entry(i + 1); !ok || nextDigest(c.CommittedDigest(i), &e) != c.CommittedDigest(i+1) {
+		if e, ok := n.Entry(i + 1); !ok || e.Hash(c.CommittedDigest(i)) != c.CommittedDigest(i+1) {
 			break
 		}
 	}
@@ -131,7 +123,7 @@ func (c *Checker) compactChain(log *hashChain, compactedIndex raft.Index) {
 func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *trace.Violation) {
 	for i := chain.lastIndex() + 1; i <= n.Last().Index; i++ {
 		e, _ := n.Entry(i)
-		digest := nextDigest(c.digestAt(chain, i-1), &e)
+		digest := e.Hash(c.digestAt(chain, i-1))
 		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = newViolation("LogMatching", id,
