@@ -30,6 +30,7 @@ func (b Backup) Restore(
 	if err := m.Restore(src); err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)
 	}
+
 	base, err := b.Bootstrap(m, dst)
 	if err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, err
@@ -46,7 +47,8 @@ func (b Backup) Bootstrap(state *machine.Machine, snapshot io.Writer) (raft.Base
 			return raft.Base{}, fmt.Errorf("replica: %w", err)
 		}
 	}
+
 	size, checksum, err := (&SnapshotJob{Last: b.Last, machine: state}).Encode(snapshot)
-	name := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
-	return raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: name}, err
+	metadata := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
+	return raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: metadata}, err
 }

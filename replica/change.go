@@ -42,34 +42,26 @@ type Change struct {
 // earlier change waits for learners to catch up. Removing one of those learners is allowed, and aborts that change.
 func (c Change) Target(oldConfig raft.Configuration) (raft.Configuration, error) {
 	isRemoved := func(id raft.ID) bool { return slices.Contains(c.Remove, id) }
-	if oldConfig.Joint() || len(oldConfig.Promoting) > 0 && !slices.ContainsFunc(oldConfig.Promoting, isRemoved) {
+	awaitsLearners := len(oldConfig.Promoting) > 0 && !slices.ContainsFunc(oldConfig.Promoting, isRemoved)
+	if oldConfig.Joint() || awaitsLearners {
 		return raft.Configuration{}, ErrChangePending
 	}
-	to := raft.Configuration{Voters: slices.Clone(oldConfig.Voters), Learners: slices.Clone(oldConfig.Learners)}
-	if slices.ContainsFunc(slices.Concat(c.Add, c.AddVoter, c.AddLearner), oldConfig.IsMember) {
-		return to, ErrMemberExists
+
+	if err := c.validate(oldConfig); err != nil {
+		return raft.Configuration{}, err
 	}
-	to.Learners = slices.Concat(to.Learners, c.Add, c.AddLearner)
-	to.Voters = sortedUnique(slices.Concat(to.Voters, c.AddVoter))
-	for _, id := range c.Promote {
-		switch {
-		case !oldConfig.IsMember(id):
-			return to, kv.ErrMemberNotFound
-		case oldConfig.IsVoter(id):
-			return to, kv.ErrMemberNotLearner
-		}
+
+	to := raft.Configuration{
+		Voters:    union(oldConfig.Voters, c.AddVoter),
+		Learners:  slices.DeleteFunc(union(oldConfig.Learners, c.Add, c.AddLearner), isRemoved),
+		Promoting: slices.DeleteFunc(union(c.Add, c.Promote), isRemoved),
 	}
-	for _, id := range c.Remove {
-		if !oldConfig.IsMember(id) {
-			return to, kv.ErrMemberNotFound
-		}
-	}
-	to.Learners = sortedUnique(slices.DeleteFunc(to.Learners, isRemoved))
-	to.Promoting = sortedUnique(slices.DeleteFunc(slices.Concat(c.Add, c.Promote), isRemoved))
 	if len(to.Promoting) > 0 {
+		// The removed voters stay until the learners replace them.
 		to.Removing = slices.DeleteFunc(slices.Clone(to.Voters), func(id raft.ID) bool { return !isRemoved(id) })
 		return to, nil
 	}
+
 	to.Voters = slices.DeleteFunc(to.Voters, isRemoved)
 	if len(to.Voters) == 0 {
 		return to, ErrNoVoter
@@ -77,23 +69,43 @@ func (c Change) Target(oldConfig raft.Configuration) (raft.Configuration, error)
 	return to, nil
 }
 
-// sortedUnique returns a list in ascending order without duplicates.
-func sortedUnique(list []raft.ID) []raft.ID {
-	slices.Sort(list)
-	return slices.Compact(list)
+// validate returns an error if c adds a member that exists, or promotes or removes one that it can't.
+func (c Change) validate(oldConfig raft.Configuration) error {
+	if slices.ContainsFunc(slices.Concat(c.Add, c.AddVoter, c.AddLearner), oldConfig.IsMember) {
+		return ErrMemberExists
+	}
+	for _, id := range c.Promote {
+		switch {
+		case !oldConfig.IsMember(id):
+			return kv.ErrMemberNotFound
+		case oldConfig.IsVoter(id):
+			return kv.ErrMemberNotLearner
+		}
+	}
+	for _, id := range c.Remove {
+		if !oldConfig.IsMember(id) {
+			return kv.ErrMemberNotFound
+		}
+	}
+	return nil
+}
+
+// union returns the IDs that are in any of the lists, in ascending order.
+func union(lists ...[]raft.ID) []raft.ID {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // reconfigure proposes a membership change.
 func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 	target, err := in.Change.Target(r.node.Members())
-	if r.node.Role() == raft.Leader && err != nil {
-		r.reply(Reply{Ticket: in.Ticket, Err: err})
-		r.stepRaft(now, raft.Wake{})
+	if r.node.Role() == raft.Leader && err != nil { // any other member's Raft refuses the change, and names the leader
+		r.refuse(now, in.Ticket, err)
 		return
+
 	}
-	id := r.nextID()
-	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
-	r.stepRaft(now, raft.Change{Request: id, Target: target})
+	r.stepRaft(now, raft.Change{Request: r.trackProposal(in.Ticket), Target: target})
 }
 
 // applyConfigChange applies a committed configuration entry and returns the configuration. It replies to the client
@@ -104,11 +116,14 @@ func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 		panic(fmt.Sprintf("replica: the core has committed an invalid configuration: %v", err))
 	}
 	r.setAppliedMembers(members)
+
 	if !members.Joint() {
 		r.replyToProposer(e, nil, nil)
 		return &members
 	}
-	for i := range r.pending { // any later leader completes the change, so it must not be reported as failed
+
+	// Any later leader completes the change, so it must not be reported as failed.
+	for i := range r.pending {
 		p := &r.pending[i]
 		if e.Request == (raft.RequestID{Member: r.id, Incarnation: r.incarnation, Sequence: p.sequence}) {
 			p.maybeApplied = true

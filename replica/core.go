@@ -42,6 +42,7 @@ func (r *Replica) restoreRaft(base raft.Base, tail []raft.Record) (err error) {
 		r.node, err = r.config.Core(r.config.Raft, base, tail, r.incarnation)
 		return err
 	}
+
 	r.raftNode, err = raft.Restore(r.config.Raft, base, tail, r.incarnation)
 	r.node = r.raftNode
 	if err == nil && r.config.Monitor != nil && r.config.Raft.CheckInvariants {

@@ -30,28 +30,33 @@ func (r *Replica) checkCorruption(now time.Duration) {
 	if r.config.CorruptCheckTime <= 0 {
 		return
 	}
+
 	c := &r.corruptionCheck
 	if c.mismatch {
 		c.mismatch = false
 		alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(r.id), Alarm: kv.Corrupt}
-		r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: alarm})})
+		r.proposeInternal(now, alarm)
 	}
+
 	if c.nextAt <= now {
 		*c = corruptionCheck{nextAt: now + r.config.CorruptCheckTime}
 		if leader := r.node.Leader(); leader != 0 && leader != r.id && !r.hasRaised(kv.Corrupt) {
 			revision := r.Store().Revision()
 			id := r.nextID()
-			c.sequence, c.hash = id.Sequence, r.hashAt(revision)
+			c.sequence = id.Sequence
+			c.hash = r.hashAt(revision)
 			r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision)})
 		}
 	}
+
 	r.out.Wake = min(r.out.Wake, c.nextAt)
 }
 
 // compareHash records whether leaderHash, the hash of the leader's store, differs from the local hash at the same
 // revision. An empty leaderHash counts as a match: the leader has compacted that revision.
 func (c *corruptionCheck) compareHash(leaderHash string) {
-	c.sequence, c.mismatch = 0, leaderHash != "" && leaderHash != c.hash
+	c.sequence = 0
+	c.mismatch = leaderHash != "" && leaderHash != c.hash
 }
 
 // hasRaised reports whether alarm is active for this member.
@@ -73,6 +78,7 @@ func (r *Replica) serveHashQuery(query string) (hash string, ok bool) {
 	if query[0] != hashQueryTag {
 		return "", false
 	}
+
 	revision, _ := binary.Uvarint([]byte(query[1:]))
 	if kv.Revision(revision) > r.Store().Revision() {
 		// This member has applied all that the follower had, so the same entries have made more changes there.

@@ -31,12 +31,13 @@ type diskState struct {
 
 // writeAll encodes the Raft node's writes as WAL records, and adds them to Effects.Write.
 func (r *Replica) writeAll(list []raft.Write) {
-	if !r.config.Rules.TermFirst() {
+	if !r.config.Rules.TermFirst() { // only with an injected bug
 		list = slices.Clone(list)
 		slices.SortStableFunc(list, func(a, b raft.Write) int {
 			return cmp.Compare(termVoteRank(a.Record), termVoteRank(b.Record))
 		})
 	}
+
 	for i := range list {
 		r.write(list[i].Record)
 	}
@@ -46,6 +47,7 @@ func (r *Replica) writeAll(list []raft.Write) {
 func (r *Replica) write(record raft.Record) {
 	encoded := r.disk.writer.Append(record)
 	r.out.Write = append(r.out.Write, encoded)
+
 	switch x := record.(type) {
 	case raft.Base:
 		r.disk.base = encoded.Number
@@ -74,11 +76,15 @@ func (r *Replica) handleSynced(now time.Duration) {
 		r.stepRaft(now, raft.Wake{})
 		return
 	}
-	d.durable, d.syncing = d.syncing, 0
+
+	d.durable = d.syncing
+	d.syncing = 0
 	d.writer.Synced(d.durable)
 	if d.base != 0 && d.base <= d.durable {
-		r.out.Trim, d.base = d.base, 0
+		r.out.Trim = d.base
+		d.base = 0
 	}
+
 	r.stepRaft(now, raft.Written{Number: d.durable - d.offset})
 }
 
@@ -96,6 +102,7 @@ func (r *Replica) releaseSends() {
 	if len(d.waiting) == 0 {
 		return
 	}
+
 	kept := d.waiting[:0]
 	for _, s := range d.waiting {
 		if s.After > d.durable {

@@ -23,10 +23,13 @@ func ForceNewCluster(config Config, contents DiskContents) (wal.Encoded, error) 
 	if log.Base == nil {
 		return wal.Encoded{}, ErrWiped
 	}
+
 	r := &Replica{config: config, incarnation: log.Incarnation + 1}
 	if err := r.restoreRaft(*log.Base, log.Tail); err != nil {
 		return wal.Encoded{}, err
 	}
+
+	// Append an entry that makes this member the only voter. It is in force at once (thesis §4.1).
 	base := r.node.Base()
 	base.Lost = raft.Position{} // no member can supply the lost entries
 	only := raft.Configuration{Voters: []raft.ID{config.Raft.ID}}

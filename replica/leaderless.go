@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // As in etcd, a member that knows no leader queues client requests until one is elected, if forwarding is enabled.
@@ -43,7 +44,8 @@ func (r *Replica) requestTimeout() time.Duration {
 func (r *Replica) awaitLeader(now time.Duration, in Request) {
 	x := waitingRequest{Request: in, deadline: now + r.requestTimeout()}
 	if in.Timeout > 0 && in.Timeout < r.requestTimeout() {
-		x.deadline, x.clientTimesOut = now+in.Timeout, true
+		x.deadline = now + in.Timeout
+		x.clientTimesOut = true
 	}
 	r.leaderless.requests = append(r.leaderless.requests, x)
 }
@@ -55,6 +57,7 @@ func (r *Replica) serveWaiting(now time.Duration) {
 	if len(list) == 0 {
 		return
 	}
+
 	if r.knowsLeader() {
 		r.leaderless.requests = nil
 		for _, x := range list {
@@ -62,6 +65,7 @@ func (r *Replica) serveWaiting(now time.Duration) {
 		}
 		return
 	}
+
 	r.leaderless.requests = slices.DeleteFunc(list, func(x waitingRequest) bool {
 		if x.deadline <= now && !x.clientTimesOut {
 			r.reply(Reply{Ticket: x.Ticket, Err: leaderTimeoutError(x.Request.Request)})
@@ -89,12 +93,15 @@ func (r *Replica) cancelLeaderlessWatches(now time.Duration) {
 		l.noLeader = false
 		return
 	}
+
 	if !l.noLeader {
-		l.noLeader, l.since = true, now
+		l.noLeader = true
+		l.since = now
 	}
 	if now < r.watchCancelTime() {
 		return
 	}
+
 	// The deadline stays in the past until the following steps have canceled the rest.
 	n := min(len(l.streams), int(r.machine.Budget()))
 	for _, id := range l.streams[:n] {
@@ -122,7 +129,7 @@ func (l *leaderlessState) removeStream(id uint64) {
 // watchCancelTime returns when this leaderless member will cancel the watch streams that set RequireLeader.
 func (r *Replica) watchCancelTime() time.Duration {
 	if !r.leaderless.noLeader || len(r.leaderless.streams) == 0 {
-		return never
+		return raft.Never
 	}
 	return r.leaderless.since + 3*r.config.Raft.MinElectionTimeout
 }
@@ -135,6 +142,3 @@ func (r *Replica) leaderlessDeadline() time.Duration {
 	}
 	return next
 }
-
-// never is the deadline of a timer that is not set.
-const never = time.Duration(1<<63 - 1)

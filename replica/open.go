@@ -48,6 +48,7 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	if err := config.validate(); err != nil {
 		return nil, OpenReport{}, err
 	}
+
 	log, err := wal.Recover(contents.Log, config.Wal)
 	if err != nil {
 		return nil, OpenReport{}, err
@@ -58,6 +59,7 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	if !config.Rules.MayStart(log.Base == nil, !config.FirstStart) {
 		return nil, OpenReport{}, ErrWiped
 	}
+
 	r := &Replica{
 		config: config, id: config.Raft.ID, incarnation: log.Incarnation + 1, machine: machine.New(config.Machine),
 		disk: diskState{writer: log.Writer, durable: log.Writer.Number()},
@@ -66,31 +68,35 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	if err := r.restore(log, contents, &report); err != nil {
 		return nil, OpenReport{}, fmt.Errorf("replica: %w", err)
 	}
-	r.writeStart(log.Base == nil || log.Loss != nil || report.SnapshotErr != nil)
+
+	needsBase := log.Base == nil || log.Loss != nil || report.SnapshotErr != nil
+	r.writeStart(needsBase)
 	return r, report, nil
 }
 
 // restore rebuilds the Raft node from the WAL, and the state machine from its snapshot. If the snapshot is unreadable,
 // it notes that in report and starts without entries.
-func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *OpenReport) (err error) {
+func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *OpenReport) error {
 	base := log.Base
 	if base == nil {
-		base = &raft.Base{Snapshot: raft.Snapshot{Members: r.config.Members}}
+		base = &raft.Base{Snapshot: raft.Snapshot{Members: r.config.Members}} // the first start
 	}
-	if err = r.restoreRaft(*base, log.Tail); err != nil {
+	if err := r.restoreRaft(*base, log.Tail); err != nil {
 		return err
 	}
+
 	if base.Snapshot.Last.Index > 0 {
 		if contents.Snapshot == nil {
 			return errors.New("the log depends on a snapshot, but DiskContents.Snapshot is not set")
 		}
 		report.SnapshotErr = r.readSnapshot(base.Snapshot, contents)
 	}
-	if report.SnapshotErr == nil {
-		r.members = base.Snapshot.Members
-		return nil
+	if report.SnapshotErr != nil {
+		return r.discardLog(report)
 	}
-	return r.discardLog(report)
+
+	r.members = base.Snapshot.Members
+	return nil
 }
 
 // readSnapshot restores the state machine from the file of snapshot s. On error, the state machine is empty.
@@ -102,6 +108,7 @@ func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 	if err != nil {
 		r.machine = machine.New(r.config.Machine)
 	}
+
 	if !r.config.Rules.HasState(err) {
 		return err
 	}
@@ -112,13 +119,14 @@ func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
 // discardLog restarts Raft with an empty log, because the snapshot that the log follows is unreadable. It keeps the
 // term and vote, and records the log's former end in report.Lost. The empty log gets the initial configuration, as at
 // the first start: the leader may send all entries again, and a later configuration would be wrong before them.
-func (r *Replica) discardLog(report *OpenReport) (err error) {
+func (r *Replica) discardLog(report *OpenReport) error {
 	whole := r.node.Base()
 	lost := whole.Lost
 	if last := r.node.Last(); raft.UpToDate(last, lost) {
 		lost = last
 	}
 	report.Lost = lost
+
 	empty := raft.Base{TermVote: whole.TermVote, Lost: lost, Snapshot: raft.Snapshot{Members: r.config.Members}}
 	r.members = r.config.Members
 	return r.restoreRaft(empty, nil)

@@ -48,10 +48,12 @@ func (r *Replica) serveQueries(now time.Duration) {
 			r.queries = append(r.queries, q)
 			continue
 		}
+
 		if hash, ok := r.serveHashQuery(q.Query); ok {
 			r.stepRaft(now, raft.QueryResponse{Read: q, Result: hash})
 			continue
 		}
+
 		caller, request, err := auth.DecodeRequest(q.Query)
 		if err != nil {
 			continue // no correct member sends this
@@ -60,6 +62,7 @@ func (r *Replica) serveQueries(now time.Duration) {
 			r.stepRaft(now, raft.QueryResponse{Read: q, Result: deniedTag + err.Error()})
 			continue
 		}
+
 		switch response, err := r.machine.Apply(now, request); {
 		case err == nil:
 			r.stepRaft(now, raft.QueryResponse{Read: q, Result: encodeQueryResult(response)})
@@ -95,12 +98,14 @@ func decodeQueryResult(request kv.Request, result string) (kv.Response, error) {
 	if text, isDenied := strings.CutPrefix(result, deniedTag); isDenied {
 		return nil, cmp.Or(auth.DenialByText(text), kv.ErrMalformed)
 	}
+
 	r := wire.NewReader([]byte(result), kv.ErrMalformed)
 	header := kv.Header{Revision: kv.Revision(r.Uvarint())}
 	ttl := kv.TTL(r.Uvarint())
 	if x, ok := request.(kv.LeaseKeepAliveRequest); ok {
 		return kv.LeaseKeepAliveResponse{Header: header, ID: x.ID, TTL: ttl}, r.End()
 	}
+
 	response := kv.LeaseTimeToLiveResponse{
 		Header: header, ID: request.(kv.LeaseTimeToLiveRequest).ID, TTL: ttl, Granted: kv.TTL(r.Uvarint()),
 	}

@@ -37,8 +37,9 @@ func (r *Replica) startRead(now time.Duration, in Request) {
 	id.Incarnation = r.config.Rules.ReadIncarnation(id.Incarnation)
 	q := pendingRead{Request: in, sequence: id.Sequence}
 	if _, ok := in.Request.(kv.LeaseKeepAliveRequest); ok && !r.config.Rules.KeepAliveWaits() {
-		q.ready = true
+		q.ready = true // only with an injected bug
 	}
+
 	r.reads = append(r.reads, q)
 	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in)})
 }
@@ -53,9 +54,12 @@ func (r *Replica) handleReadReady(x raft.ReadReady) {
 		r.corruptionCheck.compareHash(x.Result)
 		return
 	}
+
 	for i := range r.reads {
-		if r.reads[i].sequence == x.Request.Sequence {
-			r.reads[i].index, r.reads[i].ready, r.reads[i].result = x.Index, true, x.Result
+		if q := &r.reads[i]; q.sequence == x.Request.Sequence {
+			q.index = x.Index
+			q.ready = true
+			q.result = x.Result
 		}
 	}
 }
@@ -76,12 +80,13 @@ func (r *Replica) serveReads(now time.Duration) {
 	if len(r.reads) == 0 {
 		return
 	}
+
 	kept := r.reads[:0]
 	for _, q := range r.reads {
-		if q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) && r.completeRead(now, &q) {
-			continue
+		mayServe := q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) // thesis §6.4, step 4
+		if !mayServe || !r.completeRead(now, &q) {
+			kept = append(kept, q)
 		}
-		kept = append(kept, q)
 	}
 	clear(r.reads[len(kept):])
 	r.reads = kept
@@ -93,6 +98,7 @@ func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
 	if q.result == "" || !needsLeader(in.Request) { // an injected bug can mix up the results of two reads
 		return r.serveLocally(now, in)
 	}
+
 	response, err := decodeQueryResult(in.Request, q.result)
 	r.reply(Reply{Ticket: in.Ticket, Response: response, Err: err})
 	return true

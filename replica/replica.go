@@ -57,6 +57,8 @@ type Replica struct {
 // Step processes one input at local time now, and returns the I/O that the caller must perform.
 func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	r.beginStep()
+
+	// Every case steps Raft, if only with a Wake, because that runs its timers and sets Effects.Wake.
 	switch in := in.(type) {
 	case Wake:
 		r.machine.Work()
@@ -87,27 +89,11 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.stepRaft(now, raft.Wake{})
 	case SnapshotReceived:
 		r.handleSnapshotReceived(now, in)
-	case WatchCreate:
-		r.createWatcher(in)
-		r.stepRaft(now, raft.Wake{})
-	case WatchCredit:
-		r.addCredit(in)
-		r.stepRaft(now, raft.Wake{})
-	case WatchProgress:
-		r.requestProgress(in)
-		r.stepRaft(now, raft.Wake{})
-	case WatchCancel:
-		r.cancelWatcher(in)
-		r.stepRaft(now, raft.Wake{})
-	case WatchTick:
-		r.tickStream(in)
-		r.stepRaft(now, raft.Wake{})
-	case WatchClose:
-		r.closeStream(in)
-		r.stepRaft(now, raft.Wake{})
 	default:
-		panic("replica: unknown type of input, or nil") // formatting it would move every input to the heap
+		r.handleWatchInput(in)
+		r.stepRaft(now, raft.Wake{})
 	}
+
 	r.finishStep(now)
 	if r.monitor != nil {
 		r.monitor.Stepped(r, now, observable(in), &r.out)
@@ -117,19 +103,32 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 
 // beginStep resets the effects of the previous step. The records written by Open are returned with the first step.
 func (r *Replica) beginStep() {
+	r.budget = r.machine.Budget()
+
 	o := &r.out
 	if r.disk.started {
 		o.Write = o.Write[:0]
 	}
 	r.disk.started = true
-	o.Sync, o.Trim, o.Save, o.Installed, o.Removed = false, 0, nil, nil, false
-	r.budget = r.machine.Budget()
-	clear(o.Replies)        // they may hold large responses and clones
-	clear(o.WatchResponses) // their events may be large
-	o.Sends, o.Replies, o.WatchResponses, o.Chunks = o.Sends[:0], o.Replies[:0], o.WatchResponses[:0], o.Chunks[:0]
+
+	// These slices are reused, and must not keep large responses, events and clones alive.
+	clear(o.Replies)
+	clear(o.WatchResponses)
 	clear(o.Applied)
-	o.Applied, o.Appended = o.Applied[:0], 0
-	o.Ignored, o.Violation = raft.NotIgnored, nil
+	o.Replies = o.Replies[:0]
+	o.WatchResponses = o.WatchResponses[:0]
+	o.Applied = o.Applied[:0]
+
+	o.Sync = false
+	o.Trim = 0
+	o.Save = nil
+	o.Chunks = o.Chunks[:0]
+	o.Installed = nil
+	o.Removed = false
+	o.Sends = o.Sends[:0]
+	o.Appended = 0
+	o.Ignored = raft.NotIgnored
+	o.Violation = nil
 }
 
 // finishStep runs after every input. It serves unblocked requests and watches, runs expired timers, and requests a
@@ -143,10 +142,13 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.checkCorruption(now)
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
+
 	r.out.Wake = min(r.out.Wake, r.proposalDeadline(), r.leaderlessDeadline())
 	if r.machine.Busy() || len(r.unapplied) > 0 {
 		r.out.Wake = now
 	}
+
+	// This comes last, so that the sync covers all writes of the step.
 	r.requestSync()
 }
 
@@ -154,10 +156,12 @@ func (r *Replica) finishStep(now time.Duration) {
 // messages to this step's Effects.
 func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	out := r.callRaft(now, raftInput)
+
 	r.writeAll(out.Writes)
 	r.disk.holdUntilDurable(out.Sends)
 	r.releaseSends()
 	r.out.Chunks = append(r.out.Chunks, out.Chunks...)
+
 	if out.Installed != nil {
 		r.installSnapshot(out.Installed)
 	}
@@ -170,6 +174,8 @@ func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	for _, x := range out.Reads {
 		r.handleReadReady(x)
 	}
+
+	// One Step can call Raft several times. The last deadline counts, and the first problem.
 	r.out.Wake = out.Wake
 	if r.out.Ignored == raft.NotIgnored {
 		r.out.Ignored = out.Ignored
@@ -177,6 +183,7 @@ func (r *Replica) stepRaft(now time.Duration, raftInput raft.Input) {
 	if r.out.Violation == nil {
 		r.out.Violation = out.Violation
 	}
+
 	r.demoteIfDeposed()
 	r.promoteIfCaughtUp(now)
 }
@@ -223,20 +230,24 @@ func (r *Replica) Clone() *Replica {
 	if r.raftNode == nil {
 		return nil
 	}
+
 	c := *r
 	c.raftNode = r.raftNode.Clone()
-	c.node, c.monitor = c.raftNode, nil
+	c.node = c.raftNode
+	c.monitor = nil
 	c.machine = r.machine.Clone()
+
 	c.disk.waiting = slices.Clone(r.disk.waiting)
-	c.unapplied = slices.Clip(r.unapplied)
+	c.unapplied = slices.Clip(r.unapplied) // shared until either appends
 	c.pending = slices.Clone(r.pending)
 	c.reads = slices.Clone(r.reads)
 	c.queries = slices.Clone(r.queries)
 	c.leaderless.streams = slices.Clone(r.leaderless.streams)
 	c.leaderless.requests = slices.Clone(r.leaderless.requests)
+
 	c.out = Effects{}
 	if !r.disk.started {
-		c.out.Write = slices.Clone(r.out.Write)
+		c.out.Write = slices.Clone(r.out.Write) // the records of Open, which no Step has returned yet
 	}
 	return &c
 }

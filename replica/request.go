@@ -58,6 +58,8 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 		r.refuse(now, in.Ticket, err)
 		return
 	}
+
+	// Some requests don't need Raft.
 	if x, ok := in.Request.(kv.RangeRequest); ok && x.Serializable {
 		r.serveLocally(now, in)
 		r.stepRaft(now, raft.Wake{})
@@ -68,6 +70,7 @@ func (r *Replica) handleRequest(now time.Duration, in Request) {
 		r.stepRaft(now, raft.Wake{})
 		return
 	}
+
 	if r.isLearner() {
 		r.refuse(now, in.Ticket, kv.ErrNotSupportedForLearner)
 		return
@@ -85,13 +88,24 @@ func (r *Replica) submit(now time.Duration, in Request) {
 	if x, ok := in.Request.(kv.LeaseGrantRequest); ok {
 		in.Request = r.assignLeaseID(x)
 	}
+
 	if IsRead(in.Request) {
 		r.startRead(now, in)
 		return
 	}
+	r.stepRaft(now, raft.Propose{Request: r.trackProposal(in.Ticket), Data: encodeEntry(in)})
+}
+
+// trackProposal records that the client request with ticket is about to be proposed, and returns the ID to use.
+func (r *Replica) trackProposal(ticket uint64) raft.RequestID {
 	id := r.nextID()
-	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
-	r.stepRaft(now, raft.Propose{Request: id, Data: encodeEntry(in)})
+	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: ticket, term: r.node.Term()})
+	return id
+}
+
+// proposeInternal proposes a request of this member's own, for which no client waits.
+func (r *Replica) proposeInternal(now time.Duration, request kv.Request) {
+	r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
 }
 
 // isLearner reports whether this member is a non-voter. As in etcd, a learner serves only serializable reads.
@@ -111,9 +125,13 @@ func (r *Replica) nextID() raft.RequestID {
 
 // assignLeaseID chooses a cluster-wide unique ID for a grant that has none.
 func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
-	prefix := cmp.Or(uint64(r.config.LeaseIDPrefix), uint64(r.id))
+	// A lease ID is positive: 15 bits of prefix, 16 of incarnation, 32 of sequence.
+	prefix := cmp.Or(uint64(r.config.LeaseIDPrefix), uint64(r.id)) & 0x7fff
+	incarnation := uint64(uint16(r.incarnation))
+
 	for x.ID == 0 {
-		x.ID = kv.LeaseID(prefix<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
+		sequence := uint64(uint32(r.sequence + 1)) // the number that this request is about to get
+		x.ID = kv.LeaseID(prefix<<48 | incarnation<<32 | sequence)
 		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++
@@ -125,7 +143,7 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 // proposalDeadline returns when proposeDue next has something to propose.
 func (r *Replica) proposalDeadline() time.Duration {
 	if r.disk.full {
-		return never
+		return raft.Never
 	}
 	return r.machine.Wake()
 }
@@ -136,6 +154,8 @@ func (r *Replica) proposeDue(now time.Duration) {
 	if r.primaryTerm == 0 || r.proposalDeadline() > now {
 		return
 	}
+
+	// Collect the requests first, because a step of Raft can change the machine.
 	var due []kv.Request
 	for request := range r.machine.DueProposals(now) {
 		due = append(due, request)
@@ -144,8 +164,9 @@ func (r *Replica) proposeDue(now time.Duration) {
 			break
 		}
 	}
+
 	for _, request := range due {
-		r.stepRaft(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
+		r.proposeInternal(now, request)
 	}
 }
 
@@ -157,6 +178,7 @@ func encodeEntry(req Request) string {
 	} else {
 		b = make([]byte, 0, 256) // a constant size keeps it on the stack
 	}
+
 	b = binary.AppendUvarint(b, req.Ticket)
 	return string(auth.AppendRequest(b, req.Caller, req.Request))
 }
@@ -168,6 +190,7 @@ func DecodeEntry(data string) (in Request, err error) {
 	if n <= 0 {
 		return in, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
 	}
+
 	in.Caller, in.Request, err = auth.DecodeRequest(data[n:])
 	in.Ticket = ticket
 	if ticket == 0 {
@@ -182,7 +205,7 @@ const entryCost, bytesPerCost = 2, 256
 
 // commit applies newly committed entries, or queues them for later steps.
 func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
-	if len(r.unapplied) == 0 {
+	if len(r.unapplied) == 0 { // otherwise earlier entries must be applied first
 		entries = r.applyWithinBudget(now, entries)
 	}
 	r.unapplied = append(r.unapplied, entries...)
@@ -205,6 +228,7 @@ func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
 	if err := r.machine.Authorize(in.Caller, in.Request); err != nil {
 		return nil, err
 	}
+
 	response, err := r.machine.ApplyWithin(now, in.Request, &r.budget)
 	if err != nil || r.config.DeferReads {
 		return response, err
@@ -216,11 +240,14 @@ func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
 func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	r.promoteIfOwnTerm(now, e)
 	r.applied = e.Position()
+
 	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {
 	case raft.Normal:
 		in, err := DecodeEntry(e.Data)
-		a.Ticket, a.Request, a.Err = in.Ticket, in.Request, err
+		a.Ticket = in.Ticket
+		a.Request = in.Request
+		a.Err = err
 		if err == nil {
 			a.Response, a.Err = r.execute(now, in)
 		}
@@ -229,6 +256,7 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 		a.Members = r.applyConfigChange(e)
 	case raft.NoOp:
 	}
+
 	a.Revision = r.machine.Store().Revision()
 	r.out.Applied = append(r.out.Applied, a)
 	r.refuseStaleProposals(e.Term)
@@ -252,6 +280,7 @@ func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 	if !ok {
 		return proposal{}, false
 	}
+
 	p := r.pending[i]
 	if i == 0 && len(r.pending) > 64 { // shifting a long queue for each reply would be quadratic
 		r.pending = r.pending[1:]

@@ -52,7 +52,9 @@ func (r *Replica) maybeSnapshot() {
 	if r.saving || !due && !r.snapshotRequested {
 		return
 	}
-	r.saving, r.snapshotRequested = true, false
+
+	r.saving = true
+	r.snapshotRequested = false
 	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.CloneState()}
 }
 
@@ -75,6 +77,7 @@ func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machin
 	if file == nil {
 		return nil, errors.New("replica: there is no snapshot file")
 	}
+
 	sum := &checksumWriter{}
 	m := machine.New(r.config.Machine)
 	if err := m.Restore(io.TeeReader(file, sum)); err != nil {
@@ -91,7 +94,9 @@ func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machin
 func (r *Replica) installSnapshot(s *raft.Snapshot) {
 	r.out.Installed = s
 	r.machine.Adopt(r.receivedState)
-	r.applied, r.unapplied, r.primaryTerm = s.Last, nil, 0
+	r.applied = s.Last
+	r.unapplied = nil
+	r.primaryTerm = 0
 	r.setAppliedMembers(s.Members)
 	r.markMaybeApplied(s.Last.Term)
 }

@@ -5,6 +5,38 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
+// handleWatchInput processes an input for a watch stream. Except for WatchCreate, it does nothing if the stream is not
+// open.
+func (r *Replica) handleWatchInput(in Input) {
+	switch in := in.(type) {
+	case WatchCreate:
+		r.createWatcher(in)
+	case WatchCredit:
+		if s := r.findStream(in.Stream); s != nil {
+			s.Grant(in.N)
+		}
+	case WatchProgress:
+		if s := r.findStream(in.Stream); s != nil {
+			s.RequestProgress()
+		}
+	case WatchCancel:
+		if s := r.findStream(in.Stream); s != nil {
+			s.Cancel(in.ID)
+		}
+	case WatchTick:
+		if s := r.findStream(in.Stream); s != nil {
+			s.Tick()
+		}
+	case WatchClose:
+		if s := r.findStream(in.Stream); s != nil {
+			s.Close()
+			r.leaderless.removeStream(in.Stream)
+		}
+	default:
+		panic("replica: unknown type of input, or nil") // formatting it would move every input to the heap
+	}
+}
+
 // createWatcher adds a watcher to a client's stream, opening the stream if necessary. It rejects the watch on a
 // learner, or if the client requires a leader and none is known.
 func (r *Replica) createWatcher(in WatchCreate) {
@@ -14,7 +46,11 @@ func (r *Replica) createWatcher(in WatchCreate) {
 	case in.RequireLeader && !r.knowsLeader():
 		r.refuseWatch(in.Stream, kv.ErrNoLeader)
 	default:
-		s := r.openStream(in.Stream, in.Client)
+		s := r.findStream(in.Stream)
+		if s == nil {
+			s = r.machine.Watches().OpenAs(watch.StreamID(in.Stream), in.Client)
+		}
+
 		if err := r.machine.Authorize(in.Caller, kv.RangeRequest{Span: in.Create.Span}); err != nil {
 			s.Refuse(err)
 		} else {
@@ -32,53 +68,9 @@ func (r *Replica) refuseWatch(streamID uint64, err error) {
 	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{streamID, refusal})
 }
 
-// openStream returns the client's watch stream with streamID, creating it if necessary.
-func (r *Replica) openStream(streamID uint64, client watch.ClientID) *watch.Stream {
-	if s := r.findStream(streamID); s != nil {
-		return s
-	}
-	return r.machine.Watches().OpenAs(watch.StreamID(streamID), client)
-}
-
 // findStream returns the client's watch stream with streamID, or nil if there is none.
 func (r *Replica) findStream(streamID uint64) *watch.Stream {
 	return r.machine.Watches().Stream(watch.StreamID(streamID))
-}
-
-// cancelWatcher removes watcher in.ID from a client's watch stream, if that stream is open.
-func (r *Replica) cancelWatcher(in WatchCancel) {
-	if s := r.findStream(in.Stream); s != nil {
-		s.Cancel(in.ID)
-	}
-}
-
-// tickStream sends periodic progress notifications to the stream's idle watchers that requested them.
-func (r *Replica) tickStream(in WatchTick) {
-	if s := r.findStream(in.Stream); s != nil {
-		s.Tick()
-	}
-}
-
-// addCredit allows a watch stream to deliver in.N more responses, and releases the memory of as many earlier ones.
-func (r *Replica) addCredit(in WatchCredit) {
-	if s := r.findStream(in.Stream); s != nil {
-		s.Grant(in.N)
-	}
-}
-
-// requestProgress requests a progress notification on a client's watch stream, if that stream is open.
-func (r *Replica) requestProgress(in WatchProgress) {
-	if s := r.findStream(in.Stream); s != nil {
-		s.RequestProgress()
-	}
-}
-
-// closeStream closes a client's watch stream and removes its watchers.
-func (r *Replica) closeStream(in WatchClose) {
-	if s := r.findStream(in.Stream); s != nil {
-		s.Close()
-		r.leaderless.removeStream(in.Stream)
-	}
 }
 
 // WatchCongested reports whether the client of a watch stream has left so many responses to its requests unread that

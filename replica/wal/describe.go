@@ -12,6 +12,7 @@ func Describe(segment []byte, maxRecords int) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
+
 	var lines []string
 	for i := max(0, len(records)-maxRecords); i < len(records); i++ {
 		lines = append(lines, records[i].describe())
@@ -54,7 +55,7 @@ func formatVote(id raft.ID) string {
 	if id == 0 {
 		return "none"
 	}
-	return fmt.Sprintf("S%d", id)
+	return raft.Name(id)
 }
 
 // formatEntries summarizes entries by their first and last log positions.

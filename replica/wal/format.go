@@ -70,7 +70,7 @@ func (s memberState) furthestPosition() raft.Position {
 // appendHeader appends the encoded record header h to b. seal fills in its length, crc and mask fields later.
 func appendHeader(b []byte, h *header) []byte {
 	b = append(b, magic...)
-	b = binary.LittleEndian.AppendUint64(b, 0)
+	b = binary.LittleEndian.AppendUint64(b, 0) // length and crc
 	b = binary.LittleEndian.AppendUint16(b, Version)
 	b = binary.LittleEndian.AppendUint16(b, h.kind)
 	for _, x := range [...]uint64{
@@ -80,7 +80,7 @@ func appendHeader(b []byte, h *header) []byte {
 		b = binary.LittleEndian.AppendUint64(b, x)
 	}
 	b = binary.LittleEndian.AppendUint32(b, h.previousCRC)
-	return binary.LittleEndian.AppendUint32(b, 0)
+	return binary.LittleEndian.AppendUint32(b, 0) // mask
 }
 
 // decodeHeader reads the first headerSize bytes of a record.
@@ -89,11 +89,17 @@ func decodeHeader(b []byte) header {
 	position := func(i int) raft.Position {
 		return raft.Position{Term: raft.Term(word(i)), Index: raft.Index(word(i + 1))}
 	}
+
 	return header{
-		kind: binary.LittleEndian.Uint16(b[kindOffset:]), number: word(0), synced: word(1),
+		kind:   binary.LittleEndian.Uint16(b[kindOffset:]),
+		number: word(0),
+		synced: word(1),
 		memberState: memberState{
-			incarnation: raft.Incarnation(word(2)), term: raft.Term(word(3)), vote: raft.ID(word(4)),
-			last: position(5), lost: position(7),
+			incarnation: raft.Incarnation(word(2)),
+			term:        raft.Term(word(3)),
+			vote:        raft.ID(word(4)),
+			last:        position(5),
+			lost:        position(7),
 		},
 		previousCRC: binary.LittleEndian.Uint32(b[previousOffset:]),
 	}
@@ -112,6 +118,7 @@ func seal(record []byte) uint32 {
 	m := chooseMask(payload)
 	applyMask(payload, m)
 	binary.LittleEndian.PutUint32(record[maskOffset:], m)
+
 	binary.LittleEndian.PutUint32(record[lengthOffset:], uint32(len(record)-frameSize))
 	crc := checksum(record)
 	binary.LittleEndian.PutUint32(record[crcOffset:], crc)
@@ -124,6 +131,7 @@ func appendBase(b []byte, r raft.Base) []byte {
 	b = binary.AppendUvarint(b, uint64(r.Snapshot.Last.Index))
 	b = binary.AppendUvarint(b, r.Snapshot.Size)
 	b = binary.AppendUvarint(b, r.Snapshot.Checksum)
+
 	members := r.Snapshot.Members.Encode()
 	b = binary.AppendUvarint(b, uint64(len(members)))
 	b = append(b, members...)
@@ -140,6 +148,7 @@ func decodeBase(payload []byte, s memberState) (raft.Base, error) {
 		return raft.Base{}, errPayload
 	}
 	snapshot.Members = members
+
 	entries, err := raft.DecodeEntries(payload[len(payload)-r.Remaining():])
 	if err != nil {
 		return raft.Base{}, errPayload
@@ -149,9 +158,10 @@ func decodeBase(payload []byte, s memberState) (raft.Base, error) {
 
 // estimateSize returns the approximate encoded size of the entries.
 func estimateSize(entries []raft.Entry) int {
-	n := 8
+	const countSize, entryOverhead = 8, 24
+	n := countSize
 	for i := range entries {
-		n += 24 + len(entries[i].Data)
+		n += entryOverhead + len(entries[i].Data)
 	}
 	return n
 }

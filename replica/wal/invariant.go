@@ -16,10 +16,15 @@ func (w *Writer) CheckState(s *raft.State, synced uint64) {
 // Check panics if r, the result of Recover, ignores what an intact record in segments proves.
 func (r *Recovery) Check(segments [][]byte) {
 	records, _ := scan(segments)
-	missing, end := r.Writer.number+1, Location{r.End.Segment, r.End.Size}
+
+	// missing is the first record that was not replayed, and end is where it would start.
+	missing := r.Writer.number + 1
+	end := Location{r.End.Segment, r.End.Size}
 	if r.Loss != nil {
 		missing, end = r.Loss.Number, r.Loss.Location
 	}
+
+	// Find the last replayed record, the newest of all, and whether any says that the missing one was synced.
 	var replayed, newest record
 	proven := false
 	for i := range records {
@@ -33,6 +38,7 @@ func (r *Recovery) Check(segments [][]byte) {
 			newest = *x
 		}
 	}
+
 	assert(replayed.number+1 == missing, "the log ends after its last replayed record")
 	assert(proven == (r.Loss != nil), "a loss is reported if and only if a record proves it")
 	if r.Loss != nil {
@@ -41,6 +47,7 @@ func (r *Recovery) Check(segments [][]byte) {
 		assert(r.Writer.number == newest.number, "no record number is used again after a loss")
 		return
 	}
+
 	rest := -end.Offset
 	for _, s := range segments[end.Segment:] {
 		rest += int64(len(s))

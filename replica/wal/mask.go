@@ -30,8 +30,9 @@ func chooseMask(payload []byte) uint32 {
 	if !bytes.Contains(payload, magicBytes) {
 		return 0
 	}
+
 	windows := len(payload) - len(magic) + 1
-	taken := make([]uint64, windows/64+1)
+	taken := make([]uint64, windows/64+1) // a bit set of the masks that are ruled out
 	want := binary.LittleEndian.Uint32(magicBytes)
 	for i := range windows {
 		// Compute the mask that would turn the four payload bytes at offset i into the record magic.
@@ -40,6 +41,7 @@ func chooseMask(payload []byte) uint32 {
 			taken[m/64] |= 1 << (m % 64)
 		}
 	}
+
 	for i, w := range taken {
 		if w != ^uint64(0) {
 			return uint32(64*i + bits.TrailingZeros64(^w))

@@ -57,13 +57,19 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := chain{records: records}
+	for i := range records {
+		c.recovery.Incarnation = max(c.recovery.Incarnation, records[i].incarnation)
+	}
+
 	if !c.findBase() {
 		return c.recoverWithoutBase(segments, rules)
 	}
 	if err := c.replay(); err != nil {
 		return nil, err
 	}
+
 	if proof := findLossProof(records, c.last.number+1, rules); proof != nil {
 		return c.recoverAfterLoss(segments, proof)
 	}
@@ -113,10 +119,11 @@ func (c *chain) replay() error {
 		return &ContradictionError{c.last.number, c.last.at, err}
 	}
 	c.recovery.Base = &base
+
 	for i := c.base + 1; i < len(c.records); i++ {
 		r := &c.records[i]
 		if r.number != c.last.number+1 || r.previousCRC != c.last.crc {
-			continue
+			continue // not the successor of the last replayed record
 		}
 		if err := c.add(r); err != nil {
 			return &ContradictionError{r.number, r.at, err}
@@ -140,6 +147,8 @@ func (c *chain) checkBase(base raft.Base) error {
 func (c *chain) add(r *record) error {
 	payload := r.payload()
 	s := c.last.memberState
+
+	// Derive the member's state after r, to compare it with the one in r's header.
 	switch r.kind {
 	case kindStart:
 		if r.incarnation <= s.incarnation {
@@ -169,6 +178,7 @@ func (c *chain) add(r *record) error {
 	default:
 		return fmt.Errorf("its kind %d is unknown", r.kind)
 	}
+
 	switch {
 	case len(payload) > 0:
 		return errPayload
@@ -187,10 +197,10 @@ func (c *chain) appendTail(r raft.Record) { c.recovery.Tail = append(c.recovery.
 // recoverIntact completes the recovery of a log that has lost at most a torn tail.
 func (c *chain) recoverIntact(segments [][]byte, rules Rules) (*Recovery, error) {
 	r := &c.recovery
-	if err := r.setEnd(segments, c.end(), c.last.number+1, rules); err != nil {
+	if err := r.setEnd(segments, LogEnd{c.last.at.Segment, c.last.end()}, c.last.number+1, rules); err != nil {
 		return nil, err
 	}
-	r.Incarnation = c.newestIncarnation()
+
 	r.Writer = Writer{
 		number: c.last.number, crc: c.last.crc, hasBase: true, synced: c.last.number, state: c.last.memberState,
 	}
@@ -209,14 +219,16 @@ func (c *chain) recoverAfterLoss(segments [][]byte, proof *record) (*Recovery, e
 	if newest.term < c.last.term {
 		return nil, &ContradictionError{newest.number, newest.at, errTerm}
 	}
+
 	r := &c.recovery
-	r.Loss = &Loss{c.last.number + 1, Location{c.last.at.Segment, c.last.end()}, proof.number}
+	r.Loss = &Loss{Number: c.last.number + 1, Location: Location{c.last.at.Segment, c.last.end()}, Proof: proof.number}
 	if furthest := newest.furthestPosition(); !raft.UpToDate(c.last.last, furthest) {
 		r.Lost = furthest
 	}
 	c.appendTail(newest.termVote())
 	c.appendTail(raft.Loss{Last: r.Lost})
-	r.Incarnation = c.newestIncarnation()
+
+	// Nothing is truncated: the caller continues with a Base in a new segment.
 	r.End = LogEnd{len(segments) - 1, int64(len(segments[len(segments)-1]))}
 	r.Writer = Writer{number: newest.number, crc: newest.crc, synced: newest.number, state: newest.memberState}
 	return r, nil
@@ -229,10 +241,10 @@ func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, e
 		first := &c.records[0]
 		return nil, &NoBaseError{len(c.records), first.number, first.at}
 	}
+
 	if err := c.recovery.setEnd(segments, LogEnd{}, 1, rules); err != nil {
 		return nil, err
 	}
-	c.recovery.Incarnation = c.newestIncarnation()
 	return &c.recovery, nil
 }
 
@@ -242,22 +254,13 @@ func (r *Recovery) setEnd(segments [][]byte, logEnd LogEnd, missingNumber uint64
 	r.End = logEnd
 	for i := logEnd.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))
-		r.Torn = r.Torn || size > logEnd.Size || size > 0 && i > logEnd.Segment
+		if size > logEnd.Size || i > logEnd.Segment && size > 0 {
+			r.Torn = true
+		}
 	}
-	if r.Torn && !rules.MayTruncateTail() {
+
+	if r.Torn && !rules.MayTruncateTail() { // only with an injected bug
 		return &TornTailError{missingNumber, Location{logEnd.Segment, logEnd.Size}}
 	}
 	return nil
-}
-
-// end returns the position just after the last replayed record.
-func (c *chain) end() LogEnd { return LogEnd{c.last.at.Segment, c.last.end()} }
-
-// newestIncarnation returns the member's highest start count (incarnation) in any intact WAL record.
-func (c *chain) newestIncarnation() raft.Incarnation {
-	var incarnation raft.Incarnation
-	for i := range c.records {
-		incarnation = max(incarnation, c.records[i].incarnation)
-	}
-	return incarnation
 }

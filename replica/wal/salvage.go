@@ -28,24 +28,26 @@ func ReadDamaged(segments [][]byte, lastUsedNumber uint64) (Salvage, error) {
 	if err != nil {
 		return s, err
 	}
+
 	slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(a.number, b.number) })
 	for i := range records {
 		r := &records[i]
 		s.Writer.number = max(s.Writer.number, r.number)
 		s.Writer.state.incarnation = max(s.Writer.state.incarnation, r.incarnation)
-		s.TermVote, s.Last = r.termVote(), r.last
+		s.TermVote = r.termVote()
+		s.Last = r.last
+
 		var entries []raft.Entry
 		switch r.kind {
 		case kindBase:
-			base, err := decodeBase(r.payload(), r.memberState)
-			if err != nil {
-				return s, &ContradictionError{r.number, r.at, err}
-			}
+			var base raft.Base
+			base, err = decodeBase(r.payload(), r.memberState)
 			entries = base.Entries
 		case kindAppend:
-			if entries, err = raft.DecodeEntries(r.payload()); err != nil {
-				return s, &ContradictionError{r.number, r.at, err}
-			}
+			entries, err = raft.DecodeEntries(r.payload())
+		}
+		if err != nil {
+			return s, &ContradictionError{r.number, r.at, err}
 		}
 		s.add(entries)
 	}

@@ -46,9 +46,10 @@ func scan(segments [][]byte) ([]record, error) {
 			at += i
 			frame := frameAt(data[at:])
 			if frame == nil {
-				at++
+				at++ // the record is damaged, so its length can't be trusted
 				continue
 			}
+
 			place := Location{s, int64(at)}
 			if v := binary.LittleEndian.Uint16(frame[versionOffset:]); v != Version {
 				return nil, &VersionError{place, v}
@@ -56,6 +57,7 @@ func scan(segments [][]byte) ([]record, error) {
 			if len(frame) < headerSize {
 				return nil, &ContradictionError{0, place, errHeader}
 			}
+
 			crc := binary.LittleEndian.Uint32(frame[crcOffset:])
 			found = append(found, record{decodeHeader(frame), crc, place, frame})
 			at += len(frame)
@@ -83,6 +85,10 @@ func frameAt(data []byte) []byte {
 // IsPartialRecord reports whether b can be a proper prefix of a record of the given length.
 func IsPartialRecord(b []byte, length uint64) bool {
 	n := min(len(b), len(magic))
-	return uint64(len(b)) < length && string(b[:n]) == magic[:n] &&
-		(len(b) < crcOffset || uint64(binary.LittleEndian.Uint32(b[lengthOffset:]))+frameSize == length)
+	if uint64(len(b)) >= length || string(b[:n]) != magic[:n] {
+		return false
+	}
+
+	hasLengthField := len(b) >= crcOffset
+	return !hasLengthField || uint64(binary.LittleEndian.Uint32(b[lengthOffset:]))+frameSize == length
 }

@@ -44,21 +44,24 @@ func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
 
 // Append encodes r as the next WAL record. It panics if the log has no checkpoint (raft.Base) and r is not one.
 func (w *Writer) Append(r raft.Record) Encoded {
-	base, isBase := r.(raft.Base)
-	if !w.hasBase && !isBase {
+	if _, isBase := r.(raft.Base); !w.hasBase && !isBase {
 		panic(fmt.Sprintf("wal: a %T with no Base before it", r))
 	}
+
+	// The header repeats w.state, so TermVote, Truncate and Loss need no payload.
 	switch r := r.(type) {
 	case raft.Base:
 		w.hasBase = true
-		w.state = baseState(base, w.state.incarnation)
-		return w.finish(kindBase, appendBase(w.begin(kindBase, 64+estimateSize(r.Entries)), r))
+		w.state = baseState(r, w.state.incarnation)
+		b := w.begin(kindBase, 64+estimateSize(r.Entries))
+		return w.finish(kindBase, appendBase(b, r))
 	case raft.TermVote:
 		w.state.term, w.state.vote = r.Term, r.Vote
 		return w.finish(kindTermVote, w.begin(kindTermVote, 0))
 	case *raft.Append:
 		w.state.last = r.Entries[len(r.Entries)-1].Position()
-		return w.finish(kindAppend, raft.EncodeEntries(w.begin(kindAppend, estimateSize(r.Entries)), r.Entries))
+		b := w.begin(kindAppend, estimateSize(r.Entries))
+		return w.finish(kindAppend, raft.EncodeEntries(b, r.Entries))
 	case raft.Truncate:
 		w.state.last = r.Last
 		return w.finish(kindTruncate, w.begin(kindTruncate, 0))
