@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/castaway-kv/castaway/internal/wire"
 )
@@ -38,6 +39,13 @@ const (
 	kindCommand
 	kindAuth
 )
+
+// requestNames describes each type of request in errors. It is indexed by the wire tag minus one.
+var requestNames = [...]string{
+	"a range", "a put", "a delete", "a transaction", "a compaction",
+	"a lease grant", "a lease revocation", "a keep-alive", "a time-to-live request", "a lease list",
+	"an alarm request", "a command", "a request on users or roles",
+}
 
 // The field numbers in the encoding of each request type, and of Compare.
 const (
@@ -149,7 +157,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 	default:
 		panic(fmt.Sprintf("kv: unknown request %T", r))
 	}
-	return append(dst, 0)
+	return append(dst, 0) // the end of the fields
 }
 
 // appendRange appends the binary encoding of r's nonzero fields to dst.
@@ -226,7 +234,8 @@ func appendText(dst []byte, field byte, s string) []byte {
 	if s == "" {
 		return dst
 	}
-	return append(binary.AppendUvarint(append(dst, field), uint64(len(s))), s...)
+	dst = binary.AppendUvarint(append(dst, field), uint64(len(s)))
+	return append(dst, s...)
 }
 
 // DecodeRequest decodes a request. It accepts exactly the encodings that AppendRequest produces. The error wraps
@@ -242,7 +251,7 @@ func DecodeRequestString(s string) (Request, error) {
 
 // decode reads one encoded request, and returns an error if reader has bytes left after it.
 func decode(reader wire.Reader) (Request, error) {
-	d := decoder{reader}
+	d := decoder{Reader: reader}
 	r := d.request(maxDepth)
 	if err := d.End(); err != nil {
 		return nil, err
@@ -251,288 +260,193 @@ func decode(reader wire.Reader) (Request, error) {
 }
 
 // decoder reads the binary encoding that AppendRequest produces. It remembers its first error.
-type decoder struct{ wire.Reader }
+//
+// It always reads one field number ahead. The methods text, number, enum and flag consume that field if it is the one
+// that they are asked for, and otherwise return zero. So fields must be requested in ascending order.
+type decoder struct {
+	wire.Reader
+	// field is the number of the field whose value comes next. It is 0 after the last field or an error.
+	field uint64
+}
 
 // request decodes a request that may contain up to maxNesting levels of transactions.
-func (d *decoder) request(maxNesting int) Request {
-	switch kind := d.Uvarint(); kind {
-	case kindRange:
-		return d.rangeRequest()
-	case kindPut:
-		return d.putRequest()
-	case kindDeleteRange:
-		return d.deleteRangeRequest()
-	case kindTxn:
-		if maxNesting == 0 {
-			d.Fail("more than %d nested transactions", maxDepth)
-		}
-		return d.txnRequest(maxNesting - 1)
-	case kindCompact:
-		return d.compactRequest()
-	case kindLeaseGrant, kindLeaseRevoke, kindLeaseKeepAlive, kindLeaseTimeToLive, kindLeaseList:
-		return d.leaseRequest(kind)
-	case kindAlarm:
-		return d.alarmRequest()
-	case kindCommand:
-		return d.commandRequest()
-	case kindAuth:
-		return d.authRequest()
-	default:
+func (d *decoder) request(maxNesting int) (r Request) {
+	kind := d.Uvarint()
+	switch {
+	case kind == 0 || kind > uint64(len(requestNames)):
 		d.Fail("unknown kind of request %d", kind)
 		return nil
+	case kind == kindTxn && maxNesting == 0:
+		d.Fail("more than %d nested transactions", maxDepth)
+		return nil
 	}
-}
 
-// rangeRequest decodes the fields of a RangeRequest. It records errors in d.
-func (d *decoder) rangeRequest() (r RangeRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case spanKey:
-			r.Key = d.text()
-		case spanEnd:
-			r.End = d.text()
-		case rangeRevision:
-			r.Revision = Revision(d.number())
-		case rangeLimit:
-			r.Limit = int64(d.number())
-		case rangeSerializable:
-			r.Serializable = d.flag()
-		case rangeOrder:
-			r.Order = SortOrder(d.boundedNumber(0xff))
-		case rangeTarget:
-			r.Target = SortTarget(d.boundedNumber(0xff))
-		case rangeKeysOnly:
-			r.KeysOnly = d.flag()
-		case rangeCountOnly:
-			r.CountOnly = d.flag()
-		case rangeMinModRevision:
-			r.MinModRevision = Revision(d.number())
-		case rangeMaxModRevision:
-			r.MaxModRevision = Revision(d.number())
-		case rangeMinCreateRevision:
-			r.MinCreateRevision = Revision(d.number())
-		case rangeMaxCreateRevision:
-			r.MaxCreateRevision = Revision(d.number())
-		default:
-			d.Fail("a range has no field %d", field)
+	d.nextField(1)
+	switch kind {
+	case kindRange:
+		r = d.rangeRequest()
+	case kindPut:
+		r = d.putRequest()
+	case kindDeleteRange:
+		r = DeleteRangeRequest{Span: d.span(), PrevKV: d.flag(deletePrevKV)}
+	case kindTxn:
+		r = d.txnRequest(maxNesting - 1)
+	case kindCompact:
+		r = CompactRequest{Revision: Revision(d.number(compactRevision))}
+	case kindLeaseGrant:
+		r = LeaseGrantRequest{ID: LeaseID(d.number(leaseID)), TTL: TTL(d.number(leaseTTL))}
+	case kindLeaseRevoke:
+		r = LeaseRevokeRequest{ID: LeaseID(d.number(leaseID))}
+	case kindLeaseKeepAlive:
+		r = LeaseKeepAliveRequest{ID: LeaseID(d.number(leaseID))}
+	case kindLeaseTimeToLive:
+		r = LeaseTimeToLiveRequest{ID: LeaseID(d.number(leaseID)), Keys: d.flag(leaseKeys)}
+	case kindLeaseList:
+		r = LeaseListRequest{}
+	case kindAlarm:
+		r = AlarmRequest{
+			Action: AlarmAction(d.enum(alarmAction)), Member: d.number(alarmMember), Alarm: Alarm(d.enum(alarmAlarm)),
 		}
+	case kindCommand:
+		r = CommandRequest{Command: d.text(commandText), Query: d.flag(commandQuery)}
+	case kindAuth:
+		r = d.authRequest()
 	}
+	d.endFields(requestNames[kind-1])
 	return r
 }
 
-// putRequest decodes the fields of a PutRequest. It records errors in d.
-func (d *decoder) putRequest() (r PutRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case putKey:
-			r.Key = d.text()
-		case putValue:
-			r.Value = d.text()
-		case putLease:
-			r.Lease = LeaseID(d.number())
-		case putPrevKV:
-			r.PrevKV = d.flag()
-		case putIgnoreValue:
-			r.IgnoreValue = d.flag()
-		case putIgnoreLease:
-			r.IgnoreLease = d.flag()
-		default:
-			d.Fail("a put has no field %d", field)
-		}
+func (d *decoder) span() Span { return Span{Key: d.text(spanKey), End: d.text(spanEnd)} }
+
+func (d *decoder) rangeRequest() RangeRequest {
+	return RangeRequest{
+		Span:              d.span(),
+		Revision:          Revision(d.number(rangeRevision)),
+		Limit:             int64(d.number(rangeLimit)),
+		Serializable:      d.flag(rangeSerializable),
+		Order:             SortOrder(d.enum(rangeOrder)),
+		Target:            SortTarget(d.enum(rangeTarget)),
+		KeysOnly:          d.flag(rangeKeysOnly),
+		CountOnly:         d.flag(rangeCountOnly),
+		MinModRevision:    Revision(d.number(rangeMinModRevision)),
+		MaxModRevision:    Revision(d.number(rangeMaxModRevision)),
+		MinCreateRevision: Revision(d.number(rangeMinCreateRevision)),
+		MaxCreateRevision: Revision(d.number(rangeMaxCreateRevision)),
 	}
-	return r
 }
 
-// deleteRangeRequest decodes the fields of a DeleteRangeRequest. It records errors in d.
-func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case spanKey:
-			r.Key = d.text()
-		case spanEnd:
-			r.End = d.text()
-		case deletePrevKV:
-			r.PrevKV = d.flag()
-		default:
-			d.Fail("a delete has no field %d", field)
-		}
+func (d *decoder) putRequest() PutRequest {
+	return PutRequest{
+		Key:         d.text(putKey),
+		Value:       d.text(putValue),
+		Lease:       LeaseID(d.number(putLease)),
+		PrevKV:      d.flag(putPrevKV),
+		IgnoreValue: d.flag(putIgnoreValue),
+		IgnoreLease: d.flag(putIgnoreLease),
 	}
-	return r
 }
 
-// txnRequest decodes a transaction that may contain up to maxNesting further levels of transactions.
+func (d *decoder) authRequest() AuthRequest {
+	return AuthRequest{
+		Permission: Permission{Span: d.span(), Access: Access(d.enum(authAccess))},
+		Action:     AuthAction(d.enum(authAction)),
+		User:       d.text(authUser),
+		Role:       d.text(authRole),
+		Hash:       d.text(authHash),
+		NoPassword: d.flag(authNoPassword),
+	}
+}
+
+// txnRequest decodes a transaction that may contain up to maxNesting further levels of transactions. Its fields are
+// lists, so each may repeat.
 func (d *decoder) txnRequest(maxNesting int) (r TxnRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field) {
-		switch field {
-		case txnCompare:
-			r.Compare = append(r.Compare, d.compare())
-		case txnSuccess:
-			r.Success = append(r.Success, d.request(maxNesting))
-		case txnFailure:
-			r.Failure = append(r.Failure, d.request(maxNesting))
-		default:
-			d.Fail("a transaction has no field %d", field)
-		}
+	for d.field == txnCompare {
+		r.Compare = append(r.Compare, d.compare())
+		d.nextField(txnCompare)
+	}
+	for d.field == txnSuccess {
+		r.Success = append(r.Success, d.request(maxNesting))
+		d.nextField(txnSuccess)
+	}
+	for d.field == txnFailure {
+		r.Failure = append(r.Failure, d.request(maxNesting))
+		d.nextField(txnFailure)
 	}
 	return r
 }
 
 // compare decodes one comparison of a transaction.
-func (d *decoder) compare() (c Compare) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case compareKey:
-			c.Key = d.text()
-		case compareTarget:
-			c.Target = Target(d.boundedNumber(0xff))
-		case compareOperator:
-			c.Operator = Operator(d.boundedNumber(0xff))
-		case compareNumber:
-			c.Number = int64(d.number())
-		case compareValue:
-			c.Value = d.text()
-		case compareEnd:
-			c.End = d.text()
-		default:
-			d.Fail("a comparison has no field %d", field)
-		}
+func (d *decoder) compare() Compare {
+	d.nextField(1)
+	c := Compare{
+		Key:      d.text(compareKey),
+		Target:   Target(d.enum(compareTarget)),
+		Operator: Operator(d.enum(compareOperator)),
+		Number:   int64(d.number(compareNumber)),
+		Value:    d.text(compareValue),
+		End:      d.text(compareEnd),
 	}
+	d.endFields("a comparison")
 	return c
 }
 
-// compactRequest decodes the fields of a CompactRequest. It records errors in d.
-func (d *decoder) compactRequest() (r CompactRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case compactRevision:
-			r.Revision = Revision(d.number())
-		default:
-			d.Fail("a compaction has no field %d", field)
-		}
-	}
-	return r
-}
-
-// leaseRequest decodes the lease request whose wire tag is kind.
-func (d *decoder) leaseRequest(kind uint64) Request {
-	var id LeaseID
-	var second uint64
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch {
-		case field == leaseID && kind != kindLeaseList:
-			id = LeaseID(d.number())
-		case field == leaseTTL && kind == kindLeaseGrant:
-			second = d.number()
-		case field == leaseKeys && kind == kindLeaseTimeToLive:
-			second = d.boundedNumber(1)
-		default:
-			d.Fail("a lease request of kind %d has no field %d", kind, field)
-		}
-	}
-	switch kind {
-	case kindLeaseGrant:
-		return LeaseGrantRequest{ID: id, TTL: TTL(second)}
-	case kindLeaseRevoke:
-		return LeaseRevokeRequest{ID: id}
-	case kindLeaseKeepAlive:
-		return LeaseKeepAliveRequest{ID: id}
-	case kindLeaseTimeToLive:
-		return LeaseTimeToLiveRequest{ID: id, Keys: second == 1}
-	default:
-		return LeaseListRequest{}
+// nextField reads the next field number, which must be 0 or at least minField.
+func (d *decoder) nextField(minField uint64) {
+	d.field = d.Uvarint()
+	if d.field != 0 && d.field < minField {
+		d.Fail("field %d out of order", d.field)
+		d.field = 0
 	}
 }
 
-// alarmRequest decodes the fields of an AlarmRequest. It records errors in d.
-func (d *decoder) alarmRequest() (r AlarmRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case alarmAction:
-			r.Action = AlarmAction(d.boundedNumber(0xff))
-		case alarmMember:
-			r.Member = d.number()
-		case alarmAlarm:
-			r.Alarm = Alarm(d.boundedNumber(0xff))
-		default:
-			d.Fail("an alarm request has no field %d", field)
-		}
+// endFields records an error if a field is left that nobody has requested. name says what was being decoded.
+func (d *decoder) endFields(name string) {
+	if d.field != 0 {
+		d.Fail("%s has no field %d", name, d.field)
 	}
-	return r
 }
 
-// commandRequest decodes the fields of a CommandRequest. It records errors in d.
-func (d *decoder) commandRequest() (r CommandRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case commandText:
-			r.Command = d.text()
-		case commandQuery:
-			r.Query = d.flag()
-		default:
-			d.Fail("a command has no field %d", field)
-		}
+// text reads a string field.
+func (d *decoder) text(field uint64) string {
+	if d.field != field {
+		return ""
 	}
-	return r
+	s := d.Text(d.nonzero())
+	d.nextField(field + 1)
+	return s
 }
 
-// authRequest decodes the fields of an AuthRequest. It records errors in d.
-func (d *decoder) authRequest() (r AuthRequest) {
-	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
-		switch field {
-		case spanKey:
-			r.Permission.Key = d.text()
-		case spanEnd:
-			r.Permission.End = d.text()
-		case authAccess:
-			r.Permission.Access = Access(d.boundedNumber(0xff))
-		case authAction:
-			r.Action = AuthAction(d.boundedNumber(0xff))
-		case authUser:
-			r.User = d.text()
-		case authRole:
-			r.Role = d.text()
-		case authHash:
-			r.Hash = d.text()
-		case authNoPassword:
-			r.NoPassword = d.flag()
-		default:
-			d.Fail("a request on users or roles has no field %d", field)
-		}
-	}
-	return r
-}
-
-// nextField reads the next field number, which must be at least minField. It returns 0 after the last field or an
-// error.
-func (d *decoder) nextField(minField uint64) uint64 {
-	field := d.Uvarint()
-	if field != 0 && field < minField {
-		d.Fail("field %d out of order", field)
-	}
-	if d.Err() != nil {
+// number reads an integer field.
+func (d *decoder) number(field uint64) uint64 {
+	if d.field != field {
 		return 0
 	}
-	return field
+	return d.consumeNumber(math.MaxUint64)
 }
 
-// text reads a string field. An empty string is an error, because the encoder omits empty fields.
-func (d *decoder) text() string { return d.Text(d.number()) }
+// enum reads an integer field that fits in a byte.
+func (d *decoder) enum(field uint64) uint64 {
+	if d.field != field {
+		return 0
+	}
+	return d.consumeNumber(math.MaxUint8)
+}
 
-// flag reads a boolean field. False is an error, because the encoder omits false fields.
-func (d *decoder) flag() bool { return d.boundedNumber(1) == 1 }
+// flag reads a boolean field.
+func (d *decoder) flag(field uint64) bool { return d.field == field && d.consumeNumber(1) == 1 }
 
-// boundedNumber reads a nonzero integer. If it exceeds maxValue, the decoder records an error and returns 0.
-func (d *decoder) boundedNumber(maxValue uint64) uint64 {
-	n := d.number()
+// consumeNumber reads the value of the current field, which must not exceed maxValue, and moves on to the next field.
+func (d *decoder) consumeNumber(maxValue uint64) uint64 {
+	n := d.nonzero()
 	if n > maxValue {
 		d.Fail("number %d above %d", n, maxValue)
-		return 0
 	}
+	d.nextField(d.field + 1)
 	return n
 }
 
-// number reads an integer field. Zero is an error, because the encoder omits zero fields.
-func (d *decoder) number() uint64 {
+// nonzero reads a value or a length. Zero is an error, because the encoder omits such fields.
+func (d *decoder) nonzero() uint64 {
 	n := d.Uvarint()
 	if n == 0 {
 		d.Fail("a zero that should be omitted")
