@@ -43,5 +43,4 @@ type AlarmResponse struct {
 	Alarms []MemberAlarm
 }
 
-func (AlarmRequest) isRequest()   {}
-func (AlarmResponse) isResponse() {}
+func (AlarmRequest) isRequest() {}

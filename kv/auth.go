@@ -60,10 +60,7 @@ const (
 
 // String returns etcdctl's name for the access, such as "readwrite".
 func (a Access) String() string {
-	if a <= ReadWriteAccess {
-		return [...]string{"read", "write", "readwrite"}[a]
-	}
-	return fmt.Sprint(uint8(a))
+	return formatEnum(uint8(a), []string{"read", "write", "readwrite"}, "")
 }
 
 // Permission allows access to the keys of a span.
@@ -105,18 +102,20 @@ type AuthResponse struct {
 	Permissions []Permission
 }
 
-func (AuthRequest) isRequest()   {}
-func (AuthResponse) isResponse() {}
+func (AuthRequest) isRequest() {}
 
 // String returns the request as an etcdctl command. It never contains the hash of a password.
 func (r AuthRequest) String() string {
 	text := r.Action.String()
-	if r.Action > UserList && r.Action < RoleList {
+	namesUser := r.Action > UserList && r.Action < RoleList
+	if namesUser {
 		text += " " + quoteIfNeeded(r.User)
 	}
-	if r.Action > RoleList || r.Action == UserGrantRole || r.Action == UserRevokeRole {
+	namesRole := r.Action > RoleList || r.Action == UserGrantRole || r.Action == UserRevokeRole
+	if namesRole {
 		text += " " + quoteIfNeeded(r.Role)
 	}
+
 	switch label, isLabel := strings.CutPrefix(r.Hash, PasswordLabel); {
 	case r.Action == RoleGrantPermission:
 		return text + " " + r.Permission.String()

@@ -15,8 +15,7 @@ type CommandResponse struct {
 	Result string
 }
 
-func (CommandRequest) isRequest()   {}
-func (CommandResponse) isResponse() {}
+func (CommandRequest) isRequest() {}
 
 // String returns the command, in quotes if necessary.
 func (r CommandRequest) String() string {

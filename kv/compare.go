@@ -27,10 +27,11 @@ func (c Compare) Holds(pair KeyValue) bool {
 		order = cmp.Compare(c.Target.Number(pair), c.Number)
 	case TargetValue:
 		if pair.Version == 0 {
-			return false
+			return false // a missing key has no value to compare
 		}
 		order = cmp.Compare(pair.Value, c.Value)
 	}
+
 	switch c.Operator {
 	case Equal:
 		return order == 0
@@ -41,6 +42,6 @@ func (c Compare) Holds(pair KeyValue) bool {
 	case NotEqual:
 		return order != 0
 	default:
-		return true
+		return true // as in etcd
 	}
 }

@@ -10,28 +10,26 @@ import (
 // String returns the request as an etcdctl command, such as `get --prefix config/`.
 // Where etcdctl has no option, the option is named after the field.
 func (r RangeRequest) String() string {
-	var text strings.Builder
-	text.WriteString("get " + r.Span.String())
-	number := func(option string, n int64) {
-		if n != 0 {
-			fmt.Fprintf(&text, " --%s=%d", option, n)
-		}
+	return "get " + r.Span.String() +
+		formatOption("rev", r.Revision) +
+		formatOption("limit", r.Limit) +
+		formatOption("order", r.Order) +
+		formatOption("sort-by", r.Target) +
+		formatOption("min-mod-rev", r.MinModRevision) +
+		formatOption("max-mod-rev", r.MaxModRevision) +
+		formatOption("min-create-rev", r.MinCreateRevision) +
+		formatOption("max-create-rev", r.MaxCreateRevision) +
+		formatFlag("keys-only", r.KeysOnly) +
+		formatFlag("count-only", r.CountOnly) +
+		formatFlag("consistency=s", r.Serializable)
+}
+
+// formatOption returns " --name=value", or "" if the value is 0.
+func formatOption[T ~int64 | ~uint64 | ~uint8](name string, value T) string {
+	if value == 0 {
+		return ""
 	}
-	number("rev", int64(r.Revision))
-	number("limit", r.Limit)
-	if r.Order != SortNone {
-		fmt.Fprintf(&text, " --order=%v", r.Order)
-	}
-	if r.Target != SortByKey {
-		fmt.Fprintf(&text, " --sort-by=%v", r.Target)
-	}
-	number("min-mod-rev", int64(r.MinModRevision))
-	number("max-mod-rev", int64(r.MaxModRevision))
-	number("min-create-rev", int64(r.MinCreateRevision))
-	number("max-create-rev", int64(r.MaxCreateRevision))
-	text.WriteString(formatFlag("keys-only", r.KeysOnly) + formatFlag("count-only", r.CountOnly))
-	text.WriteString(formatFlag("consistency=s", r.Serializable))
-	return text.String()
+	return fmt.Sprintf(" --%s=%v", name, value)
 }
 
 // formatFlag returns " --name", or "" if the flag is not set.
@@ -42,36 +40,22 @@ func formatFlag(name string, set bool) string {
 	return ""
 }
 
+// formatEnum returns names[value]. An unknown value is formatted as a number after unknownPrefix.
+func formatEnum(value uint8, names []string, unknownPrefix string) string {
+	if int(value) < len(names) {
+		return names[value]
+	}
+	return unknownPrefix + strconv.Itoa(int(value))
+}
+
 // String returns etcdctl's name of the order.
 func (o SortOrder) String() string {
-	switch o {
-	case SortNone:
-		return "NONE"
-	case SortAscend:
-		return "ASCEND"
-	case SortDescend:
-		return "DESCEND"
-	default:
-		return fmt.Sprintf("ORDER%d", uint8(o))
-	}
+	return formatEnum(uint8(o), []string{"NONE", "ASCEND", "DESCEND"}, "ORDER")
 }
 
 // String returns etcdctl's name of the target.
 func (t SortTarget) String() string {
-	switch t {
-	case SortByKey:
-		return "KEY"
-	case SortByVersion:
-		return "VERSION"
-	case SortByCreate:
-		return "CREATE"
-	case SortByMod:
-		return "MODIFY"
-	case SortByValue:
-		return "VALUE"
-	default:
-		return fmt.Sprintf("TARGET%d", uint8(t))
-	}
+	return formatEnum(uint8(t), []string{"KEY", "VERSION", "CREATE", "MODIFY", "VALUE"}, "TARGET")
 }
 
 // String returns the request as an etcdctl command, such as `put counter 6`.
@@ -80,10 +64,7 @@ func (r PutRequest) String() string {
 	if !r.IgnoreValue || r.Value != "" {
 		text += " " + quoteIfNeeded(r.Value)
 	}
-	if r.Lease != 0 {
-		text += " --lease=" + r.Lease.String()
-	}
-	return text + formatFlag("prev-kv", r.PrevKV) +
+	return text + formatOption("lease", r.Lease) + formatFlag("prev-kv", r.PrevKV) +
 		formatFlag("ignore-value", r.IgnoreValue) + formatFlag("ignore-lease", r.IgnoreLease)
 }
 
@@ -98,11 +79,7 @@ func (r CompactRequest) String() string { return fmt.Sprintf("compaction %d", r.
 // String returns the request as an etcdctl command, such as `lease grant 60`, followed by
 // the ID, which etcdctl leaves to the server.
 func (r LeaseGrantRequest) String() string {
-	text := fmt.Sprintf("lease grant %d", r.TTL)
-	if r.ID != 0 {
-		text += " --id=" + r.ID.String()
-	}
-	return text
+	return fmt.Sprintf("lease grant %d", r.TTL) + formatOption("id", r.ID)
 }
 
 // String returns the request as an etcdctl command, such as `lease revoke 1f`.
@@ -125,38 +102,17 @@ func (r AlarmRequest) String() string {
 	if r.Alarm != NoAlarm {
 		text += fmt.Sprintf(" %v", r.Alarm)
 	}
-	if r.Member != 0 {
-		text += fmt.Sprintf(" --member=%d", r.Member)
-	}
-	return text
+	return text + formatOption("member", r.Member)
 }
 
 // String returns etcdctl's name of the action.
 func (a AlarmAction) String() string {
-	switch a {
-	case ListAlarms:
-		return "list"
-	case RaiseAlarm:
-		return "raise"
-	case DisarmAlarm:
-		return "disarm"
-	default:
-		return fmt.Sprintf("action%d", uint8(a))
-	}
+	return formatEnum(uint8(a), []string{"list", "raise", "disarm"}, "action")
 }
 
 // String returns etcdctl's name of the alarm.
 func (a Alarm) String() string {
-	switch a {
-	case NoAlarm:
-		return "NONE"
-	case NoSpace:
-		return "NOSPACE"
-	case Corrupt:
-		return "CORRUPT"
-	default:
-		return fmt.Sprintf("ALARM%d", uint8(a))
-	}
+	return formatEnum(uint8(a), []string{"NONE", "NOSPACE", "CORRUPT"}, "ALARM")
 }
 
 // String returns the transaction in one line, such as
@@ -178,6 +134,7 @@ func formatBranch(ops []Request) string {
 	if len(ops) == 0 {
 		return "nothing"
 	}
+
 	text := make([]string, len(ops))
 	for i, op := range ops {
 		text[i] = fmt.Sprint(op)
@@ -207,48 +164,33 @@ func (s Span) String() string {
 // String returns the comparison in the format of etcdctl, such as `mod(config)=7`. A range
 // of keys is written in the parentheses as in a get.
 func (c Compare) String() string {
-	operand := strconv.FormatInt(c.Number, 10)
+	operand := c.operand()
 	if c.Target == TargetValue {
-		operand = strconv.Quote(c.Value)
-	}
-	if c.Target == TargetLease {
-		operand = LeaseID(c.Number).String()
+		operand = strconv.Quote(operand)
 	}
 	return fmt.Sprintf("%v(%v)%v%s", c.Target, c.Span(), c.Operator, operand)
 }
 
+// operand returns the right-hand side of the comparison, without quotes.
+func (c Compare) operand() string {
+	switch c.Target {
+	case TargetValue:
+		return c.Value
+	case TargetLease:
+		return LeaseID(c.Number).String()
+	default:
+		return strconv.FormatInt(c.Number, 10)
+	}
+}
+
 // String returns etcdctl's name of the target.
 func (t Target) String() string {
-	switch t {
-	case TargetVersion:
-		return "version"
-	case TargetCreate:
-		return "create"
-	case TargetMod:
-		return "mod"
-	case TargetValue:
-		return "value"
-	case TargetLease:
-		return "lease"
-	default:
-		return fmt.Sprintf("target%d", uint8(t))
-	}
+	return formatEnum(uint8(t), []string{"version", "create", "mod", "value", "lease"}, "target")
 }
 
 // String returns etcdctl's sign for the operator.
 func (o Operator) String() string {
-	switch o {
-	case Equal:
-		return "="
-	case Greater:
-		return ">"
-	case Less:
-		return "<"
-	case NotEqual:
-		return "!="
-	default:
-		return fmt.Sprintf("operator%d", uint8(o))
-	}
+	return formatEnum(uint8(o), []string{"=", ">", "<", "!="}, "operator")
 }
 
 // join formats each item with fmt.Sprint, and joins the results with separator.
@@ -270,7 +212,8 @@ func quoteIfNeeded(s string) string {
 
 // needsQuotes reports whether a key or value that contains r must be quoted when printed.
 func needsQuotes(r rune) bool {
-	if r > '=' && r < unicode.MaxASCII || r >= '*' && r <= ':' { // letters and digits, which long values mostly are
+	// A fast path for the two ranges of ASCII with the letters and digits, of which long values mostly consist.
+	if r > '=' && r < unicode.MaxASCII || r >= '*' && r <= ':' {
 		return r == '\\'
 	}
 	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) ||

@@ -17,6 +17,7 @@ func Command(r Request) string {
 	if !ok {
 		return r.String()
 	}
+
 	var text strings.Builder
 	text.WriteString("txn")
 	for _, c := range txn.Compare {
@@ -38,6 +39,7 @@ func quoteOperation(op Request) string {
 	if _, nested := op.(TxnRequest); !nested || quoted[0] != '"' || !strings.Contains(text, `\`) {
 		return quoted
 	}
+
 	// The usual escapes would double the number of backslashes with every level of nesting.
 	return `"` + strings.NewReplacer(`\\`, `\x5c`, `\"`, `\x22`).Replace(quoted[1:len(quoted)-1]) + `"`
 }
@@ -48,32 +50,21 @@ func formatCompare(c Compare) string {
 	if c.End != "" {
 		return c.String()
 	}
-	value := c.Value
-	switch c.Target {
-	case TargetValue:
-	case TargetLease:
-		value = LeaseID(c.Number).String()
-	default:
-		value = strconv.FormatInt(c.Number, 10)
-	}
-	return fmt.Sprintf("%v(%s) %v %s", c.Target, strconv.Quote(c.Key), c.Operator, strconv.Quote(value))
+	return fmt.Sprintf("%v(%q) %v %q", c.Target, c.Key, c.Operator, c.operand())
 }
 
 // Quote returns text as a single command-line argument. If quoting is necessary, it uses single quotes where possible,
 // and otherwise double quotes with Go's escapes.
 func Quote(text string) string {
-	plain := text != "" && text[0] != '#' && text[0] != '-' && utf8.ValidString(text) &&
-		!strings.ContainsAny(text, "'\"\\") && !strings.ContainsFunc(text, isSpaceOrUnprintable)
-	switch {
-	case plain:
-		return text
-	case strings.ContainsFunc(text, isUnprintable) || strings.Contains(text, "'") || !utf8.ValidString(text):
+	if strings.ContainsFunc(text, isUnprintable) || strings.Contains(text, "'") || !utf8.ValidString(text) {
 		return strconv.Quote(text)
-	default:
-		return "'" + text + "'"
 	}
-}
 
-func isSpaceOrUnprintable(r rune) bool { return unicode.IsSpace(r) || isUnprintable(r) }
+	startsPlain := text != "" && text[0] != '#' && text[0] != '-' // neither a comment nor an option
+	if startsPlain && !strings.ContainsAny(text, `"\`) && !strings.ContainsFunc(text, unicode.IsSpace) {
+		return text
+	}
+	return "'" + text + "'"
+}
 
 func isUnprintable(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) }

@@ -16,6 +16,7 @@ func (r RangeResponse) String() string {
 	if len(r.KVs) == 0 {
 		return fmt.Sprintf("(0 of %d)", r.Count)
 	}
+
 	text := join(r.KVs, " ")
 	if r.More {
 		text += fmt.Sprintf(" (%d of %d)", len(r.KVs), r.Count)
@@ -65,6 +66,7 @@ func (r LeaseTimeToLiveResponse) String() string {
 	if !r.Exists() {
 		return fmt.Sprintf("lease %v already expired", r.ID)
 	}
+
 	text := fmt.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
 	if len(r.Keys) > 0 {
 		keys := make([]string, len(r.Keys))

@@ -93,9 +93,3 @@ func (LeaseRevokeRequest) isRequest()     {}
 func (LeaseKeepAliveRequest) isRequest()  {}
 func (LeaseTimeToLiveRequest) isRequest() {}
 func (LeaseListRequest) isRequest()       {}
-
-func (LeaseGrantResponse) isResponse()      {}
-func (LeaseRevokeResponse) isResponse()     {}
-func (LeaseKeepAliveResponse) isResponse()  {}
-func (LeaseTimeToLiveResponse) isResponse() {}
-func (LeaseListResponse) isResponse()       {}

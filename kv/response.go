@@ -21,6 +21,8 @@ type Header struct {
 // At returns the store revision in the header. It implements Response.
 func (h Header) At() Revision { return h.Revision }
 
+func (Header) isResponse() {}
+
 // RangeResponse is the response to a RangeRequest.
 type RangeResponse struct {
 	Header
@@ -61,12 +63,6 @@ type TxnResponse struct {
 	// revision from before the transaction.
 	Responses []Response
 }
-
-func (RangeResponse) isResponse()       {}
-func (PutResponse) isResponse()         {}
-func (DeleteRangeResponse) isResponse() {}
-func (TxnResponse) isResponse()         {}
-func (CompactResponse) isResponse()     {}
 
 // Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
 func Wrote(resp Response) bool {

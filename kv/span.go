@@ -21,11 +21,14 @@ func Prefix(prefix string) Span {
 	if prefix == "" {
 		return Span{Key: "\x00", End: endOfKeys}
 	}
+
+	// The span ends at the prefix with its last byte incremented. Trailing 0xff bytes can't be, and are dropped.
 	for i := len(prefix) - 1; i >= 0; i-- {
 		if prefix[i] < 0xff {
 			return Span{Key: prefix, End: prefix[:i] + string([]byte{prefix[i] + 1})}
 		}
 	}
+
 	// The prefix consists of 0xff bytes, so it has no successor and the span has no upper bound.
 	return Span{Key: prefix, End: endOfKeys}
 }

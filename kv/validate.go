@@ -3,6 +3,7 @@ package kv
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -16,10 +17,8 @@ func Validate(r Request) error { return Limits{}.Validate(r) }
 // checkRequest validates r, except for duplicate keys and its size. maxOps limits the operations of a transaction.
 func checkRequest(r Request, maxOps int) error {
 	switch r := r.(type) {
-	case CompactRequest,
+	case CompactRequest, CommandRequest,
 		LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest, LeaseListRequest:
-		return nil
-	case CommandRequest:
 		return nil
 	case AlarmRequest:
 		if r.Action > DisarmAlarm || r.Alarm > Corrupt {
@@ -91,6 +90,7 @@ func checkTxn(r TxnRequest, maxOps, maxNesting int) error {
 	if used > maxOps || maxNesting == 0 { // with a raised limit on operations, the log's decoder still limits the depth
 		return ErrTooManyOps
 	}
+
 	for _, c := range r.Compare {
 		if err := checkKey(c.Key); err != nil {
 			return err
@@ -119,7 +119,8 @@ func checkDuplicateKeys(ops []Request) error {
 // twice. That is so if they have a single write, or no writes but a few puts of different keys.
 func mayHaveDuplicates(ops []Request) bool {
 	var buffer [32]string
-	puts, deletes := buffer[:0], 0
+	puts := buffer[:0]
+	deletes := 0
 	for _, op := range ops {
 		switch op := op.(type) {
 		case TxnRequest:
@@ -147,11 +148,14 @@ type writeSet struct {
 // nested put whose key a later nested transaction deletes, and deletions without an upper bound.
 func collectWriteSet(ops []Request) (writeSet, error) {
 	all := writeSet{dels: mergeSpans(directDeletes(ops))}
+
+	// Add the nested transactions, each checked against the deletions so far.
 	for _, op := range ops {
 		txn, ok := op.(TxnRequest)
 		if !ok {
 			continue
 		}
+
 		then, err := collectWriteSet(txn.Success)
 		if err != nil {
 			return writeSet{}, err
@@ -160,6 +164,7 @@ func collectWriteSet(ops []Request) (writeSet, error) {
 		if err != nil {
 			return writeSet{}, err
 		}
+
 		// Only one branch runs, so a key that both branches put is put once.
 		puts := slices.Compact(sortedConcat(then.puts, otherwise.puts))
 		if slices.ContainsFunc(puts, all.isDeleted) {
@@ -170,6 +175,8 @@ func collectWriteSet(ops []Request) (writeSet, error) {
 			all.dels = mergeSpans(slices.Concat(all.dels, then.dels, otherwise.dels))
 		}
 	}
+
+	// Add the direct puts, checked against all deletions. Then no key may be put twice.
 	puts := directPuts(ops)
 	if slices.ContainsFunc(puts, all.isDeleted) {
 		return writeSet{}, ErrDuplicateKey
@@ -198,6 +205,7 @@ func directDeletes(ops []Request) (spans []Span) {
 		if !ok {
 			continue
 		}
+
 		span := del.Span
 		if span.End == "" {
 			span.End = span.Key + "\x00"
@@ -212,12 +220,7 @@ func directDeletes(ops []Request) (spans []Span) {
 
 // isDeleted reports whether key lies in a range that the transaction branch may delete.
 func (c *writeSet) isDeleted(key string) bool {
-	after, _ := slices.BinarySearchFunc(c.dels, key, func(s Span, key string) int {
-		if s.Key <= key {
-			return -1
-		}
-		return 1
-	})
+	after := sort.Search(len(c.dels), func(i int) bool { return c.dels[i].Key > key })
 	return after > 0 && key < c.dels[after-1].End
 }
 
@@ -287,6 +290,7 @@ func (l Limits) Validate(r Request) error {
 	if err := checkRequest(r, cmp.Or(l.TxnOps, MaxTxnOps)); err != nil {
 		return err
 	}
+
 	if txn, ok := r.(TxnRequest); ok {
 		if err := checkDuplicateKeys(txn.Success); err != nil {
 			return err
@@ -295,6 +299,8 @@ func (l Limits) Validate(r Request) error {
 			return err
 		}
 	}
+
+	// Encode the request only if the quick upper bound exceeds the limit.
 	maxBytes := cmp.Or(l.RequestBytes, MaxRequestBytes)
 	if !ReadOnly(r) && MaxEncodedSize(r) > maxBytes && len(AppendRequest(nil, r)) > maxBytes {
 		return ErrTooLarge

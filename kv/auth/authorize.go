@@ -27,6 +27,7 @@ func (s *State) Authorize(c Caller, r kv.Request, leases Leases) error {
 	if x, ok := r.(kv.AuthRequest); ok && x.Action == kv.AuthStatus && c.Credential == Anonymous {
 		return nil
 	}
+
 	a, err := s.identify(c)
 	if err != nil {
 		return err
@@ -66,7 +67,13 @@ type authorizer struct {
 // identify returns an error if c has no valid credential.
 func (s *State) identify(c Caller) (authorizer, error) {
 	a := authorizer{state: s, user: s.User(c.User), isOutdated: c.Credential == JWT && c.Revision < s.Revision()}
-	isRevoked := a.user == nil && a.isOutdated || a.user != nil && c.Revision < a.user.minTokenRevision
+
+	// A token is revoked if it is older than its user's password, or if it is an old JWT whose user is gone.
+	isRevoked := a.isOutdated
+	if a.user != nil {
+		isRevoked = c.Revision < a.user.minTokenRevision
+	}
+
 	switch {
 	case c.Credential == Anonymous:
 		return a, ErrUserEmpty
@@ -109,8 +116,9 @@ func (a *authorizer) checkRequest(r kv.Request) error {
 			return nil
 		}
 	case kv.AuthRequest:
-		if r.Action == kv.AuthStatus || a.user != nil &&
-			(r.Action == kv.UserGet && r.User == a.user.Name || r.Action == kv.RoleGet && a.user.hasRole(r.Role)) {
+		readsOwnUser := a.user != nil && r.Action == kv.UserGet && r.User == a.user.Name
+		readsOwnRole := a.user != nil && r.Action == kv.RoleGet && a.user.hasRole(r.Role)
+		if r.Action == kv.AuthStatus || readsOwnUser || readsOwnRole {
 			return nil
 		}
 	}
@@ -160,12 +168,14 @@ func (a *authorizer) checkSpan(access kv.Access, span kv.Span) error {
 	case a.checkRoot() == nil:
 		return nil
 	}
+
+	// Walk through the span, from the end of each permission to one that continues there.
 	for key := cmp.Or(span.Key, "\x00"); ; {
 		end, found := a.findPermitted(access, key)
 		switch {
 		case !found:
 			return ErrPermissionDenied
-		case end == "" || span.End != "\x00" && end >= span.End:
+		case end == "" || span.End != "\x00" && end >= span.End: // the permission reaches the end of the span
 			return nil
 		}
 		key = end
@@ -186,6 +196,7 @@ func (a *authorizer) checkAttachedKeys(access kv.Access, id kv.LeaseID) error {
 	if a.checkRoot() == nil {
 		return nil
 	}
+
 	for key, more := a.leases.NextKey(id, ""); more; {
 		end, found := a.findPermitted(access, key)
 		switch {
@@ -207,10 +218,11 @@ func (a *authorizer) findPermitted(access kv.Access, key string) (end string, fo
 	if a.user == nil {
 		return "", false
 	}
+
 	for _, name := range a.user.Roles {
 		role := find(a.state.roles, name)
 		if role == nil {
-			continue
+			continue // the role root can be granted without being added
 		}
 		set := role.readable
 		if access == kv.WriteAccess {

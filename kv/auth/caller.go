@@ -42,8 +42,10 @@ const callerTag = 0x7f
 // kv.AppendRequest, so logs from before there was authentication stay valid.
 func AppendRequest(dst []byte, c Caller, r kv.Request) []byte {
 	if c.Credential != Anonymous {
-		dst = binary.AppendUvarint(append(dst, callerTag, byte(c.Credential)), c.Revision)
-		dst = append(binary.AppendUvarint(dst, uint64(len(c.User))), c.User...)
+		dst = append(dst, callerTag, byte(c.Credential))
+		dst = binary.AppendUvarint(dst, c.Revision)
+		dst = binary.AppendUvarint(dst, uint64(len(c.User)))
+		dst = append(dst, c.User...)
 	}
 	return kv.AppendRequest(dst, r)
 }
@@ -62,6 +64,7 @@ func DecodeRequest(data string) (c Caller, r kv.Request, err error) {
 		}
 		data = data[len(data)-d.Remaining():]
 	}
+
 	r, err = kv.DecodeRequestString(data)
 	return c, r, err
 }

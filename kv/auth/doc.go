@@ -9,6 +9,5 @@
 // [State.Authorize] runs when the request is applied. So all members decide alike, and a write that follows the
 // revocation of its permission in the log fails, even if it was sent first.
 //
-// The package neither hashes passwords nor knows tokens, because that is slow and needs randomness. See
-// internal/server/authn.
+// The package neither hashes passwords nor knows tokens, because that is slow and needs randomness. The server does.
 package auth

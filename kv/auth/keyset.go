@@ -28,8 +28,9 @@ func (set keySet) extend(s kv.Span) keySet {
 	if len(set) == 0 {
 		return keySet{x}
 	}
+
 	switch last := &set[len(set)-1]; {
-	case last.end == "":
+	case last.end == "": // it has no upper bound, and so covers x
 	case last.end < x.begin:
 		return append(set, x)
 	case x.end == "" || x.end > last.end:
@@ -40,7 +41,7 @@ func (set keySet) extend(s kv.Span) keySet {
 
 // find returns the end of the interval that contains key, and whether there is one.
 func (set keySet) find(key string) (end string, found bool) {
-	i := sort.Search(len(set), func(i int) bool { return set[i].begin > key }) - 1
+	i := sort.Search(len(set), func(i int) bool { return set[i].begin > key }) - 1 // the last to begin by key
 	if i < 0 || set[i].end != "" && set[i].end <= key {
 		return "", false
 	}

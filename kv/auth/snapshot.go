@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/blocks"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -19,6 +18,7 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 	if err := errors.Join(sortByName("user", users), sortByName("role", roles)); err != nil {
 		return State{}, err
 	}
+
 	for _, u := range users {
 		slices.Sort(u.Roles)
 		u.Roles = slices.Compact(u.Roles)
@@ -29,11 +29,12 @@ func Assemble(enabled bool, revision uint64, users []*User, roles []*Role) (Stat
 		isEmpty := func(p kv.Permission) bool { return !hasKeys(p.Span) } // older versions of etcd accepted those
 		roles[i] = newRole(r.Name, slices.DeleteFunc(r.Permissions, isEmpty))
 	}
+
 	if root := s.User(Root); enabled && (root == nil || !root.hasRole(Root)) {
 		return State{}, errors.New("authentication is enabled, but there is no user root with the role root")
 	}
 	if s.IsNew() && len(users)+len(roles) > 0 {
-		s.changes = 1
+		s.changes = 1 // snapshots omit a state that IsNew
 	}
 	return s, nil
 }
@@ -51,7 +52,7 @@ func sortByName[T named](kind string, list []T) error {
 // IsNew reports whether there has never been a user or a role.
 func (s *State) IsNew() bool { return s.changes == 0 }
 
-// Writer receives the fields of a state. *blocks.Writer implements it.
+// Writer receives the fields of a state.
 type Writer interface {
 	Uvarint(uint64)
 	Text(string)
@@ -72,8 +73,10 @@ func (s *State) Save(w Writer) {
 			w.Uvarint(0)
 		}
 	}
+
 	flag(s.enabled)
 	w.Uvarint(s.Revision())
+
 	w.Uvarint(uint64(len(s.users)))
 	for _, u := range s.users {
 		w.Text(u.Name)
@@ -85,6 +88,7 @@ func (s *State) Save(w Writer) {
 			w.Text(name)
 		}
 	}
+
 	w.Uvarint(uint64(len(s.roles)))
 	for _, r := range s.roles {
 		w.Text(r.Name)
@@ -97,10 +101,21 @@ func (s *State) Save(w Writer) {
 	}
 }
 
+// Reader supplies the fields of a state. After the first error, which Err returns, all reads return zero. Exceeding a
+// limit is an error, and Fail records any other.
+type Reader interface {
+	Uvarint(limit uint64) uint64
+	Text(limit int) string
+	Fail(format string, args ...any)
+	Err() error
+}
+
 // Restore reads a state that Save wrote. It records errors in b.
-func Restore(b *blocks.Reader) State {
+func Restore(b Reader) State {
 	text := func() string { return b.Text(math.MaxInt32) }
-	enabled, revision := b.Uvarint(1) == 1, b.Uvarint(math.MaxInt64)
+	enabled := b.Uvarint(1) == 1
+	revision := b.Uvarint(math.MaxInt64)
+
 	users := readList(b, func() *User {
 		return &User{
 			Name: text(), Hash: text(), NoPassword: b.Uvarint(1) == 1, minTokenRevision: b.Uvarint(revision),
@@ -112,6 +127,7 @@ func Restore(b *blocks.Reader) State {
 			return kv.Permission{Access: kv.Access(b.Uvarint(math.MaxUint8)), Span: kv.Span{Key: text(), End: text()}}
 		})}
 	})
+
 	s, err := Assemble(enabled, revision, users, roles)
 	if err != nil {
 		b.Fail("%v", err)
@@ -119,7 +135,8 @@ func Restore(b *blocks.Reader) State {
 	return s
 }
 
-func readList[T any](b *blocks.Reader, read func() T) (list []T) {
+// readList reads a length, and then that many elements.
+func readList[T any](b Reader, read func() T) (list []T) {
 	for n := b.Uvarint(math.MaxInt32); n > 0 && b.Err() == nil; n-- {
 		list = append(list, read())
 	}

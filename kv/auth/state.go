@@ -72,13 +72,14 @@ func (s *State) Apply(r kv.AuthRequest) (State, kv.AuthResponse, error) {
 		response, err := s.read(r)
 		return *s, response, err
 	}
+
 	next := *s
 	next.changes++
 	changed, err := next.change(r)
 	switch {
 	case err != nil || !changed:
 		return *s, kv.AuthResponse{}, err
-	case next.size() > MaxBytes && next.size() > s.size():
+	case next.size() > MaxBytes && next.size() > s.size(): // a state that is too large may still shrink
 		return *s, kv.AuthResponse{}, ErrTooLarge
 	}
 	return next, kv.AuthResponse{}, nil
@@ -86,9 +87,12 @@ func (s *State) Apply(r kv.AuthRequest) (State, kv.AuthResponse, error) {
 
 // read responds to a request that changes nothing.
 func (s *State) read(r kv.AuthRequest) (response kv.AuthResponse, err error) {
-	switch user, role := s.User(r.User), find(s.roles, r.Role); {
+	user := s.User(r.User)
+	role := find(s.roles, r.Role)
+	switch {
 	case r.Action == kv.AuthStatus:
-		response.Enabled, response.AuthRevision = s.enabled, s.Revision()
+		response.Enabled = s.enabled
+		response.AuthRevision = s.Revision()
 	case r.Action == kv.UserList:
 		response.Names = names(s.users)
 	case r.Action == kv.RoleList:
@@ -97,7 +101,7 @@ func (s *State) read(r kv.AuthRequest) (response kv.AuthResponse, err error) {
 		err = ErrUserNotFound
 	case r.Action == kv.UserGet:
 		response.Names = slices.Clone(user.Roles)
-	case role == nil:
+	case role == nil: // RoleGet from here on
 		err = ErrRoleNotFound
 	case role.Name == Root:
 		response.Permissions = []kv.Permission{{Access: kv.ReadWriteAccess, Span: kv.Span{End: "\x00"}}}
@@ -113,7 +117,8 @@ func (s *State) change(r kv.AuthRequest) (changed bool, err error) {
 	case kv.AuthEnable:
 		return true, s.enable()
 	case kv.AuthDisable:
-		changed, s.enabled = s.enabled, false
+		changed = s.enabled
+		s.enabled = false
 		s.editUsers(func(u *User) { u.minTokenRevision = s.Revision() })
 		return changed, nil
 	case kv.UserAdd:
@@ -138,6 +143,7 @@ func (s *State) enable() error {
 	case !root.hasRole(Root):
 		return ErrNoRootRole
 	}
+
 	s.enabled = true
 	s.changes-- // as in etcd
 	return nil
@@ -150,6 +156,7 @@ func (s *State) addUser(r kv.AuthRequest) error {
 	case s.User(r.User) != nil:
 		return ErrUserExists
 	}
+
 	user := &User{Name: r.User, NoPassword: r.NoPassword}
 	user.setPassword(r.Hash, s.Revision())
 	s.users = with(s.users, user)
@@ -165,13 +172,15 @@ func (u *User) setPassword(hash string, revision uint64) {
 
 // changeUser deletes a user, or changes the password or the roles.
 func (s *State) changeUser(r kv.AuthRequest) (changed bool, err error) {
-	if s.enabled && r.User == Root && (r.Action == kv.UserDelete || r.Action == kv.UserRevokeRole && r.Role == Root) {
+	endsRootAccess := r.Action == kv.UserDelete || r.Action == kv.UserRevokeRole && r.Role == Root
+	if s.enabled && r.User == Root && endsRootAccess {
 		return false, ErrInvalidChange
 	}
 	if s.User(r.User) == nil {
 		return false, ErrUserNotFound
 	}
-	user := *s.User(r.User)
+
+	user := *s.User(r.User) // a copy, because earlier states share the user
 	switch i, isGranted := slices.BinarySearch(user.Roles, r.Role); {
 	case r.Action == kv.UserDelete:
 		s.users = without(s.users, r.User)
@@ -182,13 +191,14 @@ func (s *State) changeUser(r kv.AuthRequest) (changed bool, err error) {
 		return false, ErrRoleNotGranted
 	case r.Action == kv.UserRevokeRole:
 		user.Roles = slices.Delete(slices.Clone(user.Roles), i, i+1)
-	case r.Role != Root && find(s.roles, r.Role) == nil:
+	case r.Role != Root && find(s.roles, r.Role) == nil: // UserGrantRole from here on
 		return false, ErrRoleNotFound
 	case isGranted:
 		return false, nil
 	default:
 		user.Roles = slices.Insert(slices.Clone(user.Roles), i, r.Role)
 	}
+
 	s.users = with(s.users, &user)
 	return true, nil
 }
@@ -221,6 +231,7 @@ func (s *State) deleteRole(name string) error {
 	case find(s.roles, name) == nil:
 		return ErrRoleNotFound
 	}
+
 	s.roles = without(s.roles, name)
 	s.editUsers(func(u *User) {
 		if i, isGranted := slices.BinarySearch(u.Roles, name); isGranted {
@@ -232,15 +243,19 @@ func (s *State) deleteRole(name string) error {
 
 // changePermission grants or revokes a permission. A grant replaces the permission with the same span, if there is one.
 func (s *State) changePermission(r kv.AuthRequest) error {
-	p, role := r.Permission, find(s.roles, r.Role)
+	p := r.Permission
+	role := find(s.roles, r.Role)
 	switch {
 	case r.Action == kv.RoleGrantPermission && !hasKeys(p.Span):
 		return ErrInvalidChange
 	case role == nil:
 		return ErrRoleNotFound
 	}
+
+	// Remove the permission for this span. A grant then puts the new one in its place.
 	hasSpan := func(other kv.Permission) bool { return other.Span == p.Span }
-	i, list := slices.IndexFunc(role.Permissions, hasSpan), slices.DeleteFunc(slices.Clone(role.Permissions), hasSpan)
+	i := slices.IndexFunc(role.Permissions, hasSpan)
+	list := slices.DeleteFunc(slices.Clone(role.Permissions), hasSpan)
 	switch {
 	case r.Action == kv.RoleGrantPermission && i < 0:
 		list = append(list, p)
@@ -249,6 +264,7 @@ func (s *State) changePermission(r kv.AuthRequest) error {
 	case i < 0:
 		return ErrPermissionNotGranted
 	}
+
 	s.roles = with(s.roles, newRole(r.Role, list))
 	return nil
 }

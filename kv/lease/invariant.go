@@ -16,6 +16,8 @@ func CheckInvariants(l *Lessor) error {
 			return fmt.Errorf("invariant 2: %q has lease %v, which does not exist", key, id)
 		}
 	}
+
+	// The primary has one timer for each lease. Other members have none.
 	want := 0
 	if l.primary {
 		want = l.leases.Len()

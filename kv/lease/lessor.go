@@ -88,8 +88,11 @@ func newQueue() cow.Map[queueItem, struct{}] {
 // Clone returns an independent copy of the lessor, in constant time.
 func (l *Lessor) Clone() *Lessor {
 	c := *l
-	c.leases, c.timers, c.queue = l.leases.Clone(), l.timers.Clone(), l.queue.Clone()
-	c.leaseOf, c.attached = l.leaseOf.Clone(), l.attached.Clone()
+	c.leases = l.leases.Clone()
+	c.timers = l.timers.Clone()
+	c.queue = l.queue.Clone()
+	c.leaseOf = l.leaseOf.Clone()
+	c.attached = l.attached.Clone()
 	return &c
 }
 
@@ -105,6 +108,7 @@ func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, er
 	if l.Granted(id) {
 		return 0, kv.ErrLeaseExists
 	}
+
 	ttl = max(ttl, l.config.MinTTL)
 	l.leases.Set(id, ttl)
 	if l.primary {
@@ -119,11 +123,12 @@ func (l *Lessor) Revoke(id kv.LeaseID) (keys []string, err error) {
 	if !l.Granted(id) {
 		return nil, kv.ErrLeaseNotFound
 	}
+
 	keys = slices.Collect(l.Keys(id))
 	for _, key := range keys {
-		l.leaseOf.Delete(key)
-		l.attached.Delete(attachment{id, key})
+		l.detach(key, id)
 	}
+
 	l.leases.Delete(id)
 	l.unschedule(id)
 	return keys, nil
@@ -152,6 +157,7 @@ func (l *Lessor) Keys(id kv.LeaseID) iter.Seq[string] {
 
 // NextKey returns the first key, not below from, that is attached to the lease id, or to any lease if id is 0.
 func (l *Lessor) NextKey(id kv.LeaseID, from string) (key string, found bool) {
+	// Each loop only takes the first element of its iterator.
 	if id == 0 {
 		for key := range l.leaseOf.From(from) {
 			return key, true
@@ -184,10 +190,14 @@ func (l *Lessor) Observe(e *kv.Event) {
 
 // Attach attaches key to the lease id, which must exist. An id of 0 detaches the key.
 func (l *Lessor) Attach(key string, id kv.LeaseID) {
-	if current, _ := l.leaseOf.Get(key); current == id {
+	current, _ := l.leaseOf.Get(key)
+	if current == id {
 		return
 	}
-	l.detach(key)
+
+	if current != 0 {
+		l.detach(key, current)
+	}
 	if id != 0 {
 		if !l.Granted(id) {
 			panic(fmt.Sprintf("lease: %q is attached to lease %v, which does not exist", key, id))
@@ -197,12 +207,10 @@ func (l *Lessor) Attach(key string, id kv.LeaseID) {
 	}
 }
 
-// detach detaches key from its lease, if it has one.
-func (l *Lessor) detach(key string) {
-	if id, ok := l.leaseOf.Get(key); ok {
-		l.leaseOf.Delete(key)
-		l.attached.Delete(attachment{id, key})
-	}
+// detach detaches key from its lease id.
+func (l *Lessor) detach(key string, id kv.LeaseID) {
+	l.leaseOf.Delete(key)
+	l.attached.Delete(attachment{id, key})
 }
 
 // Hash returns a 64-bit hash of the state that all members share: the leases, their times to live and their keys.

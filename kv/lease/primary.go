@@ -23,13 +23,16 @@ const (
 // entries. It resets each lease to its TTL plus gracePeriod (in etcd, the election timeout), and staggers the
 // deadlines if too many coincide.
 func (l *Lessor) Promote(now, gracePeriod time.Duration) {
-	l.Demote()
+	l.Demote() // drop any old timers
 	l.primary = true
+
 	all := make([]queueItem, 0, l.leases.Len())
 	for id, ttl := range l.leases.All() {
 		all = append(all, queueItem{l.config.Rules.PromotionDeadline(now, gracePeriod, ttl), id})
 	}
 	sortByFireTime(all)
+
+	// Each lease expires at least a second after the one that is maxExpiriesPerSecond places ahead of it.
 	for i := range all {
 		if i >= maxExpiriesPerSecond {
 			all[i].fireAt = max(all[i].fireAt, saturatingAdd(all[i-maxExpiriesPerSecond].fireAt, time.Second))
@@ -46,7 +49,8 @@ func sortByFireTime(items []queueItem) {
 // Demote stops this member from expiring leases until the next Promote.
 func (l *Lessor) Demote() {
 	l.primary = false
-	l.timers, l.queue = newTimers(), newQueue()
+	l.timers = newTimers()
+	l.queue = newQueue()
 }
 
 // Primary reports whether this member's clock decides when leases expire.
@@ -95,6 +99,7 @@ func (l *Lessor) Renew(now time.Duration, id kv.LeaseID) (kv.TTL, error) {
 	if !l.config.Rules.MayRenew(t.deadline, now) {
 		return 0, ErrExpired
 	}
+
 	ttl := l.TTL(id)
 	l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
 	return ttl, nil
@@ -132,6 +137,7 @@ func (l *Lessor) List() []kv.LeaseID {
 		all = append(all, queueItem{t.deadline, id})
 	}
 	sortByFireTime(all)
+
 	ids := make([]kv.LeaseID, len(all))
 	for i, x := range all {
 		ids[i] = x.lease

@@ -33,14 +33,11 @@ func (m *Machine) admit(now time.Duration, r kv.Request) error {
 		}
 		return kv.ErrNoSpace
 	}
-	err := m.CheckAlarms(r)
-	if err == nil {
-		return nil
+
+	if err := m.CheckAlarms(r); err != nil {
+		return cmp.Or(m.config.Limits.Validate(r), err) // an invalid request gets its own error
 	}
-	if invalid := m.config.Limits.Validate(r); invalid != nil {
-		return invalid
-	}
-	return err
+	return nil
 }
 
 // CheckAlarms returns kv.ErrCorrupt or kv.ErrNoSpace if an alarm forbids a request.
@@ -95,15 +92,17 @@ func (m *Machine) copiedValues(r kv.Request) (bytes, copies int64) {
 		}
 		return bytes, 1
 	case kv.TxnRequest:
+		// Only one branch runs, so the larger one counts.
 		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
 			var branchBytes, branchCopies int64
 			for _, op := range ops {
 				b, c := m.copiedValues(op)
-				branchBytes, branchCopies = branchBytes+b, branchCopies+c
+				branchBytes += b
+				branchCopies += c
 			}
-			bytes, copies = max(bytes, branchBytes), max(copies, branchCopies)
+			bytes = max(bytes, branchBytes)
+			copies = max(copies, branchCopies)
 		}
-	default:
 	}
 	return bytes, copies
 }
@@ -141,12 +140,14 @@ func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 	if err := kv.Validate(r); err != nil {
 		return nil, err
 	}
+
+	alarm := kv.MemberAlarm{Member: r.Member, Alarm: r.Alarm}
 	response := kv.AlarmResponse{Header: m.header()}
 	switch r.Action {
 	case kv.RaiseAlarm:
-		response.Alarms = m.raise(r)
+		response.Alarms = m.raise(alarm)
 	case kv.DisarmAlarm:
-		response.Alarms = m.disarm(kv.MemberAlarm{Member: r.Member, Alarm: r.Alarm})
+		response.Alarms = m.disarm(alarm)
 	default:
 		for _, a := range m.alarms {
 			if r.Alarm == kv.NoAlarm || r.Alarm == a.Alarm {
@@ -167,19 +168,19 @@ func (m *Machine) disarm(alarm kv.MemberAlarm) []kv.MemberAlarm {
 	return []kv.MemberAlarm{alarm}
 }
 
-// raise activates the alarm that r names. It returns that alarm as a list for the response, or nil for NoAlarm.
-func (m *Machine) raise(r kv.AlarmRequest) []kv.MemberAlarm {
-	if r.Alarm == kv.NoAlarm {
+// raise activates the alarm a. It returns that alarm as a list for the response, or nil for NoAlarm.
+func (m *Machine) raise(a kv.MemberAlarm) []kv.MemberAlarm {
+	if a.Alarm == kv.NoAlarm {
 		return nil
 	}
-	a := kv.MemberAlarm{Member: r.Member, Alarm: r.Alarm}
+
 	i, found := slices.BinarySearchFunc(m.alarms, a, func(a, b kv.MemberAlarm) int {
 		return cmp.Or(cmp.Compare(a.Member, b.Member), cmp.Compare(a.Alarm, b.Alarm))
 	})
 	if !found {
 		m.alarms = slices.Insert(slices.Clone(m.alarms), i, a)
 	}
-	if r.Alarm == kv.NoSpace {
+	if a.Alarm == kv.NoSpace {
 		m.proposeAlarmAt = lease.Never
 	}
 	return []kv.MemberAlarm{a}

@@ -36,6 +36,7 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 	if err := m.admit(now, r); err != nil {
 		return nil, err
 	}
+
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
 		return m.grant(now, r)
@@ -59,6 +60,7 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 		if err := m.config.Limits.Validate(r); err != nil {
 			return nil, err
 		}
+
 		before := m.store.Revision()
 		response, err := m.store.ExecuteValid(r, m.leases, budget)
 		m.publish(before)
@@ -72,7 +74,8 @@ func (m *Machine) applyAuth(r kv.AuthRequest) (kv.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.auth, response.Header = next, m.header()
+	m.auth = next
+	response.Header = m.header()
 	return response, nil
 }
 
@@ -94,6 +97,7 @@ func (m *Machine) publish(prevRevision kv.Revision) {
 	if m.store.Revision() == prevRevision {
 		return
 	}
+
 	events := m.store.LatestEvents()
 	for i := range events {
 		m.leases.Observe(&events[i])
@@ -116,6 +120,7 @@ func (m *Machine) revoke(r kv.LeaseRevokeRequest, budget *mvcc.Budget) (kv.Respo
 	if err != nil {
 		return nil, err
 	}
+
 	before := m.store.Revision()
 	budget.Spend(len(keys))
 	m.store.Delete(keys)
@@ -143,10 +148,14 @@ func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest, bud
 	case err != nil:
 		return nil, err
 	}
-	response.TTL, response.Granted = remaining, m.leases.TTL(r.ID)
+
+	response.TTL = remaining
+	response.Granted = m.leases.TTL(r.ID)
 	if !r.Keys {
 		return response, nil
 	}
+
+	// List the keys now only if the budget covers all of them.
 	short := true
 	for range m.leases.Keys(r.ID) {
 		if short = budget.TrySpend(1); !short {
@@ -154,7 +163,7 @@ func (m *Machine) timeToLive(now time.Duration, r kv.LeaseTimeToLiveRequest, bud
 		}
 	}
 	return m.readLeases(short, func(m *Machine) kv.Response {
-		withKeys := response
+		withKeys := response // a deferred read may run several times, concurrently
 		withKeys.Keys = slices.Collect(m.leases.Keys(r.ID))
 		return withKeys
 	}), nil

@@ -32,6 +32,7 @@ func (m *Machine) checkAttachedKeys() error {
 		}
 		keys[pair.Lease] = append(keys[pair.Lease], pair.Key)
 	}
+
 	for id := range m.leases.All() {
 		if attached := slices.Collect(m.leases.Keys(id)); !slices.Equal(attached, keys[id]) {
 			return fmt.Errorf("lease %v has the keys %q, but in the store %q", id, attached, keys[id])

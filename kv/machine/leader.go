@@ -29,6 +29,7 @@ func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 				return
 			}
 		}
+
 		for id := range m.leases.Expired(now) {
 			if !yield(kv.LeaseRevokeRequest{ID: id}) {
 				return

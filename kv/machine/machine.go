@@ -65,6 +65,7 @@ type Machine struct {
 func New(config Config) *Machine {
 	config.Budget = cmp.Or(config.Budget, DefaultBudget)
 	config.Watch.Budget = config.Budget
+
 	m := &Machine{config: config, store: mvcc.New(), leases: lease.New(config.Lease), proposeAlarmAt: lease.Never}
 	m.watches = watch.New(config.Watch, m.store)
 	if config.User != nil {
@@ -118,7 +119,8 @@ func (m *Machine) CloneState() *Machine {
 // cloneSharingWatches copies everything but the watch hub, which the caller must replace.
 func (m *Machine) cloneSharingWatches() *Machine {
 	c := *m
-	c.store, c.leases = m.store.Clone(), m.leases.Clone()
+	c.store = m.store.Clone()
+	c.leases = m.leases.Clone()
 	if m.user != nil {
 		c.user = m.user.Clone()
 	}

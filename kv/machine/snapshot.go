@@ -37,11 +37,13 @@ func (m *Machine) Save(w io.Writer) error {
 		b.Uvarint(uint64(id))
 		b.Uvarint(uint64(ttl))
 	}
+
 	b.Uvarint(uint64(len(m.alarms)))
 	for _, a := range m.alarms {
 		b.Uvarint(a.Member)
 		b.Uvarint(uint64(a.Alarm))
 	}
+
 	b.Text(m.saveUser())
 	if !m.auth.IsNew() {
 		m.auth.Save(b)
@@ -49,6 +51,7 @@ func (m *Machine) Save(w io.Writer) error {
 	if err := b.Close(); err != nil {
 		return err
 	}
+
 	return m.store.Save(w)
 }
 
@@ -61,6 +64,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	if err := n.restoreMetadata(r); err != nil {
 		return err
 	}
+
 	store, err := mvcc.Restore(r)
 	if err != nil {
 		return err
@@ -68,6 +72,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	if err := n.attachStore(store); err != nil {
 		return fmt.Errorf("snapshot: %w: %w", mvcc.ErrDamaged, err)
 	}
+
 	m.Adopt(n)
 	return nil
 }
@@ -84,6 +89,7 @@ func Assemble(
 			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
 		}
 	}
+
 	if err := m.attachStore(store); err != nil {
 		return nil, err
 	}
@@ -101,6 +107,7 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 		}
 		m.leases.Attach(pair.Key, pair.Lease)
 	}
+
 	m.store = store
 	m.watches.Restore(store)
 	return nil
@@ -108,8 +115,13 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 
 // Adopt takes over the replicated state of n, and keeps m's watchers. n must not be used afterward.
 func (m *Machine) Adopt(n *Machine) {
-	m.store, m.leases, m.alarms, m.proposeAlarmAt, m.user = n.store, n.leases, n.alarms, lease.Never, n.user
+	m.store = n.store
+	m.leases = n.leases
+	m.alarms = n.alarms
+	m.proposeAlarmAt = lease.Never
+	m.user = n.user
 	m.auth = n.auth
+
 	m.watches.Restore(m.store)
 }
 
@@ -119,17 +131,20 @@ func (m *Machine) restoreMetadata(r io.Reader) error {
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		m.restoreLease(b)
 	}
+
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
-		a := kv.AlarmRequest{Member: b.Uvarint(math.MaxUint64), Alarm: kv.Alarm(b.Uvarint(uint64(kv.Corrupt)))}
+		a := kv.MemberAlarm{Member: b.Uvarint(math.MaxUint64), Alarm: kv.Alarm(b.Uvarint(uint64(kv.Corrupt)))}
 		before := len(m.alarms)
 		m.raise(a)
 		if len(m.alarms) == before && b.Err() == nil {
 			b.Fail("the alarm %v of member %d is invalid or a duplicate", a.Alarm, a.Member)
 		}
 	}
+
 	m.restoreUser(b)
 	if b.More() {
-		if m.auth = auth.Restore(b); m.auth.IsNew() {
+		m.auth = auth.Restore(b)
+		if m.auth.IsNew() {
 			b.Fail("an empty list of users and roles")
 		}
 	}
@@ -146,6 +161,7 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 		b.Fail("it contains a user-defined state machine, but Config.User is not set")
 		return
 	}
+
 	user, err := m.user.Restore(state)
 	if err != nil {
 		b.Fail("the state of the user's machine: %v", err)
@@ -156,7 +172,8 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 
 // restoreLease reads one lease from a snapshot and grants it. It records errors in b.
 func (m *Machine) restoreLease(b *blocks.Reader) {
-	id, ttl := kv.LeaseID(b.Uvarint(math.MaxUint64)), kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
+	id := kv.LeaseID(b.Uvarint(math.MaxUint64))
+	ttl := kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
 	if b.Err() != nil {
 		return
 	}

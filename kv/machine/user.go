@@ -23,6 +23,7 @@ func (m *Machine) applyCommand(r kv.CommandRequest) (kv.Response, error) {
 	if m.user == nil {
 		return nil, kv.ErrNoStateMachine
 	}
+
 	response := kv.CommandResponse{Header: m.header()}
 	if r.Query {
 		response.Result = m.user.Query(r.Command)

@@ -2,7 +2,7 @@ package mvcc
 
 import (
 	"iter"
-	"slices"
+	"sort"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -66,6 +66,7 @@ func (l *changelog) append(v *version) {
 		l.tail = append(make([]*version, 0, segmentSize), l.tail...)
 		l.shared = false
 	}
+
 	l.tail = append(l.tail, v)
 	l.garbage += v.garbage()
 }
@@ -76,13 +77,17 @@ func (l *changelog) seal() {
 	if previous := l.newest; previous == nil {
 		s.older, s.jump = s, s
 	} else {
-		s.number, s.older, s.jump = previous.number+1, previous, previous
+		s.number = previous.number + 1
+		s.older = previous
+		s.jump = previous
 		// If the two preceding skip pointers span equal distances, this one spans both (a skew-binary list).
 		if far := previous.jump; previous.number-far.number == far.number-far.jump.number {
 			s.jump = far.jump
 		}
 	}
 	l.newest = s
+
+	// Reuse the tail's array, unless a clone still reads it.
 	if l.shared {
 		l.tail = nil
 		l.shared = false
@@ -131,6 +136,7 @@ func (l *changelog) from(i int) iter.Seq[*version] {
 
 // garbageBefore returns the sum of version.garbage over the changes before position i.
 func (l *changelog) garbageBefore(i int) int64 {
+	// Start with the running sum at the end of i's block, and subtract the changes from i to there.
 	bytes := l.garbage
 	if i < l.sealedLen() {
 		bytes = l.segment(i / segmentSize).garbage
@@ -146,6 +152,7 @@ func (l *changelog) search(revision kv.Revision) int {
 	if l.newest == nil || len(l.tail) > 0 && l.tail[0].mod < revision {
 		return l.sealedLen() + searchChanges(l.tail, revision)
 	}
+
 	// Walk back to the newest segment whose first change precedes revision.
 	s := l.newest
 	for s.changes[0].mod >= revision {
@@ -163,11 +170,5 @@ func (l *changelog) search(revision kv.Revision) int {
 
 // searchChanges returns the index of the first of changes whose mod revision is at least revision.
 func searchChanges(changes []*version, revision kv.Revision) int {
-	i, _ := slices.BinarySearchFunc(changes, revision, func(v *version, revision kv.Revision) int {
-		if v.mod < revision {
-			return -1
-		}
-		return 1
-	})
-	return i
+	return sort.Search(len(changes), func(i int) bool { return changes[i].mod >= revision })
 }

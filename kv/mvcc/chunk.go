@@ -89,20 +89,22 @@ func (m *bitmap) set(i int, on bool) {
 
 // insert shifts the bits at positions i and above up by one, and stores bitValue at position i.
 func (m *bitmap) insert(i int, bitValue bool) {
-	word, below := i/64, uint64(1)<<(i%64)-1
+	word := i / 64
+	below := uint64(1)<<(i%64) - 1 // the bits of that word that stay in place
+
 	for k := len(m) - 1; k > word; k-- {
-		m[k] = m[k]<<1 | m[k-1]>>63
+		m[k] = m[k]<<1 | m[k-1]>>63 // carry the top bit of the previous word
 	}
-	m[word] = m[word]&below | m[word]&^below<<1
+	m[word] = m[word]&below | (m[word]&^below)<<1
 	m.set(i, bitValue)
 }
 
 // count returns the number of set bits in [i, j).
 func (m *bitmap) count(i, j int) (n int) {
 	for k, word := range m {
-		from, to := max(i-64*k, 0), min(j-64*k, 64)
+		from, to := max(i-64*k, 0), min(j-64*k, 64) // the part of [i, j) in this word
 		if from < to {
-			n += bits.OnesCount64(word >> from << (64 - to + from))
+			n += bits.OnesCount64(word >> from << (64 - to + from)) // shift out the bits on both sides
 		}
 	}
 	return n

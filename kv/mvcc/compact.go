@@ -15,10 +15,12 @@ func (s *Store) compact(r kv.Revision) error {
 	case r > s.revision:
 		return kv.ErrFutureRevision
 	}
+
 	before, _ := s.log.garbageAt(s.compacted)
 	after, superseded := s.log.garbageAt(r)
 	s.size -= after - before
-	s.compacted, s.superseded = r, superseded
+	s.compacted = r
+	s.superseded = superseded
 	return nil
 }
 
@@ -41,6 +43,8 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 func (l *changelog) garbageAt(r kv.Revision) (bytes int64, superseded map[int64]bool) {
 	first := l.search(r)
 	bytes = l.garbageBefore(first)
+
+	// The changes at r survive, but the versions that they replace don't.
 	for v := range l.from(first) {
 		switch {
 		case v.mod > r:
@@ -68,6 +72,7 @@ func (s *Store) Reclaim(maxChanges int) {
 		if s.rewrite == nil {
 			s.rewrite = &rewrite{at: s.compacted, superseded: s.superseded, index: s.index.clone()}
 		}
+
 		w := s.rewrite
 		for v := range s.log.from(w.next) {
 			if maxChanges == 0 {
@@ -77,7 +82,12 @@ func (s *Store) Reclaim(maxChanges int) {
 			w.next++
 			maxChanges--
 		}
-		s.index, s.log, s.reclaimed, s.rewrite = w.index, w.log, w.at, nil
+
+		// The rewrite has caught up.
+		s.index = w.index
+		s.log = w.log
+		s.reclaimed = w.at
+		s.rewrite = nil
 	}
 }
 
@@ -97,7 +107,10 @@ type rewrite struct {
 // add replays v, a change of the store's changelog, which begins at revision logStart.
 func (w *rewrite) add(v *version, logStart kv.Revision) {
 	p := w.index.find(v.key)
-	newest, older := p.newest(), v.older
+	newest := p.newest()
+	older := v.older
+
+	// Decide whether v survives the compaction, and which version then precedes it.
 	switch {
 	case v.mod > w.at:
 		if older != nil && older.mod >= logStart {
@@ -105,14 +118,15 @@ func (w *rewrite) add(v *version, logStart kv.Revision) {
 		}
 	case newest != nil && v.mod < newest.mod && newest.mod <= w.at, v.mod == w.at && w.superseded[v.sub]:
 		return // a later change replaces it
-	case v.mod < w.at && !v.live():
+	case v.mod < w.at && !v.live(): // an old deletion: the key is gone
 		if p.found {
 			w.index.remove(p)
 		}
 		return
 	default:
-		older = nil
+		older = nil // v is the oldest version that its key keeps
 	}
+
 	if older != v.older {
 		relinked := *v
 		relinked.older = older
@@ -132,6 +146,7 @@ func (w *rewrite) clone() *rewrite {
 		return nil
 	}
 	c := *w
-	c.index, c.log = w.index.clone(), w.log.clone()
+	c.index = w.index.clone()
+	c.log = w.log.clone()
 	return &c
 }

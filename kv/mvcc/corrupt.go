@@ -11,8 +11,12 @@ func (s *Store) Corrupt(key string) bool {
 	if !old.live() || old.value == "" {
 		return false
 	}
-	changed, last := *old, len(old.value)-1
+
+	changed := *old
+	last := len(old.value) - 1
 	changed.value = old.value[:last] + string([]byte{old.value[last] ^ 1})
+
+	// Versions and segments are immutable, so the changelog must be rebuilt with the changed version.
 	var log changelog
 	for v := range s.changes(0) {
 		if v == old {
@@ -20,6 +24,7 @@ func (s *Store) Corrupt(key string) bool {
 		}
 		log.append(v)
 	}
+
 	s.index.put(p, &changed)
 	s.log = log
 	return true

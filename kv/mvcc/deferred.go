@@ -36,12 +36,18 @@ func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int)
 	if span.End == "" || budget == nil {
 		return 1
 	}
-	live, counted := int64(0), 0
+
+	var live int64
+	countedChunks := 0
 	s.index.visitChunks(span, func(c *chunk, i, j int) bool {
 		if maxKeys == 0 || live < maxKeys {
-			keys, live = keys+j-i, live+int64(c.live.count(i, j))
-		} else if counted++; counted%chunksPerCost == 0 {
-			keys++
+			keys += j - i
+			live += int64(c.live.count(i, j))
+		} else {
+			countedChunks++
+			if countedChunks%chunksPerCost == 0 {
+				keys++
+			}
 		}
 		return keys <= int(*budget)
 	})
@@ -55,7 +61,7 @@ func (s *Store) compareCost(compares []kv.Compare, budget *Budget) (keys int) {
 			break
 		}
 		cost := int64(s.scanCost(c.Span(), 0, budget)) * int64(1+len(c.Value)/bytesPerKey)
-		keys += int(min(cost, int64(max(*budget, 0))+1))
+		keys += int(min(cost, int64(max(*budget, 0))+1)) // capped, so that it fits an int on 32 bits
 	}
 	return keys
 }
@@ -103,7 +109,6 @@ func (s *Store) addWriteCost(r kv.Request, c *WriteCost, budget *Budget) {
 				s.addWriteCost(ops[i], c, budget)
 			}
 		}
-	default:
 	}
 }
 
@@ -120,6 +125,7 @@ func (s *Store) readOrDefer(r kv.RangeRequest, currentRev kv.Revision, budget *B
 	default:
 		cost = s.scanCost(r.Span, fetchLimit(r), budget)
 	}
+
 	if budget.TrySpend(cost) && budget.TrySpend(s.sortCost(r, currentRev, budget)) {
 		return s.read(r, currentRev)
 	}
@@ -128,12 +134,14 @@ func (s *Store) readOrDefer(r kv.RangeRequest, currentRev kv.Revision, budget *B
 
 // sortCost returns the cost of comparing long keys and values to sort the result of r, which must visit few keys.
 func (s *Store) sortCost(r kv.RangeRequest, currentRev kv.Revision, budget *Budget) int {
-	if budget == nil || r.CountOnly || r.Order != kv.SortDescend && r.Target == kv.SortByKey {
+	inIndexOrder := r.Order != kv.SortDescend && r.Target == kv.SortByKey
+	if budget == nil || r.CountOnly || inIndexOrder {
 		return 0
 	}
 	if r.Order == kv.SortNone && fetchLimit(r) > 0 { // only the first keys are sorted, but the span may be long
 		return int(*budget) + 1
 	}
+
 	bytes := int64(0)
 	for v := range s.liveVersions(r.Span, cmp.Or(max(r.Revision, 0), currentRev)) {
 		bytes += int64(len(v.key))
@@ -156,6 +164,7 @@ func (s *Store) deferTxn(r kv.TxnRequest) kv.Response {
 		if err := c.txn(r); err != nil {
 			return nil, err
 		}
+
 		response := kv.TxnResponse{Header: kv.Header{Revision: s.revision}, Succeeded: c.branches[0]}
 		for _, op := range branch(r, response.Succeeded) {
 			response.Responses = append(response.Responses, s.deferRead(op.(kv.RangeRequest), s.revision))
@@ -196,7 +205,7 @@ func (f Finisher) finish(r kv.Response, bytes *int64) (finished kv.Response, rep
 	switch x := r.(type) {
 	case *deferred:
 		if r, err = f.compute(x); err == nil {
-			r, _, err = f.finish(r, bytes)
+			r, _, err = f.finish(r, bytes) // a deferred transaction contains deferred reads
 		}
 		return r, true, err
 	case kv.TxnResponse:
@@ -206,8 +215,9 @@ func (f Finisher) finish(r kv.Response, bytes *int64) (finished kv.Response, rep
 				return nil, false, err
 			}
 			if opReplaced {
-				if !replaced {
-					x.Responses, replaced = slices.Clone(x.Responses), true
+				if !replaced { // copy on the first change, because r must not be modified
+					x.Responses = slices.Clone(x.Responses)
+					replaced = true
 				}
 				x.Responses[i] = op
 			}
@@ -219,8 +229,8 @@ func (f Finisher) finish(r kv.Response, bytes *int64) (finished kv.Response, rep
 		err = f.count(x.KVs, bytes)
 	case kv.DeleteRangeResponse:
 		err = f.count(x.PrevKVs, bytes)
-	default:
 	}
+
 	if err != nil {
 		return nil, false, err
 	}
@@ -243,6 +253,7 @@ func (f Finisher) count(pairs []kv.KeyValue, bytes *int64) error {
 	if f.MaxBytes == 0 {
 		return nil
 	}
+
 	for i := range pairs {
 		*bytes += int64(len(pairs[i].Key) + len(pairs[i].Value) + VersionOverhead)
 	}

@@ -16,9 +16,11 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 	if since < s.compacted {
 		return nil, kv.ErrCompacted
 	}
+
 	return func(yield func(kv.Revision, []kv.Event) bool) {
 		var events []kv.Event
 		for v := range s.changes(since) {
+			// A change of the next revision completes the events so far.
 			if last := len(events) - 1; last >= 0 && events[last].KV.ModRevision != v.mod {
 				if !yield(events[last].KV.ModRevision, events) {
 					return
@@ -46,7 +48,8 @@ func (s *Store) LatestEvents() (events []kv.Event) {
 func (s *Store) changes(startRev kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for v := range s.log.from(s.log.search(max(startRev, s.compacted))) {
-			if (v.mod != s.compacted || !s.superseded[v.sub]) && !yield(v) {
+			isSuperseded := v.mod == s.compacted && s.superseded[v.sub]
+			if !isSuperseded && !yield(v) {
 				return
 			}
 		}
@@ -60,8 +63,7 @@ func (s *Store) event(v *version) kv.Event {
 		e.Kind = kv.EventDelete
 	}
 	if before := v.previousLive(); before != nil && v.mod > s.compacted {
-		pair := before.keyValue()
-		e.Prev = &pair
+		e.Prev = new(before.keyValue())
 	}
 	return e
 }

@@ -51,6 +51,7 @@ func (x *index) clone() index {
 
 // find returns the position at which key is, or would be inserted.
 func (x *index) find(key string) (p keyPosition) {
+	// Find the last chunk that begins at or before key, and then the key in that chunk.
 	x.tree.DescendLessOrEqual(treeItem{low: key}, func(c treeItem) bool {
 		p.treeItem = c
 		return false
@@ -80,8 +81,9 @@ func (x *index) put(p keyPosition, v *version) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
+
 	switch {
-	case p.chunk == nil:
+	case p.chunk == nil: // the index is empty
 		c := &chunk{keysOwner: x.owner, owner: x.owner}
 		c.insert(0, v)
 		x.tree.ReplaceOrInsert(treeItem{chunk: c})
@@ -106,17 +108,20 @@ func (x *index) split(p *keyPosition, key string) {
 		x.tree.ReplaceOrInsert(p.treeItem)
 		return
 	}
+
 	const half = chunkSize / 2
 	left := treeItem{p.low, p.slice(0, half, x.owner)}
 	right := treeItem{p.keys[half], p.slice(half, chunkSize, x.owner)}
 	x.tree.ReplaceOrInsert(left)
 	x.tree.ReplaceOrInsert(right)
+
 	// A key that falls between the halves goes into the left chunk, since it is below the right chunk's lower bound.
 	if p.i <= half {
 		p.treeItem = left
 		return
 	}
-	p.treeItem, p.i = right, p.i-half
+	p.treeItem = right
+	p.i = p.i - half
 }
 
 // remove removes the key at p and all its versions. Small chunks are merged with a neighbor.
@@ -124,19 +129,21 @@ func (x *index) remove(p keyPosition) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
+
 	x.ownVersions(&p)
 	x.ownKeys(&p)
 	p.remove(p.i)
 	if len(p.keys) >= chunkSize/4 {
 		return
 	}
+
 	if next, ok := x.nextChunk(p.low); ok && x.tryMerge(p.treeItem, next) {
 		return
 	}
 	if previous, ok := x.previousChunk(p.low); ok && x.tryMerge(previous, p.treeItem) {
 		return
 	}
-	if len(p.keys) == 0 {
+	if len(p.keys) == 0 { // it has no neighbor, or it would have been merged
 		x.tree.Delete(p.treeItem)
 	}
 }
@@ -147,6 +154,7 @@ func (x *index) tryMerge(left, right treeItem) bool {
 	if n > chunkSize*3/4 && len(left.keys) > 0 && len(right.keys) > 0 {
 		return false
 	}
+
 	x.tree.Delete(right)
 	x.tree.ReplaceOrInsert(treeItem{left.low, left.join(right.chunk, x.owner)})
 	return true
@@ -175,6 +183,7 @@ func (x *index) ownVersions(p *keyPosition) {
 	if p.owner == x.owner {
 		return
 	}
+
 	c := *p.chunk
 	c.heads = slices.Clone(c.heads)
 	c.owner = x.owner
@@ -222,20 +231,22 @@ func (x *index) count(span kv.Span) (n int64) {
 // visitChunks calls visit, in key order, for each chunk c that overlaps span; c.keys[i:j] are the keys within span. It
 // stops if visit returns false.
 func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
-	first, last := x.find(span.Key), keyPosition{}
+	first := x.find(span.Key)
+	last := keyPosition{}
 	switch span.End {
-	case "":
+	case "": // a single key
 		if first.found {
 			visit(first.chunk, first.i, first.i+1)
 		}
 		return
-	case "\x00":
+	case "\x00": // no upper bound, so no last chunk
 	default:
 		if span.End <= span.Key {
 			return
 		}
 		last = x.find(span.End)
 	}
+
 	x.tree.AscendGreaterOrEqual(treeItem{low: first.low}, func(c treeItem) bool {
 		i, j := 0, len(c.keys)
 		if c.chunk == first.chunk {

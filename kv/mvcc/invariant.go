@@ -18,6 +18,7 @@ func CheckInvariants(s *Store) error {
 	if err := cmp.Or(s.index.check(), s.log.check(), s.checkVersions()); err != nil {
 		return err
 	}
+
 	var size int64
 	for c := range s.Versions() {
 		size += int64(len(c.Key) + len(c.Value) + VersionOverhead)
@@ -32,12 +33,14 @@ func CheckInvariants(s *Store) error {
 func (x *index) check() (err error) {
 	lastKey, lastLen := "", chunkSize
 	x.tree.Ascend(func(c treeItem) bool {
+		// Only the first chunk begins at "". Every other one begins after the last key so far.
 		if (lastKey == "") != (c.low == "") || c.low != "" && c.low <= lastKey {
 			err = fmt.Errorf("a chunk begins at %q, after the key %q", c.low, lastKey)
 		} else if max(lastLen, len(c.keys)) < chunkSize/4 {
 			err = fmt.Errorf("neighboring chunks of %d and %d keys are not merged", lastLen, len(c.keys))
 		} else if err = c.check(); err == nil {
-			lastKey, lastLen = c.keys[len(c.keys)-1], len(c.keys)
+			lastKey = c.keys[len(c.keys)-1]
+			lastLen = len(c.keys)
 		}
 		return err == nil
 	})
@@ -48,6 +51,7 @@ func (c treeItem) check() error {
 	if len(c.keys) == 0 || len(c.keys) > chunkSize || len(c.heads) != len(c.keys) {
 		return fmt.Errorf("a chunk has %d keys and %d versions", len(c.keys), len(c.heads))
 	}
+
 	var live bitmap
 	for i, key := range c.keys {
 		if key < c.low || i > 0 && key <= c.keys[i-1] || c.heads[i].key != key {
@@ -57,6 +61,7 @@ func (c treeItem) check() error {
 			live[i/64] |= 1 << (i % 64)
 		}
 	}
+
 	if live != c.live {
 		return fmt.Errorf("the chunk at %q records the live keys %x, but has %x", c.low, c.live, live)
 	}
@@ -75,8 +80,12 @@ func (l *changelog) check() error {
 		if v.mod < last {
 			return fmt.Errorf("the changelog has revision %d after %d", v.mod, last)
 		}
-		last, garbage = v.mod, garbage+v.garbage()
-		if n++; n%segmentSize == 0 && n <= l.sealedLen() && l.segment(n/segmentSize-1).garbage != garbage {
+		last = v.mod
+		garbage += v.garbage()
+		n++
+
+		endsSegment := n%segmentSize == 0 && n <= l.sealedLen()
+		if endsSegment && l.segment(n/segmentSize-1).garbage != garbage {
 			return fmt.Errorf("the changelog has a wrong sum of garbage after %d changes", n)
 		}
 	}
@@ -84,9 +93,11 @@ func (l *changelog) check() error {
 		return fmt.Errorf("the changelog records %d changes and %d bytes of garbage, but has %d and %d",
 			l.len(), l.garbage, n, garbage)
 	}
+
 	jumps := 0
 	for s := l.newest; s != nil && s.number > 0; s = s.jump {
-		if jumps++; jumps > bits.Len(uint(l.newest.number))+1 {
+		jumps++
+		if jumps > bits.Len(uint(l.newest.number))+1 {
 			return fmt.Errorf("the skip pointers of %d segments are too short", l.newest.number+1)
 		}
 	}
@@ -99,12 +110,14 @@ func (s *Store) checkVersions() error {
 	for v := range s.log.from(0) {
 		logged[v] = true
 	}
+
 	for newest := range s.index.scan(kv.Prefix("")) {
 		for v := newest; v != nil; v = v.older {
 			puts := kv.Revision(v.number)
+			badLink := v.older != nil && (v.older.mod > v.mod || v.older.key != v.key)
+			badCreate := puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || puts == 1 && v.create != v.mod)
 			switch {
-			case v.mod > s.revision, v.older != nil && (v.older.mod > v.mod || v.older.key != v.key),
-				puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || puts == 1 && v.create != v.mod):
+			case v.mod > s.revision, badLink, badCreate:
 				return fmt.Errorf("the version %+v is impossible", v.keyValue())
 			case v.mod <= s.reclaimed && v.older != nil, v.mod < s.reclaimed && puts == 0:
 				return fmt.Errorf("the key %q retains versions that were compacted at %d", v.key, s.reclaimed)

@@ -47,6 +47,7 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 	c.budget.Spend(c.store.compareCost(r.Compare, c.budget))
 	succeeded := c.store.allComparesSucceed(r.Compare)
 	c.branches = append(c.branches, succeeded)
+
 	for _, op := range branch(r, succeeded) {
 		var err error
 		switch op := op.(type) {
@@ -71,16 +72,10 @@ func (c *precheck) txn(r kv.TxnRequest) error {
 // readInTxn returns an error if a range inside a transaction can't read revision r. As in etcd, only 0 means the
 // current revision here. Outside a transaction, negative revisions mean that too.
 func (c *precheck) readInTxn(r kv.Revision) error {
-	switch {
-	case r == 0:
-		return nil
-	case r > c.store.revision:
-		return kv.ErrFutureRevision
-	case r < c.store.compacted:
+	if r < 0 && r < c.store.compacted {
 		return kv.ErrCompacted
-	default:
-		return nil
 	}
+	return c.store.checkRead(r)
 }
 
 func (s *Store) allComparesSucceed(compares []kv.Compare) bool {

@@ -44,9 +44,10 @@ func (s *Store) History(key string) iter.Seq[kv.KeyValue] {
 				versions = append(versions, v)
 			}
 			if v.mod <= s.compacted {
-				break
+				break // older versions are compacted, even if their memory has not been reclaimed yet
 			}
 		}
+
 		for _, v := range slices.Backward(versions) {
 			if !yield(v.keyValue()) {
 				return
@@ -90,15 +91,18 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 		response.Count = s.count(r.Span, at, currentRev)
 		return response
 	}
+
 	limit := fetchLimit(r)
 	found := s.fetch(r.Span, at, limit)
 	response.Count = int64(len(found))
-	if limit > 0 && response.Count == limit {
+	if limit > 0 && response.Count == limit { // the fetch stopped early, but Count covers the whole span
 		response.Count = s.count(r.Span, at, currentRev)
 	}
+
 	found = filterAndSort(found, r)
 	if r.Limit > 0 && int64(len(found)) > r.Limit {
-		found, response.More = found[:r.Limit], true
+		found = found[:r.Limit]
+		response.More = true
 	}
 	response.KVs = toKeyValues(found, r)
 	return response
@@ -112,6 +116,7 @@ func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*ve
 		}
 		return found
 	}
+
 	for v := range s.liveVersions(span, rev) {
 		found = append(found, v)
 		if int64(len(found)) == maxKeys {
@@ -138,7 +143,7 @@ func fetchLimit(r kv.RangeRequest) int64 {
 	switch {
 	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder(r.Order, r.Target):
 		return 0
-	case r.Limit == math.MaxInt64:
+	case r.Limit == math.MaxInt64: // adding one would overflow
 		return r.Limit
 	default:
 		return r.Limit + 1
@@ -164,6 +169,7 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 				outOfBounds(v.create, r.MinCreateRevision, r.MaxCreateRevision)
 		})
 	}
+
 	order := r.Order
 	if order == kv.SortNone && r.Target != kv.SortByKey {
 		order = kv.SortAscend
@@ -171,6 +177,7 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	if inKeyOrder(order, r.Target) {
 		return versions
 	}
+
 	sign := 1
 	if order == kv.SortDescend {
 		sign = -1
@@ -181,6 +188,7 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 		}
 		return strings.Compare(a.key, b.key)
 	}
+
 	if r.Limit > 0 && r.Limit < int64(len(versions)) {
 		return smallest(versions, int(r.Limit)+1, compare)
 	}
@@ -196,11 +204,16 @@ func smallest(versions []*version, n int, compare func(a, b *version) int) []*ve
 		if cutoff != nil && compare(v, cutoff) > 0 {
 			continue
 		}
-		if best = append(best, v); len(best) == 2*n {
+
+		// Collect 2n candidates, and then drop the larger half.
+		best = append(best, v)
+		if len(best) == 2*n {
 			slices.SortFunc(best, compare)
-			best, cutoff = best[:n], best[n-1]
+			best = best[:n]
+			cutoff = best[n-1]
 		}
 	}
+
 	slices.SortFunc(best, compare)
 	return best[:n]
 }
@@ -231,6 +244,7 @@ func toKeyValues(found []*version, r kv.RangeRequest) []kv.KeyValue {
 	if len(found) == 0 {
 		return nil
 	}
+
 	kvs := make([]kv.KeyValue, len(found))
 	for i, v := range found {
 		kvs[i] = v.keyValue()

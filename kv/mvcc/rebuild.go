@@ -64,23 +64,32 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 	if compacted < neverCompacted || compacted > math.MaxInt64/2 {
 		return nil, fmt.Errorf("a compaction at revision %d", compacted)
 	}
-	s, last := New(), &version{mod: 1, sub: maxSubRevision}
+
+	s := New()
+	last := &version{mod: 1, sub: maxSubRevision}
 	s.revision = max(compacted, 1)
 	for c, err := range history {
 		if err != nil {
 			return nil, err
 		}
+
 		p := s.index.find(c.Key)
 		v := &version{key: c.Key, mod: c.ModRevision, sub: c.Sub, older: p.newest()}
 		if !c.Deletion() {
-			v.value, v.create, v.number, v.lease = c.Value, c.CreateRevision, c.Version, c.Lease
+			v.value = c.Value
+			v.create = c.CreateRevision
+			v.number = c.Version
+			v.lease = c.Lease
 		}
 		if why := describeInconsistency(v, last, compacted); why != "" {
 			return nil, fmt.Errorf("the change of the key %q at revision %d: %s", v.key, v.mod, why)
 		}
+
 		s.add(p, v)
-		s.revision, last = max(s.revision, v.mod), v
+		s.revision = max(s.revision, v.mod)
+		last = v
 	}
+
 	if compacted == neverCompacted {
 		return s, nil
 	}
@@ -90,10 +99,12 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 // describeInconsistency returns why v can't directly follow prev in an MVCC history compacted at compactedRev, or ""
 // if it can.
 func describeInconsistency(v, prev *version, compactedRev kv.Revision) string {
+	// These are the create revision and the version that a put must have.
 	create, number := v.mod, int64(1)
 	if v.older.live() {
 		create, number = v.older.create, v.older.number+1
 	}
+
 	switch {
 	case v.key == "":
 		return "the key is empty"
@@ -102,7 +113,7 @@ func describeInconsistency(v, prev *version, compactedRev kv.Revision) string {
 	case v.number != 0 && !v.plausible():
 		return fmt.Sprintf("it has version %d and create revision %d", v.number, v.create)
 	case v.mod <= compactedRev:
-		return ""
+		return "" // its predecessors may have been compacted
 	case v.mod > max(prev.mod, compactedRev)+1,
 		v.mod > prev.mod && v.sub != 0,
 		v.mod == prev.mod && v.sub != prev.sub+1:

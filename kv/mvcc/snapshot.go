@@ -3,6 +3,7 @@ package mvcc
 import (
 	"io"
 	"math"
+	"slices"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
 	"github.com/castaway-kv/castaway/kv"
@@ -80,6 +81,7 @@ func (s *Store) saveAfterCompaction(b *blocks.Writer) {
 			b.Uvarint(tagNextRevision)
 			revision = v.mod
 		}
+
 		if !v.live() {
 			b.Uvarint(tagDelete)
 			b.Text(v.key)
@@ -99,6 +101,7 @@ func saveKept(b *blocks.Writer, v *version) {
 		b.Uvarint(tagSubRevision)
 		b.Uvarint(uint64(v.sub))
 	}
+
 	if !v.live() {
 		b.Uvarint(tagDelete)
 		b.Text(v.key)
@@ -137,9 +140,11 @@ func (l *loader) load() {
 	if revision < 1 {
 		l.Fail("revision %d, expected at least 1", revision)
 	}
+
 	s := l.store
 	s.compacted = kv.Revision(l.Uvarint(uint64(revision+1))) - 1
 	s.reclaimed = s.compacted
+
 	l.loadBeforeCompaction()
 	l.loadAtCompaction()
 	s.revision = max(s.compacted, 1)
@@ -159,6 +164,7 @@ func (l *loader) loadBeforeCompaction() {
 			return
 		}
 		last = key
+
 		if v := l.readKeptVersion(key, sub); v.mod >= l.store.compacted {
 			l.Fail("mod revision %d, expected one before %d", v.mod, l.store.compacted)
 		} else {
@@ -188,6 +194,7 @@ func (l *loader) loadAtCompaction() {
 		if tag == tagKept {
 			v = l.readKeptVersion(v.key, sub)
 		}
+
 		switch {
 		case v.mod != at || at < 2:
 			l.Fail("a change at revision %d among those at the compacted revision %d", v.mod, at)
@@ -205,6 +212,7 @@ func (l *loader) loadAfterCompaction() {
 	next := func() uint64 { return l.readTag(tagPut, tagDelete, tagNextRevision) }
 	tag := l.readTag(tagNextRevision)
 	for tag != tagEnd {
+		// Replay the changes of one revision.
 		for tag = next(); tag == tagPut || tag == tagDelete; tag = next() {
 			l.loadChange(&w, tag)
 		}
@@ -221,6 +229,7 @@ func (l *loader) loadChange(w *writer, tag uint64) {
 	key := l.readKey()
 	p := l.store.index.find(key)
 	old := p.newest()
+
 	switch {
 	case tag == tagDelete && !old.live():
 		l.Fail("a deletion of the key %q, which does not exist", key)
@@ -259,7 +268,9 @@ func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 	if tag = l.Uvarint(tagSubRevision); tag != tagSubRevision {
 		return l.expectTag(tag, expected), 0
 	}
-	sub, tag = int64(l.Uvarint(maxSubRevision)), l.readTag(expected...)
+
+	sub = int64(l.Uvarint(maxSubRevision))
+	tag = l.readTag(expected...)
 	if sub == 0 || tag == tagEnd {
 		l.Fail("the sub-revision %d before the tag %d", sub, tag)
 	}
@@ -269,13 +280,8 @@ func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
 // expectTag validates the type tag of a snapshot item. It returns tag if that is tagEnd or in allowedTags. Otherwise
 // it records an error and returns tagEnd.
 func (l *loader) expectTag(tag uint64, allowedTags []uint64) uint64 {
-	if tag == tagEnd {
-		return tagEnd
-	}
-	for _, e := range allowedTags {
-		if tag == e {
-			return tag
-		}
+	if tag == tagEnd || slices.Contains(allowedTags, tag) {
+		return tag
 	}
 	l.Fail("the tag %d, expected %d or one of %d", tag, tagEnd, allowedTags)
 	return tagEnd

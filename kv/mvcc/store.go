@@ -1,7 +1,7 @@
 package mvcc
 
 import (
-	"fmt"
+	"errors"
 	"math"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -49,21 +49,21 @@ func (s *Store) Compacted() kv.Revision { return s.compacted }
 func (s *Store) Size() int64 { return s.size }
 
 // Len returns the number of keys at the current revision.
-func (s *Store) Len() int64 {
-	return s.read(kv.RangeRequest{Span: kv.Prefix(""), CountOnly: true}, s.revision).Count
-}
+func (s *Store) Len() int64 { return s.index.count(kv.Prefix("")) }
 
 // Clone returns an independent copy of the store, in constant time. The first writes to
 // either store copy the parts of the index that they change.
 func (s *Store) Clone() *Store {
 	c := *s
-	c.index, c.log, c.rewrite = s.index.clone(), s.log.clone(), s.rewrite.clone()
+	c.index = s.index.clone()
+	c.log = s.log.clone()
+	c.rewrite = s.rewrite.clone()
 	return &c
 }
 
 // ErrNotForStore is returned when Apply receives a request on leases or alarms, which the store does not manage.
 // Package machine does.
-var ErrNotForStore = fmt.Errorf("mvcc: the store has no leases and no alarms: apply the request to a machine.Machine")
+var ErrNotForStore = errors.New("mvcc: the store has no leases and no alarms: apply the request to a machine.Machine")
 
 // Leases knows which leases exist. A put can attach its key only to these.
 type Leases interface {
@@ -129,6 +129,7 @@ func (s *Store) ExecuteValid(r kv.Request, leases Leases, budget *Budget) (kv.Re
 func (s *Store) write(r kv.Request, leases Leases, budget *Budget) (response kv.Response, err error) {
 	c := precheck{store: s, leases: leases, budget: budget}
 	w := writer{store: s, budget: budget}
+
 	switch r := r.(type) {
 	case kv.PutRequest:
 		if err := c.put(r); err != nil {
@@ -145,6 +146,7 @@ func (s *Store) write(r kv.Request, leases Leases, budget *Budget) (response kv.
 		txn.Revision = w.revision()
 		response = txn
 	}
+
 	w.commit()
 	return response, nil
 }

@@ -27,22 +27,17 @@ const maxSubRevision = 1 << 40
 
 // plausible reports whether some sequence of puts can produce v's revisions and version number.
 func (v *version) plausible() bool {
-	return 2 <= v.create && v.create <= v.mod && (v.create == v.mod) == (v.number == 1) &&
-		1 <= v.number && v.number <= int64(v.mod-v.create)+1
-}
-
-// newestAt returns the newest of v and its predecessors that was written at or before rev, or nil if there is none.
-// The result may be a tombstone.
-func (v *version) newestAt(rev kv.Revision) *version {
-	for v != nil && v.mod > rev {
-		v = v.older
-	}
-	return v
+	maxPuts := int64(v.mod-v.create) + 1                 // one per revision
+	validRevisions := 2 <= v.create && v.create <= v.mod // revision 1 is the empty store
+	return validRevisions && 1 <= v.number && v.number <= maxPuts && (v.create == v.mod) == (v.number == 1)
 }
 
 // liveAt returns the version in v's chain that is visible at revision, or nil if the key did not exist then.
 func (v *version) liveAt(revision kv.Revision) *version {
-	if v = v.newestAt(revision); v.live() {
+	for v != nil && v.mod > revision {
+		v = v.older
+	}
+	if v.live() {
 		return v
 	}
 	return nil

@@ -56,12 +56,14 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	old := p.newest()
 	revision := w.nextRevision()
 	v := &version{key: r.Key, value: r.Value, create: revision, mod: revision, number: 1, lease: r.Lease, older: old}
-	var response kv.PutResponse
 	if old != nil {
 		v.key = old.key // all versions of a key share one string
 	}
+
+	var response kv.PutResponse
 	if old.live() {
-		v.create, v.number = old.create, old.number+1
+		v.create = old.create
+		v.number = old.number + 1
 		if r.IgnoreValue || r.Value == old.value { // equal values share memory, also after a snapshot is loaded
 			v.value = old.value
 		}
@@ -69,10 +71,10 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 			v.lease = old.lease
 		}
 		if r.PrevKV {
-			pair := old.keyValue()
-			response.PrevKV = &pair
+			response.PrevKV = new(old.keyValue())
 		}
 	}
+
 	w.addChange(p, v)
 	response.Header = w.header()
 	return response
@@ -81,6 +83,8 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 // deleteRange writes a tombstone at the next revision for every live key in r.Span.
 func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 	w.budget.Spend(w.store.scanCost(r.Span, 0, w.budget))
+
+	// Collect the keys first, because the index must not change during a scan.
 	var deleted []*version
 	for newest := range w.store.index.scan(r.Span) {
 		if newest.live() {
@@ -90,6 +94,7 @@ func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 	for _, v := range deleted {
 		w.remove(w.store.index.find(v.key))
 	}
+
 	response := kv.DeleteRangeResponse{Header: w.header(), Deleted: int64(len(deleted))}
 	if r.PrevKV {
 		response.PrevKVs = toKeyValues(deleted, kv.RangeRequest{})
@@ -109,6 +114,7 @@ func (w *writer) remove(p keyPosition) {
 func (w *writer) txn(r kv.TxnRequest, compareResults []bool) (kv.TxnResponse, []bool) {
 	response := kv.TxnResponse{Succeeded: compareResults[0]}
 	compareResults = compareResults[1:]
+
 	for _, op := range branch(r, response.Succeeded) {
 		var result kv.Response
 		switch op := op.(type) {

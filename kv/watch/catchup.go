@@ -39,19 +39,19 @@ func (c *scan) nextWaiting() *watcher {
 func (h *Hub) runScan() {
 	for c := &h.scan; c.busy() && h.budget.available(); {
 		switch w := c.nextWaiting(); {
-		case c.dispatch.active():
+		case c.dispatch.active(): // finish the revision that was read last
 			h.deliverPast()
-		case w != nil && (c.index.len() == 0 || w.next == c.position):
+		case w != nil && (c.index.len() == 0 || w.next == c.position): // an empty pass jumps ahead to w
 			h.pickUp(w)
-		case c.index.len() == 0:
+		case c.index.len() == 0: // the pass has ended; start the next one
 			c.position = c.waiting.first().next
 			c.end = max(c.position, h.revision)
-		case c.position > h.fanOut.begun:
+		case c.position > h.fanOut.begun: // the pass has caught up with the fan-out
 			w = c.index.first()
 			w.move(upToDate, c.position)
 		case h.isCompacted(c.position):
 			h.cancelCompacted(c.index.first())
-		case w != nil:
+		case w != nil: // stop where w joins
 			h.readHistory(min(w.next-1, h.fanOut.begun))
 		default:
 			h.readHistory(h.fanOut.begun)
@@ -93,6 +93,7 @@ func (h *Hub) readHistory(last kv.Revision) {
 		panic(fmt.Sprintf("watch: the events from revision %d on: %v", c.position, err))
 	}
 	h.budget.spend(1)
+
 	for revision, events := range history {
 		h.budget.spend(len(events) / 2) // the store builds them, which costs more than a copy
 		if revision > last {
@@ -117,13 +118,15 @@ func (h *Hub) deliverPast() {
 		if w == nil {
 			return
 		}
-		s, selected := w.stream, c.dispatch.selectFor(w, &h.budget)
+
+		s := w.stream
+		selected := c.dispatch.selectFor(w, &h.budget)
 		// Streams that catch up together share half of the total, so that they don't evict each other's events.
 		limit := min(h.config.Buffer>>s.backoff, h.config.TotalBuffer/2/c.numStreams)
 		switch {
 		case s.closed:
 			w.move(canceled, w.next)
-		case len(selected.events) == 0:
+		case len(selected.events) == 0: // its filters have dropped all events
 		case w.batch != nil && s.hasRoom(selected.size, limit):
 			s.extend(w.batch, selected)
 		case s.hasRoom(overhead+selected.size, limit):
@@ -145,6 +148,7 @@ func (s *Stream) mayCatchUp() bool {
 func (s *Stream) catchUp() {
 	s.numToEnlist = min(s.lagging.len(), s.hub.config.Budget)
 	s.backoff = max(0, s.backoff-1)
+
 	busy := s.hub.scan.busy()
 	s.work()
 	if !busy { // otherwise this step would do the work of other streams

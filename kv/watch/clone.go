@@ -10,8 +10,11 @@ import (
 // depends on the number of watchers and unread responses; events are shared.
 func (h *Hub) Clone(history History) *Hub {
 	twin := *h
-	twin.history, twin.buffering, twin.clientWeights = history, list.List{}, maps.Clone(h.clientWeights)
+	twin.history = history
+	twin.buffering = list.List{}
+	twin.clientWeights = maps.Clone(h.clientWeights)
 	twin.streams = make(map[StreamID]*Stream, len(h.streams))
+
 	c := cloner{&twin, map[*Stream]*Stream{}, map[*watcher]*watcher{}}
 	//castaway:unordered the loop only fills maps, so iteration order has no effect
 	for id, s := range h.streams {
@@ -21,10 +24,13 @@ func (h *Hub) Clone(history History) *Hub {
 		s := c.stream(streamOf(e))
 		s.inBuffering = twin.buffering.PushBack(s)
 	}
-	twin.ready, twin.working = c.streamList(&h.ready), c.streamList(&h.working)
+
+	twin.ready = c.streamList(&h.ready)
+	twin.working = c.streamList(&h.working)
 	twin.fanOut.backlog = h.fanOut.backlog.clone()
 	twin.fanOut.index = h.fanOut.index.clone(c.watcher)
-	twin.scan.index, twin.scan.waiting = h.scan.index.clone(c.watcher), h.scan.waiting.clone(c.watcher)
+	twin.scan.index = h.scan.index.clone(c.watcher)
+	twin.scan.waiting = h.scan.waiting.clone(c.watcher)
 	return &twin // the dispatches may refer to the original's watchers, but only to their spans and ages
 }
 
@@ -49,10 +55,16 @@ func (c *cloner) stream(s *Stream) *Stream {
 	if twin := c.streams[s]; twin != nil {
 		return twin
 	}
+
 	twin := new(*s)
-	c.streams[s] = twin
-	twin.hub, twin.inFlight, twin.queue = c.hub, s.inFlight.clone(), fifo[*queuedResponse]{}
-	twin.watchers, twin.lagging = s.watchers.clone(c.watcher), s.lagging.clone(c.watcher)
+	c.streams[s] = twin // before its watchers are copied, because they refer back to it
+
+	twin.hub = c.hub
+	twin.inFlight = s.inFlight.clone()
+	twin.queue = fifo[*queuedResponse]{}
+	twin.watchers = s.watchers.clone(c.watcher)
+	twin.lagging = s.lagging.clone(c.watcher)
+
 	for _, q := range s.queue.all() {
 		copied := new(*q)
 		copied.response.Events = slices.Clip(q.response.Events) // only the original may append in place
@@ -73,7 +85,7 @@ func (c *cloner) watcher(w *watcher) *watcher {
 		return twin
 	}
 	twin := new(*w)
-	c.watchers[w] = twin
+	c.watchers[w] = twin // before its stream is copied, because that refers back to it
 	twin.stream = c.stream(w.stream)
 	return twin
 }

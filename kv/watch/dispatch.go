@@ -103,12 +103,14 @@ func (d *dispatch) next(index *tree, b *budget) *watcher {
 			d.position++
 			continue
 		}
+
 		b.spend(w.weight())
 		d.last = w
 		if w.next <= d.revision() {
 			return w
 		}
 	}
+
 	*d = dispatch{}
 	return nil
 }
@@ -119,14 +121,18 @@ func (d *dispatch) selectFor(w *watcher, b *budget) selection {
 	to := sort.Search(len(d.events), func(i int) bool { return !reaches(w.span, d.key(i)) })
 	s := &d.selections[w.options]
 	if s.from == from && s.to == to {
-		return *s
+		return *s // an earlier watcher with these options got the same events
 	}
+
+	// A large, contiguous part of the revision shares one array. Anything else is copied.
 	*s = selection{from: from, to: to}
-	if d.byKey == nil && w.options&(noPut|noDelete) == 0 && (to-from)*maxPinnedRatio >= len(d.events) {
+	isContiguous := d.byKey == nil && w.options&(noPut|noDelete) == 0
+	if isContiguous && (to-from)*maxPinnedRatio >= len(d.events) {
 		s.events = d.view(w.options, b)[from:to:to]
 	} else {
 		s.events = d.copyEvents(from, to, w.options, b)
 	}
+
 	b.spendOnEvents(len(s.events))
 	s.size = eventsSize(s.events)
 	return *s
@@ -149,20 +155,25 @@ func (d *dispatch) copyEvents(from, to int, o options, b *budget) []kv.Event {
 		indexes = slices.Clone(d.byKey[from:to])
 		slices.Sort(indexes)
 	}
+
 	events := make([]kv.Event, 0, to-from)
 	for i := range to - from {
 		e := d.events[from+i]
 		if indexes != nil {
 			e = d.events[indexes[i]]
 		}
-		if o&noPut != 0 && e.Kind == kv.EventPut || o&noDelete != 0 && e.Kind == kv.EventDelete {
+
+		isPut := e.Kind == kv.EventPut
+		if isPut && o&noPut != 0 || !isPut && o&noDelete != 0 {
 			continue
 		}
-		if o&prevKV == 0 || e.Kind == kv.EventPut && e.KV.CreateRevision == e.KV.ModRevision {
+		createsKey := isPut && e.KV.CreateRevision == e.KV.ModRevision
+		if o&prevKV == 0 || createsKey {
 			e.Prev = nil
 		}
 		events = append(events, e)
 	}
+
 	if len(events) < cap(events) {
 		events = append([]kv.Event(nil), events...) // release the room for the events that were filtered out
 	}

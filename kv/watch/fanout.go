@@ -50,7 +50,8 @@ func (h *Hub) Notify(events []kv.Event) {
 		panic(fmt.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
 	}
 	h.revision = revision
-	if f := &h.fanOut; f.index.len() == 0 && f.backlog.len() == 0 {
+
+	if f := &h.fanOut; f.index.len() == 0 && f.backlog.len() == 0 { // there is nobody to deliver it to
 		f.begun, f.finished = revision, revision
 		return
 	}
@@ -63,8 +64,9 @@ func (h *Hub) Notify(events []kv.Event) {
 // Restore replaces the store that the hub reads, after a newer snapshot was installed.
 // Watchers continue where they were.
 func (h *Hub) Restore(history History) {
-	h.history, h.revision = history, history.Revision()
-	h.addJob(job{})
+	h.history = history
+	h.revision = history.Revision()
+	h.addJob(job{}) // a gap
 }
 
 // addJob adds j to the backlog, and works on the backlog as far as the budget allows.
@@ -75,7 +77,8 @@ func (h *Hub) addJob(j job) {
 
 // add appends j to the backlog. revision is the store's revision.
 func (f *fanOut) add(j job, revision kv.Revision) {
-	j.revision, j.visits = revision, f.visits
+	j.revision = revision
+	j.visits = f.visits
 	f.size += j.size
 	f.backlog.push(j)
 }
@@ -83,7 +86,8 @@ func (f *fanOut) add(j job, revision kv.Revision) {
 // overloaded reports whether revisions arrive faster than they are delivered: the waiting ones exceed TotalBuffer, or
 // one of them has waited for as many responses as would fill it.
 func (h *Hub) overloaded() bool {
-	f, limit := &h.fanOut, h.config.TotalBuffer
+	f := &h.fanOut
+	limit := h.config.TotalBuffer
 	jobs := f.backlog.all()
 	return len(jobs) > 1 && (f.size-jobs[0].size > limit || f.visits-jobs[1].visits > int64(limit/(2*overhead)))
 }
@@ -93,20 +97,30 @@ func (h *Hub) runFanOut() {
 	for f := &h.fanOut; f.backlog.len() > 0 && h.budget.available(); {
 		j := f.backlog.front()
 		if !f.started {
-			f.started, f.begun, f.served = true, j.revision, 0
+			f.started = true
+			f.begun = j.revision
+			f.served = 0
 			f.dispatch.start(j.events)
 		}
+
 		switch {
 		case j.hasStream:
 			h.budget.spend(1)
 			h.reportProgress(j.stream)
-		case j.events == nil && !h.skipGap():
-			return
-		case j.events != nil && !h.deliver():
-			return
+		case j.events == nil:
+			if !h.skipGap() {
+				return
+			}
+		default:
+			if !h.deliver() {
+				return
+			}
 		}
+
 		f.backlog.pop()
-		f.started, f.finished, f.size = false, j.revision, f.size-j.size
+		f.started = false
+		f.finished = j.revision
+		f.size = f.size - j.size
 	}
 }
 
@@ -119,9 +133,11 @@ func (h *Hub) deliver() bool {
 		if w == nil {
 			return !f.dispatch.active()
 		}
+
 		f.served++
 		f.visits++
-		s, selected := w.stream, f.dispatch.selectFor(w, &h.budget)
+		s := w.stream
+		selected := f.dispatch.selectFor(w, &h.budget)
 		shed := f.served > minServed && h.overloaded()
 		switch {
 		case s.closed:
@@ -149,6 +165,7 @@ func (h *Hub) skipGap() bool {
 		if w == nil {
 			return true
 		}
+
 		h.budget.spend(w.weight())
 		if next := max(w.next, f.finished+1); next <= f.begun {
 			w.move(lagging, next)
@@ -160,7 +177,7 @@ func (h *Hub) skipGap() bool {
 // reportProgress responds to the progress request of a stream, now that the revisions before it have been delivered.
 func (h *Hub) reportProgress(id StreamID) {
 	switch s := h.streams[id]; {
-	case s == nil:
+	case s == nil: // it has been closed
 	case s.minProgress > h.fanOut.finished: // the stream has made another request meanwhile
 		h.fanOut.add(job{stream: id, hasStream: true}, h.revision)
 	default:

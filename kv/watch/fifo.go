@@ -21,22 +21,26 @@ func (q *fifo[T]) front() T { return q.items[q.head] }
 
 // push adds the newest item.
 func (q *fifo[T]) push(item T) {
+	// If more than half of a full array has been popped, move the items to its start instead of growing it.
 	if len(q.items) == cap(q.items) && q.head > q.len() {
 		n := copy(q.items, q.all())
 		clear(q.items[n:])
-		q.items, q.head = q.items[:n], 0
+		q.items = q.items[:n]
+		q.head = 0
 	}
 	q.items = append(q.items, item)
 }
 
 // pop removes and returns the oldest item. The queue must not be empty.
 func (q *fifo[T]) pop() (item T) {
-	item, q.items[q.head] = q.items[q.head], item
+	item, q.items[q.head] = q.items[q.head], item // item is zero, so this also clears the slot
 	q.head++
 	if q.len() > 0 {
 		return item
 	}
-	q.items, q.head = q.items[:0], 0
+
+	q.items = q.items[:0]
+	q.head = 0
 	if cap(q.items) > maxIdleCapacity {
 		q.items = nil
 	}

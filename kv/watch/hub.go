@@ -106,9 +106,13 @@ func New(config Config, history History) *Hub {
 	config.TotalBuffer = cmp.Or(config.TotalBuffer, DefaultTotalBuffer)
 	config.MaxWatchers = cmp.Or(config.MaxWatchers, DefaultMaxWatchers)
 	config.Budget = cmp.Or(config.Budget, DefaultBudget)
+
 	revision := history.Revision()
 	h := &Hub{
-		config: config, history: history, revision: revision, streams: map[StreamID]*Stream{},
+		config:        config,
+		history:       history,
+		revision:      revision,
+		streams:       map[StreamID]*Stream{},
 		clientWeights: map[ClientID]int{},
 		fanOut:        fanOut{index: tree{compare: bySpan}, begun: revision, finished: revision},
 		scan:          scan{index: tree{compare: bySpan}, waiting: tree{compare: byNext}},
@@ -151,6 +155,7 @@ func (h *Hub) Busy() bool {
 // share, so that none can starve another.
 func (h *Hub) Work() {
 	h.endStep()
+
 	share := max(1, h.config.Budget/4)
 	h.budget.allow(share)
 	h.runStreams()
@@ -166,7 +171,7 @@ func (h *Hub) Work() {
 func (h *Hub) endStep() {
 	h.budget.allow(h.config.Budget)
 	for h.evictable > h.config.TotalBuffer && h.budget.available() {
-		h.leastRecentlyRead().evict()
+		streamOf(h.buffering.Front()).evict() // the least recently read
 	}
 	h.budget.allow(h.config.Budget)
 }

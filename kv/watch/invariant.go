@@ -20,10 +20,14 @@ func CheckInvariants(h *Hub) error {
 		if s.client != 0 && sums.weight > weight {
 			clientWeights[s.client] += sums.weight - weight
 		}
-		sums.evictable, sums.unacknowledged = sums.evictable+s.evictable, sums.unacknowledged+s.unacknowledged
-		sums.buffering, sums.streamsInScan = sums.buffering+min(1, s.evictable), sums.streamsInScan+min(1, s.numInScan)
+		sums.evictable += s.evictable
+		sums.unacknowledged += s.unacknowledged
+		sums.buffering += min(1, s.evictable) // counts the streams that have any
+		sums.streamsInScan += min(1, s.numInScan)
 	}
-	f, c := &h.fanOut, &h.scan
+
+	f := &h.fanOut
+	c := &h.scan
 	for _, j := range f.backlog.all() {
 		sums.backlog += eventsSize(j.events)
 	}
@@ -31,6 +35,7 @@ func CheckInvariants(h *Hub) error {
 		f.index.len(), c.waiting.len(), c.index.len(), c.numStreams, h.weight,
 		h.evictable, h.unacknowledged, h.buffering.Len(), f.size,
 	}
+
 	switch {
 	case recorded != sums || !maps.Equal(h.clientWeights, clientWeights):
 		return fmt.Errorf("the hub records %+v and %v, but has %+v and %v",
@@ -43,6 +48,7 @@ func CheckInvariants(h *Hub) error {
 		return fmt.Errorf("the store is at revision %d, the hub at %d, and the fan-out has begun %d and finished %d",
 			h.history.Revision(), h.revision, f.begun, f.finished)
 	}
+
 	return cmp.Or(f.index.check(h), c.waiting.check(h), c.index.check(h), checkFIFO(&h.ready), checkFIFO(&h.working))
 }
 
@@ -67,7 +73,7 @@ type hubCounters struct {
 
 // checkWatchers checks that the stream's watchers are in the trees of their states, and adds them to sums.
 func (s *Stream) checkWatchers(sums *hubCounters) error {
-	var n [scanning + 1]int
+	var n [scanning + 1]int // the number of watchers in each state
 	for w := s.watchers.first(); w != nil; w = s.watchers.after(w) {
 		n[w.state]++
 		sums.weight += w.weight()
@@ -80,6 +86,7 @@ func (s *Stream) checkWatchers(sums *hubCounters) error {
 			return fmt.Errorf("watcher %d refers to another stream, or to a response that is not queued", w.id)
 		}
 	}
+
 	sums.upToDate += n[upToDate]
 	sums.waiting += n[waiting]
 	sums.scanning += n[scanning]
@@ -106,18 +113,21 @@ func (s *Stream) checkQueue() error {
 			controls++
 		}
 		if len(r.Events) > 0 {
-			eventBytes, withEvents = eventBytes+q.size, withEvents+1
+			eventBytes += q.size
+			withEvents++
 		}
 		if q.numCut > len(r.Events) {
 			return fmt.Errorf("a response of %d events retains %d that have been read", len(r.Events), q.numCut)
 		}
 	}
+
 	for _, n := range s.inFlight.all() {
 		unacknowledged += n
 	}
 	if len(s.rest.Events) > 0 {
 		unacknowledged += overhead + eventsSize(s.rest.Events)
 	}
+
 	recorded := [...]int{s.size, s.evictable, s.numControl, s.unacknowledged}
 	switch actual := [...]int{size, evictable, controls, unacknowledged}; {
 	case recorded != actual || s.closed && size+unacknowledged > 0:
@@ -137,10 +147,12 @@ func (s *Stream) checkLists(h *Hub) error {
 		i := slices.Index(list.all(), s)
 		return (i >= 0) == want && !slices.Contains(list.all()[i+1:], s)
 	}
-	if s.hub != h || !isListedOnce(&h.ready, s.inReady) || !isListedOnce(&h.working, s.inWorking) ||
-		(s.inBuffering != nil) != (s.evictable > 0) || s.inBuffering != nil && streamOf(s.inBuffering) != s {
+	isListed := isListedOnce(&h.ready, s.inReady) && isListedOnce(&h.working, s.inWorking)
+	isBuffering := s.inBuffering != nil
+
+	if s.hub != h || !isListed || isBuffering != (s.evictable > 0) || isBuffering && streamOf(s.inBuffering) != s {
 		return fmt.Errorf("it records ready %t, working %t, buffering %t, which contradicts the hub's lists",
-			s.inReady, s.inWorking, s.inBuffering != nil)
+			s.inReady, s.inWorking, isBuffering)
 	}
 	return nil
 }
@@ -149,8 +161,9 @@ func (s *Stream) checkLists(h *Hub) error {
 func checkFIFO[T comparable](q *fifo[T]) error {
 	var zero T
 	isSet := func(x T) bool { return x != zero }
-	if slices.ContainsFunc(q.items[:q.head], isSet) || slices.ContainsFunc(q.items[len(q.items):cap(q.items)], isSet) ||
-		q.len() == 0 && cap(q.items) > maxIdleCapacity {
+	popped, spare := q.items[:q.head], q.items[len(q.items):cap(q.items)]
+	retainsItems := slices.ContainsFunc(popped, isSet) || slices.ContainsFunc(spare, isSet)
+	if retainsItems || q.len() == 0 && cap(q.items) > maxIdleCapacity {
 		return fmt.Errorf("a queue of %d items retains old ones, or an array of %d", q.len(), cap(q.items))
 	}
 	return nil
@@ -168,10 +181,12 @@ func (t *tree) check(h *Hub) (err error) {
 		isOrdered := last == nil || t.compare(last, n.watcher) < 0
 		last = n.watcher
 		right := visit(n.right)
+
 		summary := *n
 		summary.update()
-		if !isOrdered || summary != *n || n.size != left+1+right || n.watcher.stream.hub != h ||
-			max(left, right)+1 > maxWeightRatio*(min(left, right)+1) {
+		isCurrent := summary == *n && n.size == left+1+right
+		isBalanced := max(left, right)+1 <= maxWeightRatio*(min(left, right)+1)
+		if !isOrdered || !isCurrent || !isBalanced || n.watcher.stream.hub != h {
 			err = fmt.Errorf("the node of watcher %d, with subtrees of %d and %d, is misplaced or out of date",
 				n.watcher.id, left, right)
 		}
@@ -186,23 +201,33 @@ func (t *tree) check(h *Hub) (err error) {
 // stay within the budget instead. maxEvents is the greatest number of events in a revision.
 func CheckWork(h *Hub, isWork bool, maxEvents int, call func()) error {
 	hasWork := func() bool { return h.fanOut.backlog.len() > 0 || h.working.len() > 0 || h.scan.busy() }
+
 	var watchers []*watcher
 	var states []state
 	maxWeight, maxQueue := 1, 0
 	for _, s := range h.allStreams() {
 		maxQueue = max(maxQueue, s.queue.len())
 		for w := s.watchers.first(); w != nil; w = s.watchers.after(w) {
-			watchers, states, maxWeight = append(watchers, w), append(states, w.state), max(maxWeight, w.weight())
+			watchers = append(watchers, w)
+			states = append(states, w.state)
+			maxWeight = max(maxWeight, w.weight())
 		}
 	}
-	before, visits, hadWork := h.budget, h.fanOut.visits, hasWork()
+
+	before := h.budget
+	visits := h.fanOut.visits
+	hadWork := hasWork()
 	call()
-	spent, least := h.budget.spent-before.spent, h.fanOut.visits-visits
+
+	// The call must pay for each watcher that the fan-out has visited, and for each that has changed its state.
+	spent := h.budget.spent - before.spent
+	least := h.fanOut.visits - visits
 	for i, w := range watchers {
 		if w.state != states[i] {
 			least += int64(2 * w.weight())
 		}
 	}
+
 	// Work may exceed its budget by one eviction, and by one watcher and one revision for each of its four parts.
 	most := int64(2*h.config.Budget + maxQueue*(1+2*maxWeight) + 4*(2+3*maxWeight+maxEvents))
 	switch {

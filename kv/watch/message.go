@@ -72,6 +72,7 @@ func (r Response) String() string {
 			parts = append(parts, fmt.Sprintf(format, args...))
 		}
 	}
+
 	add(r.Created, "created")
 	add(r.Canceled, "canceled")
 	add(r.CompactRevision != 0, "compacted at %d", r.CompactRevision)

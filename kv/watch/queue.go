@@ -115,6 +115,7 @@ func (s *Stream) addEvictable(delta int) {
 	h := s.hub
 	s.evictable += delta
 	h.evictable += delta
+
 	switch {
 	case s.evictable > 0 && s.inBuffering == nil:
 		s.inBuffering = h.buffering.PushBack(s)
@@ -130,9 +131,6 @@ func streamOf(e *list.Element) *Stream {
 	return s
 }
 
-// leastRecentlyRead returns the stream that has left evictable responses unread for longest. There must be one.
-func (h *Hub) leastRecentlyRead() *Stream { return streamOf(h.buffering.Front()) }
-
 // maxBackoff is Stream.backoff after an eviction.
 const maxBackoff = 8
 
@@ -140,6 +138,8 @@ const maxBackoff = 8
 // them from history.
 func (s *Stream) evict() {
 	s.backoff = maxBackoff
+
+	// Rotate through the queue once, and put back what can't be dropped.
 	for range s.queue.len() {
 		s.hub.budget.spend(1)
 		q := s.dequeue()
@@ -159,5 +159,9 @@ func (s *Stream) evict() {
 func (s *Stream) discardResponses() {
 	s.addEvictable(-s.evictable)
 	s.addUnacknowledged(-s.unacknowledged)
-	s.queue, s.inFlight, s.rest, s.size, s.numControl = fifo[*queuedResponse]{}, fifo[int]{}, Response{}, 0, 0
+	s.queue = fifo[*queuedResponse]{}
+	s.inFlight = fifo[int]{}
+	s.rest = Response{}
+	s.size = 0
+	s.numControl = 0
 }

@@ -65,6 +65,7 @@ func (s *Stream) poll() (Response, bool) {
 	if len(s.rest.Events) > 0 {
 		return s.takeFragment(), true
 	}
+
 	s.work() // a tick may have paused
 	for s.queue.len() == 0 {
 		if !s.mayCatchUp() {
@@ -72,6 +73,7 @@ func (s *Stream) poll() (Response, bool) {
 		}
 		s.catchUp()
 	}
+
 	maxSize := h.config.Buffer
 	if scarce {
 		maxSize /= scarceDivisor
@@ -107,18 +109,25 @@ func (s *Stream) take(maxSize int) *queuedResponse {
 	if s.inBuffering != nil {
 		s.hub.buffering.MoveToBack(s.inBuffering)
 	}
+
 	q := s.queue.front()
 	events := q.response.Events
 	n := s.hub.batchLen(q, maxSize)
 	if n == len(events) {
 		return s.dequeue()
 	}
+
 	// Copies keep either part from holding on to the memory of the other.
 	part := &queuedResponse{watcher: q.watcher, response: q.response, size: overhead + eventsSize(events[:n])}
-	part.response.Events, q.response.Events = slices.Clone(events[:n]), events[n:]
-	if q.numCut += n; q.numCut > len(q.response.Events) {
-		q.response.Events, q.numCut = slices.Clone(q.response.Events), 0
+	part.response.Events = slices.Clone(events[:n])
+	q.response.Events = events[n:]
+	q.numCut += n
+	if q.numCut > len(q.response.Events) {
+		q.response.Events = slices.Clone(q.response.Events)
+		q.numCut = 0
 	}
+
+	// The rest is still a response, and keeps its overhead.
 	q.size -= part.size - overhead
 	s.resize(q, overhead-part.size)
 	return part
@@ -127,14 +136,18 @@ func (s *Stream) take(maxSize int) *queuedResponse {
 // batchLen returns how many of q's events to send in one response: whole revisions, until there are maxBatchRevisions
 // of them or their size has reached maxSize, in bytes.
 func (h *Hub) batchLen(q *queuedResponse, maxSize int) int {
-	events, mayEnd := q.response.Events, h.config.Rules.MayEndBatch
+	events := q.response.Events
+	mayEnd := h.config.Rules.MayEndBatch
 	revision := func(i int) kv.Revision { return events[i].KV.ModRevision }
 	if len(events) <= 1 || !mayEnd(revision(0), revision(len(events)-1)) {
 		return len(events)
 	}
-	n, revisions, size := 1, 1, overhead+eventSize(&events[0])
+
+	n, revisions := 1, 1
+	size := overhead + eventSize(&events[0])
 	for ; n < len(events); n++ {
-		if (revisions >= maxBatchRevisions || size >= maxSize) && mayEnd(revision(n-1), revision(n)) {
+		isFull := revisions >= maxBatchRevisions || size >= maxSize
+		if isFull && mayEnd(revision(n-1), revision(n)) {
 			break
 		}
 		if revision(n) != revision(n-1) {
@@ -142,6 +155,7 @@ func (h *Hub) batchLen(q *queuedResponse, maxSize int) int {
 		}
 		size += eventSize(&events[n])
 	}
+
 	h.budget.spendOnEvents(n)
 	return n
 }
@@ -153,10 +167,13 @@ func (s *Stream) takeFragment() Response {
 	s.hub.budget.spendOnEvents(n)
 	if n == len(part.Events) {
 		s.rest = Response{}
-		s.inFlight.push(overhead + size)
+		s.inFlight.push(overhead + size) // the last fragment accounts for the response's overhead
 		return part
 	}
-	part.Fragment, part.Events, s.rest.Events = true, part.Events[:n:n], part.Events[n:]
+
+	s.rest.Events = part.Events[n:]
+	part.Events = part.Events[:n:n]
+	part.Fragment = true
 	s.inFlight.push(size)
 	return part
 }
@@ -178,7 +195,9 @@ func (r Response) Fragments() (parts []Response) {
 			break
 		}
 		part := r
-		part.Fragment, part.Events, r.Events = true, r.Events[:n:n], r.Events[n:]
+		part.Fragment = true
+		part.Events = r.Events[:n:n]
+		r.Events = r.Events[n:]
 		parts = append(parts, part)
 	}
 	return append(parts, r)

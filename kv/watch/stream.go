@@ -75,11 +75,14 @@ func (s *Stream) Create(r CreateRequest) {
 		s.Refuse(err)
 		return
 	}
-	h, w := s.hub, s.newWatcher(r)
+
+	h := s.hub
+	w := s.newWatcher(r)
 	s.watchers.add(w)
 	s.addWeight(w.weight())
 	s.minProgress = h.revision
 	s.respond(Response{ID: w.id, Created: true})
+
 	if w.start > 0 && w.start <= h.revision {
 		w.move(lagging, w.start)
 	} else {
@@ -113,7 +116,8 @@ const reserveDivisor, smallClientDivisor = 10, 1000
 
 // mayAddWeight reports whether Config.MaxWatchers allows the stream another watcher of the given weight.
 func (s *Stream) mayAddWeight(weight int) bool {
-	h, limit := s.hub, s.hub.config.MaxWatchers
+	h := s.hub
+	limit := s.hub.config.MaxWatchers
 	if s.client != 0 && h.clientWeights[s.client]+weight > limit/smallClientDivisor {
 		limit -= limit / reserveDivisor
 	}
@@ -127,7 +131,9 @@ func (s *Stream) addWeight(delta int) {
 	if s.client == 0 {
 		return
 	}
-	if h.clientWeights[s.client] += delta; h.clientWeights[s.client] == 0 {
+
+	h.clientWeights[s.client] += delta
+	if h.clientWeights[s.client] == 0 {
 		delete(h.clientWeights, s.client)
 	}
 }
@@ -138,6 +144,7 @@ func (s *Stream) newWatcher(r CreateRequest) *watcher {
 		r.ID = s.watchers.unusedID(s.nextID)
 		s.nextID = r.ID + 1
 	}
+
 	s.hub.numCreated++
 	w := &watcher{
 		stream: s, id: r.ID, sequence: s.hub.numCreated, span: r.Span, start: r.Start,
@@ -191,8 +198,10 @@ func (s *Stream) reportProgress() {
 	if s.watchers.len() == 0 || s.size > s.hub.config.Buffer {
 		return
 	}
+
 	revision := s.hub.fanOut.finished
-	if s.hub.config.Rules.MayReportProgress(s.numUpToDate == s.watchers.len(), s.watchers.root.maxStart, revision) {
+	allUpToDate := s.numUpToDate == s.watchers.len()
+	if s.hub.config.Rules.MayReportProgress(allUpToDate, s.watchers.root.maxStart, revision) {
 		s.push(Response{ID: NoID, Revision: revision})
 	}
 }
@@ -202,7 +211,8 @@ func (s *Stream) reportProgress() {
 // full, and another one is ignored until it has finished.
 func (s *Stream) Tick() {
 	if !s.ticking {
-		s.ticking, s.tickID = true, math.MinInt64
+		s.ticking = true
+		s.tickID = math.MinInt64
 		s.work()
 	}
 }
@@ -212,11 +222,12 @@ func (s *Stream) tickNext() {
 	h := s.hub
 	h.budget.spend(1)
 	w, rank := s.watchers.search(func(w *watcher) bool { return w.id >= s.tickID })
-	s.ticking = rank+1 < s.watchers.len()
+	s.ticking = rank+1 < s.watchers.len() // more watchers follow this one
 	if w == nil {
 		return
 	}
 	s.tickID = w.id + 1
+
 	// The watcher may be ahead of the fan-out: it is new, or has received the revision that is being delivered.
 	revision := min(h.revision, max(h.fanOut.finished, w.next-1))
 	if w.notifyOnTick && h.config.Rules.MayReportProgress(w.state == upToDate, w.start, revision) {
@@ -228,14 +239,18 @@ func (s *Stream) tickNext() {
 // Close removes the stream and all its watchers. Unread responses are lost.
 func (s *Stream) Close() {
 	delete(s.hub.streams, s.id)
-	s.closed, s.ticking, s.numToEnlist = true, false, 0
+	s.closed = true
+	s.ticking = false
+	s.numToEnlist = 0
 	s.discardResponses()
 	s.work()
 }
 
 // hasWork reports whether the stream has work of its own that it can do now.
 func (s *Stream) hasWork() bool {
-	return s.closed && s.watchers.len() > 0 || s.numToEnlist > 0 || s.ticking && s.size <= s.hub.config.Buffer
+	return s.closed && s.watchers.len() > 0 || // watchers to remove
+		s.numToEnlist > 0 || // watchers to pass to the scan
+		s.ticking && s.size <= s.hub.config.Buffer // a tick, unless the full queue pauses it
 }
 
 // step does one unit of the stream's own work, if there is any.
@@ -256,6 +271,7 @@ func (s *Stream) work() {
 	for s.hasWork() && s.hub.budget.available() {
 		s.step()
 	}
+
 	if s.hasWork() && !s.inWorking {
 		s.inWorking = true
 		s.hub.working.push(s)

@@ -58,9 +58,11 @@ func (t *tree) remove(w *watcher) { t.root = t.root.without(w, t.compare) }
 func (t *tree) search(reached func(*watcher) bool) (first *watcher, rank int) {
 	for n := t.root; n != nil; {
 		if reached(n.watcher) {
-			first, n = n.watcher, n.left
+			first = n.watcher
+			n = n.left
 		} else {
-			rank, n = rank+n.left.len()+1, n.right
+			rank += n.left.len() + 1
+			n = n.right
 		}
 	}
 	return first, rank
@@ -88,6 +90,8 @@ func (t *tree) unusedID(minID ID) ID {
 	if t.get(minID) == nil {
 		return minID
 	}
+
+	// Find the end of the run of consecutive IDs by binary search, because a client can make that run long.
 	_, below := t.search(func(w *watcher) bool { return w.id >= minID })
 	return minID + ID(sort.Search(t.len(), func(i int) bool {
 		_, rank := t.search(func(w *watcher) bool { return w.id > minID+ID(i) })
@@ -113,7 +117,7 @@ func (n *node) clone(copyOf func(*watcher) *watcher) *node {
 func (n *node) match(key string, previous *watcher) *watcher {
 	for ; n != nil && reaches(n.furthest.span, key); n = n.right {
 		if previous != nil && bySpan(n.watcher, previous) <= 0 {
-			continue
+			continue // this watcher and its left subtree are not after previous
 		}
 		if w := n.left.match(key, previous); w != nil {
 			return w
@@ -233,7 +237,9 @@ func (n *node) rotateLeft() *node {
 
 // update recomputes the fields that summarize the subtree, and returns n.
 func (n *node) update() *node {
-	n.size, n.furthest, n.maxStart = 1, n.watcher, n.watcher.start
+	n.size = 1
+	n.furthest = n.watcher
+	n.maxStart = n.watcher.start
 	for _, child := range [...]*node{n.left, n.right} {
 		if child == nil {
 			continue

@@ -75,15 +75,20 @@ func (w *watcher) move(to state, next kv.Revision) {
 	s := w.stream
 	s.hub.budget.spend(2 * w.weight())
 	caughtUp := w.state == scanning && to == upToDate
+
+	// Some trees are ordered by w.next, so it may change only while w is in none.
 	if t := w.tree(); t != nil {
 		t.remove(w)
 		s.count(w.state, -1)
 	}
-	w.state, w.next, w.batch = to, next, nil
+	w.state = to
+	w.next = next
+	w.batch = nil
 	if t := w.tree(); t != nil {
 		t.add(w)
 		s.count(w.state, 1)
 	}
+
 	if s.lagging.len() == 0 && (caughtUp || s.numInScan == 0) {
 		s.full = false
 	}
@@ -98,6 +103,7 @@ func (s *Stream) count(x state, delta int) {
 	case upToDate:
 		s.numUpToDate += delta
 	case waiting, scanning:
+		// The stream counts once while it has any watcher in the scan.
 		s.hub.scan.numStreams += min(1, s.numInScan+delta) - min(1, s.numInScan)
 		s.numInScan += delta
 	case canceled, lagging:

@@ -1,20 +1,19 @@
 package queue_test
 
 import (
-	"fmt"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/kv/queue"
 	"github.com/castaway-kv/castaway/kv"
 )
 
-func Example() {
-	w := queue.NewWaiter("printer", 0x2a)
-	fmt.Println(w.Key)
-	fmt.Println(queue.Head("printer"))
-	// Output:
-	// printer/2a
-	// get --prefix printer/ --limit=1 --order=ASCEND --sort-by=CREATE
+func TestKeyAndHead(t *testing.T) {
+	if key := queue.NewWaiter("printer", 0x2a).Key; key != "printer/2a" {
+		t.Errorf("the key is %q", key)
+	}
+	if head := queue.Head("printer").String(); head != "get --prefix printer/ --limit=1 --order=ASCEND --sort-by=CREATE" {
+		t.Errorf("the request for the head is %q", head)
+	}
 }
 
 func TestJoined(t *testing.T) {
