@@ -12,7 +12,11 @@ func Edit(dst io.Writer, src *bytes.Buffer, edit func(contents []byte) []byte) e
 	if len(rest) == 0 {
 		return ErrDamaged
 	}
-	r, w := NewReader(src, string(name), rest[0]), NewWriter(dst, string(name), rest[0])
+
+	version := rest[0]
+	r := NewReader(src, string(name), version)
+	w := NewWriter(dst, string(name), version)
+
 	var contents []byte
 	for r.nextBlock() {
 		contents = append(contents, r.block...)
@@ -20,6 +24,7 @@ func Edit(dst io.Writer, src *bytes.Buffer, edit func(contents []byte) []byte) e
 	if r.err != nil {
 		return r.err
 	}
+
 	write(w, edit(contents))
 	return w.Close()
 }

@@ -31,12 +31,14 @@ type Reader struct {
 func NewReader(src io.Reader, formatName string, version byte) *Reader {
 	r := &Reader{in: src, kind: formatName}
 	magic := make([]byte, len(formatName)+2)
-	switch got := r.read(magic); {
-	case r.err != nil:
-	case string(magic[:len(formatName)+1]) != formatName+"\n":
-		r.Fail("begins with %q: this is not a %s", magic[:len(formatName)+1], formatName)
-	case magic[got-1] != version:
-		r.Fail("version %d of the format, want %d: read it with the program that wrote it", magic[got-1], version)
+	r.read(magic)
+
+	// Fail does nothing if the read has already failed.
+	switch name, found := magic[:len(magic)-1], magic[len(magic)-1]; {
+	case string(name) != formatName+"\n":
+		r.Fail("begins with %q: this is not a %s", name, formatName)
+	case found != version:
+		r.Fail("version %d of the format, want %d: read it with the program that wrote it", found, version)
 	}
 	r.crc = crc32.Checksum(magic, castagnoli)
 	return r
@@ -56,6 +58,7 @@ func (r *Reader) Fail(format string, args ...any) {
 
 // Uvarint reads a variable-length integer. A value above limit fails the reader.
 func (r *Reader) Uvarint(limit uint64) uint64 {
+	// Collect the bytes one by one, because the integer may continue in the next block.
 	var buffer [binary.MaxVarintLen64]byte
 	for i := range buffer {
 		if !r.fill() {
@@ -63,7 +66,7 @@ func (r *Reader) Uvarint(limit uint64) uint64 {
 		}
 		buffer[i] = r.block[0]
 		r.block = r.block[1:]
-		if buffer[i] < 0x80 {
+		if buffer[i] < 0x80 { // its last byte
 			return r.decodeCanonical(buffer[:i+1], limit)
 		}
 	}
@@ -99,6 +102,7 @@ func (r *Reader) Text(limit int) string {
 		r.block = r.block[length:]
 		return s
 	}
+
 	// The string continues in the next blocks. Grow the buffer as they are read, so that a corrupt length can't cause
 	// a huge allocation.
 	var parts []byte
@@ -119,10 +123,7 @@ func (r *Reader) More() bool { return r.err == nil && (len(r.block) > 0 || r.nex
 // Close reads the end-of-stream marker and returns the reader's first error. Unread data before the marker is an
 // error.
 func (r *Reader) Close() error {
-	if r.err == nil && len(r.block) > 0 {
-		r.Fail("%d bytes more than expected", len(r.block))
-	}
-	if r.err == nil && r.nextBlock() {
+	if r.More() {
 		r.Fail("%d bytes more than expected", len(r.block))
 	}
 	return r.err
@@ -131,9 +132,6 @@ func (r *Reader) Close() error {
 // fill loads the next block if the current block is used up, and reports whether there are bytes to read. Reaching the
 // end of the stream is an error.
 func (r *Reader) fill() bool {
-	if r.err != nil {
-		return false
-	}
 	if len(r.block) == 0 && !r.nextBlock() {
 		r.Fail("ends too early")
 	}
@@ -146,12 +144,12 @@ func (r *Reader) nextBlock() bool {
 	if r.err != nil || r.ended {
 		return false
 	}
+
 	r.blockNumber++
 	var head [headerSize]byte
 	r.read(head[:])
 	length := binary.LittleEndian.Uint32(head[:])
 	switch {
-	case r.err != nil:
 	case length > BlockSize:
 		r.Fail("a block of %d bytes, expected at most %d", length, BlockSize)
 	case length > 0 && r.buffer != nil && r.blockLen < BlockSize:
@@ -160,27 +158,28 @@ func (r *Reader) nextBlock() bool {
 	if r.err != nil {
 		return false
 	}
+
 	if uint32(len(r.buffer)) < length {
 		r.buffer = make([]byte, length)
 	}
 	r.read(r.buffer[:length])
 	r.crc = crc32.Update(r.crc, castagnoli, head[:4])
 	r.crc = crc32.Update(r.crc, castagnoli, r.buffer[:length])
-	if want := binary.LittleEndian.Uint32(head[4:]); r.err == nil && want != r.crc {
+	if want := binary.LittleEndian.Uint32(head[4:]); want != r.crc {
 		r.Fail("the checksum is %08x, but the data hashes to %08x", want, r.crc)
 	}
 	if r.err != nil {
 		return false
 	}
-	r.block, r.blockLen, r.ended = r.buffer[:length], length, length == 0
+
+	r.block = r.buffer[:length]
+	r.blockLen = length
+	r.ended = length == 0
 	return !r.ended
 }
 
-// read fills b from the underlying stream, and returns the number of bytes read. A short read sets r.err.
-func (r *Reader) read(b []byte) int {
-	if r.err != nil {
-		return 0
-	}
+// read fills b from the underlying stream. A short read sets r.err.
+func (r *Reader) read(b []byte) {
 	n, err := io.ReadFull(r.in, b)
 	r.offset += int64(n)
 	switch {
@@ -190,5 +189,4 @@ func (r *Reader) read(b []byte) int {
 	case err != nil:
 		r.err = fmt.Errorf("%s: block %d, byte %d: %w", r.kind, r.blockNumber, r.offset, err)
 	}
-	return n
 }

@@ -48,7 +48,7 @@ func (w *Writer) Close() error {
 	if len(w.block) > headerSize {
 		w.flush()
 	}
-	w.flush()
+	w.flush() // an empty block marks the end
 	return w.err
 }
 
@@ -56,7 +56,8 @@ func (w *Writer) Close() error {
 func write[T string | []byte](w *Writer, s T) {
 	for len(s) > 0 && w.err == nil {
 		n := min(len(s), headerSize+BlockSize-len(w.block))
-		w.block, s = append(w.block, s[:n]...), s[n:]
+		w.block = append(w.block, s[:n]...)
+		s = s[n:]
 		if len(w.block) == headerSize+BlockSize {
 			w.flush()
 		}
@@ -68,10 +69,12 @@ func (w *Writer) flush() {
 	if w.err != nil {
 		return
 	}
+
 	binary.LittleEndian.PutUint32(w.block, uint32(len(w.block)-headerSize))
 	w.crc = crc32.Update(w.crc, castagnoli, w.block[:4])
 	w.crc = crc32.Update(w.crc, castagnoli, w.block[headerSize:])
 	binary.LittleEndian.PutUint32(w.block[4:], w.crc)
+
 	_, w.err = w.out.Write(w.block)
 	w.block = w.block[:headerSize]
 }

@@ -43,9 +43,10 @@ func (l *List[T]) At(i int) T {
 	if i < 0 || i >= l.n {
 		panic("cow: index out of range")
 	}
+
 	n := l.root
 	for shift := l.height * fanoutBits; shift > 0; shift -= fanoutBits {
-		n = n.children[i>>shift%fanout]
+		n = n.children[(i>>shift)%fanout]
 	}
 	return n.values[i%fanout]
 }
@@ -61,7 +62,7 @@ func (l *List[T]) Append(x T) {
 
 // grow points l.tail to an unshared leaf with room for the next value, adding a tree level if needed.
 func (l *List[T]) grow() {
-	if l.root != nil && l.n == fanout<<(l.height*fanoutBits) {
+	if l.root != nil && l.n == fanout<<(l.height*fanoutBits) { // the tree is full
 		l.root = &listNode[T]{children: []*listNode[T]{l.root}}
 		l.height++
 	}
@@ -81,17 +82,20 @@ func (l *List[T]) Truncate(n int) {
 	if n >= l.n {
 		return
 	}
-	l.n, l.tail = n, nil
+	l.n = n
+	l.tail = nil
 	if n == 0 {
 		*l = List[T]{}
 		return
 	}
+
+	// Cut off everything to the right of the path to the last value.
 	last := n - 1
 	leaf := l.ownedLeaf(last)
 	leaf.values = truncateSlice(leaf.values, last%fanout+1)
 	at := l.root
 	for shift := l.height * fanoutBits; shift > 0; shift -= fanoutBits {
-		at.children = truncateSlice(at.children, last>>shift%fanout+1)
+		at.children = truncateSlice(at.children, (last>>shift)%fanout+1)
 		at = at.children[len(at.children)-1]
 	}
 }
@@ -108,17 +112,19 @@ func (l *List[T]) ownedLeaf(i int) *listNode[T] {
 	if l.owner == nil {
 		l.owner = &listOwner{}
 	}
+
 	at := &l.root
 	for shift := l.height * fanoutBits; ; shift -= fanoutBits {
 		n := l.own(*at)
 		*at = n
 		if shift == 0 {
 			if n.values == nil {
-				n.values = make([]T, 0, min(fanout, max(4, l.n)))
+				n.values = make([]T, 0, min(fanout, max(4, l.n))) // a short list gets a small leaf
 			}
 			return n
 		}
-		k := i >> shift % fanout
+
+		k := (i >> shift) % fanout
 		if k == len(n.children) {
 			n.children = append(n.children, nil)
 		}
@@ -135,6 +141,7 @@ func (l *List[T]) own(n *listNode[T]) *listNode[T] {
 	case n.owner == l.owner:
 		return n
 	}
+
 	c := &listNode[T]{owner: l.owner}
 	if n.children != nil {
 		c.children = append(make([]*listNode[T], 0, fanout), n.children...)
@@ -146,6 +153,8 @@ func (l *List[T]) own(n *listNode[T]) *listNode[T] {
 
 // Clone returns an independent copy of the list.
 func (l *List[T]) Clone() List[T] {
-	l.owner, l.tail = nil, nil
+	// Without its token, the original too must copy a node before it writes.
+	l.owner = nil
+	l.tail = nil
 	return *l
 }

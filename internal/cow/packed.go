@@ -74,6 +74,7 @@ func (p *Packed[T, C]) At(i int) T {
 
 // block returns the unpacked values of block k, from the cache if possible.
 func (p *Packed[T, C]) block(k int) []T {
+	// Try the other cached block. If that is not block k either, it is the one to replace.
 	if p.cache[0].number != k+1 {
 		p.cache[0], p.cache[1] = p.cache[1], p.cache[0]
 	}
@@ -96,6 +97,7 @@ func (p *Packed[T, C]) Append(x T) {
 	if len(p.recent[1].values) == blockSize {
 		p.pack()
 	}
+
 	h := &p.recent[0]
 	if len(h.values) == blockSize {
 		h = &p.recent[1]
@@ -108,9 +110,10 @@ func (p *Packed[T, C]) Append(x T) {
 func (p *Packed[T, C]) pack() {
 	first := p.recent[0]
 	p.blocks.Append(p.codec.Pack(first.values))
-	p.recent[0], p.recent[1] = p.recent[1], cowBuffer[T]{}
+	p.recent[0] = p.recent[1]
+	p.recent[1] = cowBuffer[T]{}
 	if !first.shared {
-		p.recent[1].values = first.values[:0]
+		p.recent[1].values = first.values[:0] // reuse its array
 	}
 }
 
@@ -123,8 +126,9 @@ func (p *Packed[T, C]) Set(i int, x T) {
 		h.values[i%blockSize] = x
 		return
 	}
+
 	values := p.block(k)
-	values[i%blockSize] = x
+	values[i%blockSize] = x // this also updates the cache
 	b := p.codec.Pack(values)
 	if k < p.addresses.Len() {
 		p.addresses.Set(k, p.store.Put(b))
@@ -140,6 +144,7 @@ func (p *Packed[T, C]) PageOut(store Store, i int) {
 	if n <= 0 {
 		return
 	}
+
 	var rest List[Block]
 	for k := range p.blocks.Len() {
 		if k < n {
@@ -148,19 +153,23 @@ func (p *Packed[T, C]) PageOut(store Store, i int) {
 			rest.Append(p.blocks.At(k))
 		}
 	}
-	p.store, p.blocks = store, rest
+	p.store = store
+	p.blocks = rest
 }
 
 // truncate keeps the first n values, n ≤ Len.
 func (p *Packed[T, C]) truncate(n int) {
+	// Keep k whole blocks, and append the remaining values again.
 	k := min(n/blockSize, p.numBlocks())
 	var tail []T
 	for i := k * blockSize; i < n; i++ {
 		tail = append(tail, p.At(i))
 	}
+
 	p.blocks.Truncate(max(0, k-p.addresses.Len()))
 	p.addresses.Truncate(k)
-	p.recent, p.cache = [2]cowBuffer[T]{}, [2]cachedBlock[T]{}
+	p.recent = [2]cowBuffer[T]{}
+	p.cache = [2]cachedBlock[T]{}
 	for _, x := range tail {
 		p.Append(x)
 	}
@@ -170,7 +179,8 @@ func (p *Packed[T, C]) truncate(n int) {
 func (p *Packed[T, C]) Clone() Packed[T, C] {
 	p.recent[0].shared, p.recent[1].shared = true, true
 	c := *p
-	c.addresses, c.blocks = p.addresses.Clone(), p.blocks.Clone()
+	c.addresses = p.addresses.Clone()
+	c.blocks = p.blocks.Clone()
 	c.cache = [2]cachedBlock[T]{}
 	return c
 }

@@ -59,6 +59,7 @@ func (p *Paged[T, C]) PageOut(store Store, keep int) {
 	if n < max(1, keep) {
 		return
 	}
+
 	if p.old == nil {
 		p.old = &Packed[T, C]{}
 	}
@@ -70,7 +71,9 @@ func (p *Paged[T, C]) PageOut(store Store, keep int) {
 			rest.Append(p.recent.At(i))
 		}
 	}
-	p.recent, p.numOld = rest, p.numOld+n
+
+	p.recent = rest
+	p.numOld += n
 	p.old.PageOut(store, p.numOld)
 }
 
@@ -78,8 +81,7 @@ func (p *Paged[T, C]) PageOut(store Store, keep int) {
 func (p *Paged[T, C]) Clone() Paged[T, C] {
 	c := Paged[T, C]{numOld: p.numOld, recent: p.recent.Clone()}
 	if p.old != nil {
-		old := p.old.Clone()
-		c.old = &old
+		c.old = new(p.old.Clone())
 	}
 	return c
 }

@@ -58,7 +58,7 @@ func (v *Vector[T]) Append(x T) {
 // Extend adds values at the end.
 func (v *Vector[T]) Extend(list []T) {
 	for len(list) > 0 {
-		n := min(len(list), chunkSize-(v.discarded+v.n)%chunkSize)
+		n := min(len(list), chunkSize-(v.discarded+v.n)%chunkSize) // as many as fit in the last chunk
 		k := v.reserve(n)
 		v.chunks[k] = append(v.chunks[k], list[:n]...)
 		v.n += n
@@ -76,6 +76,8 @@ func (v *Vector[T]) reserve(n int) int {
 		v.owned = append(v.owned, true)
 		return k
 	}
+
+	// Of the vectors that share the chunk, the first to append claims its free slots. The others must copy it.
 	end := int64(len(v.chunks[k]))
 	if v.owned[k] || v.used != nil && v.used.CompareAndSwap(end, end+int64(n)) {
 		return k
@@ -99,14 +101,17 @@ func (v *Vector[T]) Truncate(n int) {
 		return
 	}
 	v.detach()
-	v.n, v.used = n, nil
+	v.n = n
+	v.used = nil
+
 	end := v.discarded + n
 	k := (end + chunkSize - 1) / chunkSize
 	clear(v.chunks[k:])
-	v.chunks, v.owned = v.chunks[:k], v.owned[:k]
+	v.chunks = v.chunks[:k]
+	v.owned = v.owned[:k]
 	if r := end % chunkSize; r != 0 {
 		v.chunks[k-1] = v.chunks[k-1][:r]
-		v.owned[k-1] = false
+		v.owned[k-1] = false // so that the next append copies the chunk
 	}
 }
 
@@ -118,7 +123,8 @@ func (v *Vector[T]) Discard(n int) {
 	v.n -= n
 	v.discarded += n
 	k := v.discarded / chunkSize
-	v.chunks, v.owned = slices.Delete(v.chunks, 0, k), slices.Delete(v.owned, 0, k)
+	v.chunks = slices.Delete(v.chunks, 0, k)
+	v.owned = slices.Delete(v.owned, 0, k)
 	v.discarded %= chunkSize
 }
 
@@ -133,6 +139,7 @@ func (v *Vector[T]) Slice(i, j int) []T {
 
 // Clone returns an independent copy of the vector.
 func (v *Vector[T]) Clone() Vector[T] {
+	// If the last chunk becomes shared now, start to track how much of it is filled.
 	if k := len(v.chunks) - 1; !v.shared && k >= 0 && v.owned[k] {
 		v.used = &atomic.Int64{}
 		v.used.Store(int64(len(v.chunks[k])))

@@ -4,6 +4,8 @@
 // which has no 128-bit multiplication.
 package mix
 
+import "encoding/binary"
+
 // goldenGamma is 2^64 divided by the golden ratio, splitmix64's increment.
 const goldenGamma = 0x9e3779b97f4a7c15
 
@@ -29,9 +31,10 @@ func (h *Hash) String(s string) { h.Bytes([]byte(s)) } // the conversion does no
 func (h *Hash) Bytes(b []byte) {
 	h.Word(uint64(len(b)))
 	for len(b) >= 8 {
-		h.Word(littleEndian64(b))
+		h.Word(binary.LittleEndian.Uint64(b))
 		b = b[8:]
 	}
+
 	if len(b) > 0 {
 		var tail uint64
 		for i := range len(b) {
@@ -49,9 +52,3 @@ func (h *Hash) IntN(n int) int {
 
 // Sum returns the hash so far.
 func (h *Hash) Sum() uint64 { return uint64(*h) }
-
-// littleEndian64 decodes the first eight bytes of b.
-func littleEndian64(b []byte) uint64 {
-	return uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
-		uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
-}

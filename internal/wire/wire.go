@@ -53,20 +53,20 @@ func (r *Reader) Uvarint() uint64 {
 	if r.err != nil {
 		return 0
 	}
+
 	n, size := binary.Uvarint(r.data[r.offset:])
 	switch {
 	case size == 0:
 		r.Fail("ends too early")
-		return 0
 	case size < 0:
 		r.Fail("an integer of more than 64 bits")
-		return 0
 	case size > 1 && r.data[r.offset+size-1] == 0:
 		r.Fail("an integer that is longer than it needs to be")
-		return 0
+	default:
+		r.offset += size
+		return n
 	}
-	r.offset += size
-	return n
+	return 0
 }
 
 // Text reads a string of the given length.
@@ -78,6 +78,7 @@ func (r *Reader) Text(length uint64) string {
 		r.Fail("a string of %d bytes, only %d left", length, r.Remaining())
 		return ""
 	}
+
 	start := r.offset
 	r.offset += int(length)
 	if r.source != "" && int(length) >= max(minSharedLen, len(r.source)/4*3) {
