@@ -30,7 +30,7 @@
 // is §6, snapshot.go is §7, and read.go is §8. A comment such as "AppendEntries 3" cites a numbered step of that RPC's
 // receiver in Figure 2 or 13.
 //
-// Every decision on which safety depends is a call to one of the [Rules], so that a simulation can inject a bug there.
+// The decisions on which safety depends are calls to [Rules], so that a simulation can inject a bug there.
 // [StandardRules] has the correct versions, one line each. Branches marked "only with an injected bug" are not Raft.
 //
 // # Writes and sends

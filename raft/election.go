@@ -121,17 +121,17 @@ func (n *Node) handleRequestVote(from ID, m *RequestVote) {
 		return
 	}
 
+	// RequestVote 1: refuse an earlier term (§5.1). Also refuse during a leader's read lease (thesis §6.4.1).
 	rules := &n.config.Rules
-	abstains := n.supportsLease() && !m.Transfer // thesis §6.4.1
-	granted := m.Term == n.term &&               // RequestVote 1: not for an earlier term (§5.1)
-		!abstains && rules.MayVote(n.mayBeVoter()) &&
-		rules.MayGrantVote(n.vote, from) && // RequestVote 2: one vote per term (§5.2),
-		rules.UpToDate(m.Last, n.lastForVoting()) // and only for a log that is at least as up to date (§5.4.1)
+	abstains := n.supportsLease() && !m.Transfer
+	mayVote := m.Term == n.term && !abstains && rules.MayVote(n.mayBeVoter())
+
+	// RequestVote 2: one vote per term (§5.2), and only for a log that is at least as up to date (§5.4.1).
+	granted := mayVote && rules.MayGrantVote(n.vote, from) && rules.UpToDate(m.Last, n.lastForVoting())
 	if granted {
 		n.grantVote(from)
 	}
-
-	n.send(from, &RequestVoteReply{Term: n.term, Granted: granted}, 0)
+	n.send(from, &RequestVoteReply{Term: n.term, Granted: granted})
 }
 
 // grantVote votes for a candidate. The vote is durable before the reply is sent (§5.2).
@@ -140,7 +140,7 @@ func (n *Node) grantVote(candidate ID) {
 	if n.vote != candidate {
 		n.setTermVote(n.term, candidate)
 	}
-	n.resetElectionTimer() // Figure 2, Followers: only a granted vote postpones the next election
+	n.resetElectionTimer() // Figure 2, Followers: granting a vote postpones the next election; refusing does not
 }
 
 // handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis §9.6).
@@ -148,12 +148,12 @@ func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
 	rules := &n.config.Rules
 	wouldAdoptTerm := m.Term > n.term && !n.ignoresCandidates()
 	if wouldAdoptTerm && rules.MayVote(n.mayBeVoter()) && rules.UpToDate(m.Last, n.lastForVoting()) {
-		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true}, 0)
+		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true})
 		return
 	}
 
 	// A refusal carries this member's own term, from which a sender that is behind learns it.
-	n.send(from, &RequestPreVoteReply{Term: n.term}, 0)
+	n.send(from, &RequestPreVoteReply{Term: n.term})
 }
 
 // handleRequestVoteReply implements Figure 2, Candidates: a candidate with votes from a majority becomes leader.
@@ -242,14 +242,14 @@ func (n *Node) supportsLease() bool {
 func (n *Node) broadcast(m Message) {
 	for _, id := range n.members.Voters {
 		if id != n.config.ID {
-			n.send(id, m, 0)
+			n.send(id, m)
 		}
 	}
 
 	// In a joint configuration, the old voters have a say too (§6).
 	for _, id := range n.members.Outgoing {
 		if id != n.config.ID && !containsID(n.members.Voters, id) {
-			n.send(id, m, 0)
+			n.send(id, m)
 		}
 	}
 }

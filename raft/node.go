@@ -236,7 +236,7 @@ func (n *Node) becomeFollower(term Term, leader ID) {
 
 	if wasLeader {
 		n.lead = leaderState{}
-		n.resetElectionTimer() // it does not run on a leader
+		n.resetElectionTimer() // the timer was not running while this member led
 	}
 }
 
@@ -278,9 +278,12 @@ func (n *Node) writeEntries(entries []Entry) {
 	n.log.trackWrite(n.write(r), entries[len(entries)-1].Index)
 }
 
-// send queues m for receiverID. The message is held back until the current term and vote are durable. If writeNumber
-// is not 0, the message also waits for that WAL write.
-func (n *Node) send(receiverID ID, m Message, writeNumber uint64) {
+// send queues m for receiverID. The message is held back until the current term and vote are durable (Figure 2,
+// persistent state).
+func (n *Node) send(receiverID ID, m Message) { n.sendAfter(receiverID, m, 0) }
+
+// sendAfter is like send, but the message also waits for the WAL write writeNumber, unless that is 0.
+func (n *Node) sendAfter(receiverID ID, m Message, writeNumber uint64) {
 	writeNumber = n.config.Rules.SendAfter(writeNumber, n.termWrite)
 	if writeNumber <= n.durableWrite {
 		writeNumber = 0 // there is nothing to wait for

@@ -78,7 +78,7 @@ func (n *Node) fitsUncommitted(payloadBytes int) bool {
 func (n *Node) forward(in Propose) {
 	m := &ForwardProposal{Term: n.term, Leader: n.leader, Request: in.Request, Data: in.Data, Number: n.numForwarded}
 	n.numForwarded++
-	n.send(n.leader, m, 0)
+	n.send(n.leader, m)
 }
 
 // mayForward reports whether the request can be forwarded to a leader, and refuses the request if not.

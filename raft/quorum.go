@@ -117,7 +117,7 @@ func (n *Node) advanceCommit() {
 	n.refreshMembers()
 	n.advanceChange()
 	if n.role != Leader {
-		return // it has committed its own removal
+		return // this leader has committed its own removal
 	}
 
 	// Followers and waiting reads depend on the commit index.

@@ -53,7 +53,7 @@ func (n *Node) retryReads() {
 
 // sendReadIndex asks the leader for the commit index that the linearizable read r must wait for.
 func (n *Node) sendReadIndex(r Read) {
-	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query}, 0)
+	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query})
 }
 
 // handleReadIndex handles a follower's request for the commit index that a linearizable read must wait for.
@@ -167,7 +167,7 @@ func (n *Node) releaseRead(r queuedRead) {
 		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.query})
 		return
 	}
-	n.send(r.from, &ReadIndexReply{Term: n.term, Request: r.request, Index: r.index}, 0)
+	n.send(r.from, &ReadIndexReply{Term: n.term, Request: r.request, Index: r.index})
 }
 
 // sendQueryResponse replies to a follower that forwarded a request for the leader to evaluate, such as a lease
@@ -176,7 +176,7 @@ func (n *Node) sendQueryResponse(in QueryResponse) {
 	if n.role == Leader {
 		r := in.Read
 		reply := &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Result: in.Result}
-		n.send(r.Request.Member, reply, 0)
+		n.send(r.Request.Member, reply)
 	}
 }
 

@@ -177,7 +177,7 @@ func (n *Node) sendAppend(p *progress, entries []Entry) {
 	// The follower will commit no further than the end of this message (AppendEntries 5).
 	end := prev.Index + Index(len(entries))
 	p.sentCommit = max(p.sentCommit, min(n.commit, end))
-	n.send(p.id, n.appendMessage(prev, entries), 0)
+	n.send(p.id, n.appendMessage(prev, entries))
 }
 
 // appendMessage returns an AppendEntries with entries after prev. It reuses the previous message if that is identical,
@@ -216,7 +216,7 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 	if m.Term < n.term {
 		n.ignore(Stale)
 		if rules.RepliesToStaleTerm() {
-			n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleReplyHeader()}, 0)
+			n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleReplyHeader()})
 		}
 		return
 	}
@@ -238,7 +238,7 @@ func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 		n.send(from, &AppendEntriesReply{
 			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index),
 			ReplyHeader: n.replyHeader(m.Round, m.Sent),
-		}, 0)
+		})
 		return
 	}
 
@@ -278,7 +278,7 @@ func (n *Node) acknowledge(leaderID ID, m *AppendEntries, matchIndex Index) {
 	reply.Prev = m.Prev.Index
 	reply.Match = matchIndex
 	reply.ReplyHeader = n.replyHeader(m.Round, m.Sent)
-	n.send(leaderID, reply, n.log.writeCovering(matchIndex))
+	n.sendAfter(leaderID, reply, n.log.writeCovering(matchIndex))
 }
 
 // wellFormed reports whether the entries continue Prev without a gap and contain only valid configurations.

@@ -90,7 +90,7 @@ func (n *Node) sendChunk(p *progress) {
 		Term: n.term, Snapshot: p.pendingSnapshot, Offset: p.offset,
 		Length: min(uint64(n.config.MaxChunk), p.pendingSnapshot.Size-p.offset),
 		Round:  n.lead.round, Sent: n.now,
-	}, 0)
+	})
 }
 
 // Snapshots returns the snapshots whose files the member may still need: the newest one, and
@@ -112,7 +112,7 @@ func (n *Node) handleInstallSnapshot(from ID, m *InstallSnapshot) {
 		n.ignore(Stale)
 		n.send(from, &InstallSnapshotReply{
 			Term: n.term, Checksum: m.Snapshot.Checksum, ReplyHeader: n.staleReplyHeader(),
-		}, 0)
+		})
 		return
 	}
 
@@ -151,7 +151,7 @@ func (m *InstallSnapshot) wellFormed() bool {
 // receiveChunk passes m's snapshot chunk to the driver if it starts at the expected offset, and replies with the next
 // offset. An interrupted transfer of the same file resumes, even under another leader.
 func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
-	// InstallSnapshot 2: start a new file.
+	// InstallSnapshot 2: a chunk of another snapshot starts a new file.
 	in := &n.incoming
 	if !in.snapshot.sameFile(&m.Snapshot) {
 		*in = incomingSnapshot{snapshot: m.Snapshot}
@@ -226,7 +226,7 @@ func (n *Node) replySnapshot(leaderID ID, s *Snapshot, nextOffset uint64, matchI
 	reply := &InstallSnapshotReply{
 		Term: n.term, Checksum: s.Checksum, Offset: nextOffset, Match: matchIndex, ReplyHeader: header,
 	}
-	n.send(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last().Index)))
+	n.sendAfter(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last().Index)))
 }
 
 // handleInstallSnapshotReply sends the next snapshot chunk, or resumes log replication if the snapshot is installed.
@@ -244,7 +244,7 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 		p.advanceMatch(m.Match, n.log.first())
 	case p.advancesSnapshot(m):
 		p.offset = m.Offset
-		p.paused = m.Offset == p.pendingSnapshot.Size // all chunks have arrived; wait for the installation
+		p.paused = m.Offset == p.pendingSnapshot.Size // after the last chunk, wait for the installation
 	default:
 		n.ignore(Stale)
 	}

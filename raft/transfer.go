@@ -55,7 +55,7 @@ func (n *Node) tryTransfer(p *progress) {
 	}
 
 	n.lead.leaseEnded = n.config.Rules.TransferEndsLease()
-	n.send(p.id, &TimeoutNow{Term: n.term}, 0)
+	n.send(p.id, &TimeoutNow{Term: n.term})
 }
 
 // handleTimeoutNow starts an election at the leader's request.
