@@ -411,9 +411,7 @@ func (d *decoder) text(field uint64) string {
 	if d.field != field {
 		return ""
 	}
-	s := d.Text(d.nonzero())
-	d.nextField(field + 1)
-	return s
+	return d.consumeText()
 }
 
 // number reads an integer field.
@@ -434,6 +432,13 @@ func (d *decoder) enum(field uint64) uint64 {
 
 // flag reads a boolean field.
 func (d *decoder) flag(field uint64) bool { return d.field == field && d.consumeNumber(1) == 1 }
+
+// consumeText reads the value of the current field, and moves on to the next field.
+func (d *decoder) consumeText() string {
+	s := d.Text(d.nonzero())
+	d.nextField(d.field + 1)
+	return s
+}
 
 // consumeNumber reads the value of the current field, which must not exceed maxValue, and moves on to the next field.
 func (d *decoder) consumeNumber(maxValue uint64) uint64 {

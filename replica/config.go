@@ -30,8 +30,8 @@ type Config struct {
 	// RenewAtOnce serves a keep-alive without a read index, so that it does not wait for committed entries that take
 	// long to apply. It is only safe in a cluster of one member.
 	RenewAtOnce bool
-	// LeaseIDPrefix is the top 16 bits of the IDs that this member chooses for leases. It must be unique in the
-	// cluster. 0 means the member's ID, which makes them short.
+	// LeaseIDPrefix is the top of the IDs that this member chooses for leases. Only its low 15 bits are used, and they
+	// must be unique in the cluster. 0 means the member's ID, which makes lease IDs short.
 	LeaseIDPrefix uint16
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int

@@ -41,7 +41,8 @@ func (set keySet) extend(s kv.Span) keySet {
 
 // find returns the end of the interval that contains key, and whether there is one.
 func (set keySet) find(key string) (end string, found bool) {
-	i := sort.Search(len(set), func(i int) bool { return set[i].begin > key }) - 1 // the last to begin by key
+	// Only the last interval that begins at or before key can contain it.
+	i := sort.Search(len(set), func(i int) bool { return set[i].begin > key }) - 1
 	if i < 0 || set[i].end != "" && set[i].end <= key {
 		return "", false
 	}
